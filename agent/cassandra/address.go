@@ -7,21 +7,23 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
 // addresses computes the node's listen and broadcast addresses, in Cassandra's order of precedence
 // (DatabaseDescriptor.applyAddressConfig).
-func (r *reader) addresses(top *mapping) {
+func (r *reader) addresses(top *snakeyaml.Mapping) {
 	i := r.inst
 	i.StoragePort = r.port(top, "storage_port", 7000)
 	i.NativePort = r.port(top, "native_transport_port", 9042)
 	var ok bool
-	if i.NativeTransport, ok = top.boolean("start_native_transport", true); !ok {
+	if i.NativeTransport, ok = top.Boolean("start_native_transport", true); !ok {
 		r.notUnderstood(top, "start_native_transport", "")
 	}
 	i.Listen = r.address(top, "listen_address", "listen_interface", r.local)
 	if i.Listen.IsUnspecified() && i.Listen.IsValid() {
-		r.add(Finding{Code: "listen-wildcard", Severity: Error, Blocks: true, Line: top.at("listen_address"),
+		r.add(Finding{Code: "listen-wildcard", Severity: Error, Blocks: true, Line: top.LineOf("listen_address"),
 			Message: "listen_address is a wildcard, which Cassandra refuses", Remedy: "set the address that peers connect to"})
 	}
 	i.Broadcast = r.address(top, "broadcast_address", "", func() (netip.Addr, error) { return r.broadcastUnset(top), nil })
@@ -34,22 +36,22 @@ func (r *reader) addresses(top *mapping) {
 		return i.RPC, nil
 	})
 	if i.BroadcastRPC.IsValid() && i.BroadcastRPC.IsUnspecified() {
-		r.add(Finding{Code: "no-broadcast-rpc-address", Severity: Error, Line: top.at("rpc_address"),
+		r.add(Finding{Code: "no-broadcast-rpc-address", Severity: Error, Line: top.LineOf("rpc_address"),
 			Message: "rpc_address is a wildcard and broadcast_rpc_address is not set, which Cassandra refuses",
 			Remedy:  "set broadcast_rpc_address to the address that drivers connect to"})
 	}
 	if i.Broadcast != i.Listen && i.Broadcast.IsValid() {
-		r.add(Finding{Code: "broadcast-differs", Severity: Info, Line: top.at("broadcast_address"),
+		r.add(Finding{Code: "broadcast-differs", Severity: Info, Line: top.LineOf("broadcast_address"),
 			Message: fmt.Sprintf("peers know this node as %s while it listens on %s: certificates carry both", i.Broadcast, i.Listen)})
 	}
 }
 
-func (r *reader) port(top *mapping, key string, absent uint16) uint16 {
-	if !top.has(key) && !top.empty(key) {
+func (r *reader) port(top *snakeyaml.Mapping, key string, absent uint16) uint16 {
+	if !top.Has(key) && !top.Empty(key) {
 		return absent
 	}
-	s, _ := top.scalar(key)
-	n, ok := integer(s)
+	s, _ := top.Scalar(key)
+	n, ok := snakeyaml.Integer(s)
 	if !ok || n <= 0 || n > 65535 {
 		r.notUnderstood(top, key, "")
 		return absent
@@ -57,27 +59,27 @@ func (r *reader) port(top *mapping, key string, absent uint16) uint16 {
 	return uint16(n)
 }
 
-func (r *reader) notUnderstood(m *mapping, key, store string) {
-	r.add(Finding{Code: "not-understood", Severity: Error, Line: m.at(key), Store: store, Blocks: true,
+func (r *reader) notUnderstood(m *snakeyaml.Mapping, key, store string) {
+	r.add(Finding{Code: "not-understood", Severity: Error, Line: m.LineOf(key), Store: store, Blocks: true,
 		Message: "the value of " + key + " is not understood", Remedy: "write it as Cassandra's documentation does, or report the line"})
 }
 
-func (r *reader) address(top *mapping, key, ifKey string, absent func() (netip.Addr, error)) netip.Addr {
+func (r *reader) address(top *snakeyaml.Mapping, key, ifKey string, absent func() (netip.Addr, error)) netip.Addr {
 	bad := func(k, why string) netip.Addr {
-		r.add(Finding{Code: "address-unknown", Severity: Error, Line: top.at(k), Blocks: true,
+		r.add(Finding{Code: "address-unknown", Severity: Error, Line: top.LineOf(k), Blocks: true,
 			Message: k + " gives no address: " + why, Remedy: "set " + key + " to an IP address"})
 		return netip.Addr{}
 	}
-	host, ok := top.scalar(key)
-	if !ok && top.has(key) {
+	host, ok := top.Scalar(key)
+	if !ok && top.Has(key) {
 		return bad(key, "it is not a single value")
 	}
-	if ifKey != "" && top.has(ifKey) {
+	if ifKey != "" && top.Has(ifKey) {
 		if host != "" {
 			return bad(key, ifKey+" is set as well, which Cassandra refuses")
 		}
-		name, _ := top.scalar(ifKey)
-		six, _ := top.boolean(ifKey+"_prefer_ipv6", false)
+		name, _ := top.Scalar(ifKey)
+		six, _ := top.Boolean(ifKey+"_prefer_ipv6", false)
 		addrs, err := r.o.Interface(name)
 		if err != nil {
 			return bad(ifKey, err.Error())

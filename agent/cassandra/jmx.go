@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -72,33 +73,33 @@ func jmxPort(s string) uint16 {
 
 // jmx returns the instance's JMX settings. Since 6.0 they may be in cassandra.yaml (jmx_server_options,
 // CASSANDRA-11695), and Cassandra does not start if the command line has them too. The JVM's own agent overrides both.
-func (r *reader) jmx(top *mapping) JMX {
+func (r *reader) jmx(top *snakeyaml.Mapping) JMX {
 	j := r.inst.Process.JMX
-	if !top.has("jmx_server_options") || j.agent {
+	if !top.Has("jmx_server_options") || j.agent {
 		return j
 	}
-	m := asMapping(top.get("jmx_server_options"))
+	m := snakeyaml.AsMapping(top.Get("jmx_server_options"))
 	if m == nil {
-		r.notUnderstoodJMX(top.at("jmx_server_options"), "jmx_server_options")
+		r.notUnderstoodJMX(top.LineOf("jmx_server_options"), "jmx_server_options")
 		return JMX{}
 	}
-	on := func(m *mapping, key string, absent bool) bool {
-		v, ok := m.boolean(key, absent)
+	on := func(m *snakeyaml.Mapping, key string, absent bool) bool {
+		v, ok := m.Boolean(key, absent)
 		if !ok {
-			r.notUnderstoodJMX(m.at(key), key)
+			r.notUnderstoodJMX(m.LineOf(key), key)
 		}
 		return v
 	}
 	before := len(r.inst.Findings)
-	tls := asMapping(m.get("jmx_encryption_options"))
+	tls := snakeyaml.AsMapping(m.Get("jmx_encryption_options"))
 	j = JMX{seen: true, Remote: on(m, "remote", false), Login: on(m, "authenticate", false), TLS: on(tls, "enabled", false)}
-	switch strings.ToLower(tls.text("require_client_auth", "")) {
+	switch strings.ToLower(tls.Text("require_client_auth", "")) {
 	case "true", "yes", "on", "required":
 		j.ClientAuth = true
 	}
-	port, ok := integer(m.text("jmx_port", "7199"))
+	port, ok := snakeyaml.Integer(m.Text("jmx_port", "7199"))
 	if !ok || port < 0 || port > 65535 {
-		r.notUnderstoodJMX(m.at("jmx_port"), "jmx_port")
+		r.notUnderstoodJMX(m.LineOf("jmx_port"), "jmx_port")
 	}
 	j.Port = uint16(port)
 	if !on(m, "enabled", true) {

@@ -10,12 +10,12 @@ func (x *sectionReader) paths() {
 	s, m := x.s, x.m
 	s.keystore = x.string("keystore", "conf/.keystore")
 	s.truststore = x.string("truststore", "conf/.truststore")
-	s.truststoreSet = m.has("truststore")
+	s.truststoreSet = m.Has("truststore")
 	s.keystorePass = x.password("keystore_password")
 	s.truststorePw = x.password("truststore_password")
 	if s.Factory == FactoryPEM {
 		if s.keystorePass != nil {
-			s.block("pem-encrypted-key", m.at("keystore_password"),
+			s.block("pem-encrypted-key", m.LineOf("keystore_password"),
 				"keystore_password makes Cassandra expect an encrypted PEM key, which is not written",
 				"copy the keystore with its key decrypted (`openssl pkey`) and mode 0600, name the copy, remove keystore_password, and restart Cassandra")
 		}
@@ -44,15 +44,15 @@ func (s *Section) blockTrust(code string, line int, message, remedy string) {
 
 // password reads the inline value, or else the first line of the file (6.0, FileBasedSslContextFactory.resolvePassword).
 func (x *sectionReader) password(key string) []byte {
-	if v, ok := x.m.scalar(key); ok {
+	if v, ok := x.m.Scalar(key); ok {
 		if v == "cassandra" {
-			x.s.note(Warning, "default-password", x.m.at(key), "the password of the store is Cassandra's old default, known to everyone",
+			x.s.note(Warning, "default-password", x.m.LineOf(key), "the password of the store is Cassandra's old default, known to everyone",
 				"while Cassandra is stopped, change it in cassandra.yaml and in the files (`keytool -storepasswd`; for a JKS keystore "+
 					"also `-keypasswd`). docs/reference/stores.md has the steps")
 		}
 		return []byte(v)
 	}
-	if x.m.has(key) {
+	if x.m.Has(key) {
 		x.unclear(key)
 		return nil
 	}
@@ -60,7 +60,7 @@ func (x *sectionReader) password(key string) []byte {
 	if file == "" {
 		return nil
 	}
-	line := x.m.at(key + "_file")
+	line := x.m.LineOf(key + "_file")
 	p := x.r.absolute(file)
 	if p == "" {
 		x.s.block("relative-path", line, key+"_file is relative and Cassandra's working directory is not known", x.r.remedyForRelative())

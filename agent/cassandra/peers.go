@@ -9,6 +9,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -36,7 +37,7 @@ func PeerIdentity(leaf *x509.Certificate) string {
 }
 
 // peers adds findings about which peers the internode port accepts.
-func (r *reader) peers(top *mapping) {
+func (r *reader) peers(top *snakeyaml.Mapping) {
 	switch r.inst.InternodeAuthenticator {
 	case mutualTLSInternode:
 		r.peerIdentities(top)
@@ -46,19 +47,19 @@ func (r *reader) peers(top *mapping) {
 }
 
 // peerIdentities blocks the internode store unless the authenticator would accept a certificate of CSM.
-func (r *reader) peerIdentities(top *mapping) {
-	line := top.at("internode_authenticator")
-	_, options, _ := top.class("internode_authenticator")
-	parameters := options.get("parameters")
+func (r *reader) peerIdentities(top *snakeyaml.Mapping) {
+	line := top.LineOf("internode_authenticator")
+	_, options, _ := top.Class("internode_authenticator")
+	parameters := options.Get("parameters")
 	if parameters != nil && parameters.Kind == yaml.SequenceNode && len(parameters.Content) > 0 {
 		parameters = parameters.Content[0]
 	}
-	p := asMapping(parameters)
-	list, listed := p.scalar(trustedPeers)
+	p := snakeyaml.AsMapping(parameters)
+	list, listed := p.Scalar(trustedPeers)
 	// Cassandra splits at commas and compares byte for byte: it trims nothing.
 	trusted := strings.Split(list, ",")
 	if n := slices.IndexFunc(trusted, func(id string) bool { return id != strings.TrimSpace(id) }); n >= 0 {
-		r.add(Finding{Code: "peer-identity-space", Severity: Error, Line: p.at(trustedPeers),
+		r.add(Finding{Code: "peer-identity-space", Severity: Error, Line: p.LineOf(trustedPeers),
 			Message: fmt.Sprintf("Cassandra does not trim the entries of %s, so %.200q matches no node", trustedPeers, trusted[n]),
 			Remedy:  "write the list on one line, with commas and without spaces, and restart Cassandra"})
 	}
@@ -71,7 +72,7 @@ func (r *reader) peerIdentities(top *mapping) {
 	own := cmp.Or(r.o.Identity, anyNodeIdentity)
 	var problem string
 	switch {
-	case strings.TrimPrefix(p.text("validator_class_name", ""), authPackage) != spiffeValidator:
+	case strings.TrimPrefix(p.Text("validator_class_name", ""), authPackage) != spiffeValidator:
 		problem = "validator_class_name is not " + spiffeValidator + ", so the agent cannot tell whether peers accept a certificate of CSM"
 	case !listed:
 		problem = "without " + trustedPeers + " all nodes must share one identity, but CSM gives each node its own: " + own

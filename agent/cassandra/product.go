@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
 // Products that read a file like cassandra.yaml. CSM manages none of them: they reload stores and talk to peers in other ways.
@@ -27,32 +29,32 @@ var relatives = []struct {
 
 // relative recognises a product other than Apache Cassandra, and returns the evidence and its line. product is empty
 // for Cassandra.
-func (r *reader) relative(top *mapping) (product, evidence string, line int) {
+func (r *reader) relative(top *snakeyaml.Mapping) (product, evidence string, line int) {
 	if r.inst.Process.Version != "" {
 		return "", "", 0 // Apache's own jar runs with this file, so a foreign option is a mistake
 	}
 	for _, rel := range relatives {
 		for _, m := range []struct {
-			in      *mapping
+			in      *snakeyaml.Mapping
 			options []string
 		}{
 			{top, rel.options},
-			{asMapping(top.get("server_encryption_options")), rel.tlsOptions},
-			{asMapping(top.get("client_encryption_options")), rel.tlsOptions},
+			{snakeyaml.AsMapping(top.Get("server_encryption_options")), rel.tlsOptions},
+			{snakeyaml.AsMapping(top.Get("client_encryption_options")), rel.tlsOptions},
 		} {
 			for _, option := range m.options {
-				if m.in.has(option) {
-					return rel.product, "the option " + option, m.in.at(option)
+				if m.in.Has(option) {
+					return rel.product, "the option " + option, m.in.LineOf(option)
 				}
 			}
 		}
 	}
 	for _, key := range []string{"authenticator", "authorizer", "role_manager", "endpoint_snitch"} {
-		switch class, _, _ := top.class(key); {
+		switch class, _, _ := top.Class(key); {
 		case strings.HasPrefix(class, "com.datastax.bdp."):
-			return DSE, "the class of " + key, top.at(key)
+			return DSE, "the class of " + key, top.LineOf(key)
 		case strings.HasPrefix(class, "com.scylladb."):
-			return ScyllaDB, "the class of " + key, top.at(key)
+			return ScyllaDB, "the class of " + key, top.LineOf(key)
 		}
 	}
 	if filepath.Base(r.inst.ConfigPath) == "scylla.yaml" {
@@ -68,9 +70,9 @@ func (r *reader) relative(top *mapping) (product, evidence string, line int) {
 }
 
 // rpcOptions are the names of rpc_address, rpc_interface and broadcast_rpc_address in this file. DSE 6 renamed them.
-func (r *reader) rpcOptions(top *mapping) (address, iface, broadcast string) {
+func (r *reader) rpcOptions(top *snakeyaml.Mapping) (address, iface, broadcast string) {
 	name := func(cassandra, dse string) string {
-		if r.inst.Product == DSE && top.has(dse) {
+		if r.inst.Product == DSE && top.Has(dse) {
 			return dse
 		}
 		return cassandra
@@ -82,7 +84,7 @@ func (r *reader) rpcOptions(top *mapping) (address, iface, broadcast string) {
 // storeTypeOption is the option that gives the format of the keystore. DSE has one for each file; the content of a truststore
 // decides its format in any case.
 func (x *sectionReader) storeTypeOption() string {
-	if x.r.inst.Product == DSE && x.m.has("keystore_type") {
+	if x.r.inst.Product == DSE && x.m.Has("keystore_type") {
 		return "keystore_type"
 	}
 	return "store_type"

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -94,7 +95,7 @@ type reader struct {
 }
 
 func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
-	top, err := parseDocument(path, data)
+	top, err := snakeyaml.Parse(path, data)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,10 +103,10 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.inst.Process = findProcess(r.o.Proc, path)
 	r.o.WorkDir = cmp.Or(r.o.WorkDir, r.inst.Process.WorkDir, r.o.LastWorkDir)
 	r.inst.WorkDir = r.o.WorkDir
-	for _, d := range top.duplicates {
+	for _, d := range top.Duplicates {
 		r.doubled(d)
 	}
-	r.inst.ClusterName = top.text("cluster_name", "Test Cluster") // Config.java
+	r.inst.ClusterName = top.Text("cluster_name", "Test Cluster") // Config.java
 	product, evidence, line := r.relative(top)
 	r.inst.Product = product
 	r.inst.JMX = r.jmx(top)
@@ -127,17 +128,17 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 }
 
 // authenticators reads the authenticator classes for clients and peers.
-func (r *reader) authenticators(top *mapping) {
+func (r *reader) authenticators(top *snakeyaml.Mapping) {
 	i := r.inst
-	client, _, _ := top.class("authenticator")
-	peer, _, _ := top.class("internode_authenticator")
+	client, _, _ := top.Class("authenticator")
+	peer, _, _ := top.Class("internode_authenticator")
 	i.Authenticator, i.InternodeAuthenticator = strings.TrimPrefix(client, authPackage), strings.TrimPrefix(peer, authPackage)
 	var ok bool
-	if i.OldProtocols, ok = top.boolean("native_transport_allow_older_protocols", true); !ok {
+	if i.OldProtocols, ok = top.Boolean("native_transport_allow_older_protocols", true); !ok {
 		r.notUnderstood(top, "native_transport_allow_older_protocols", "")
 	}
 	if !i.OldProtocols {
-		r.add(Finding{Code: "cql-newer-only", Severity: Info, Line: top.at("native_transport_allow_older_protocols"),
+		r.add(Finding{Code: "cql-newer-only", Severity: Info, Line: top.LineOf("native_transport_allow_older_protocols"),
 			Message: "CQL protocols before version 5 are refused, so the agent does not read connected clients and ranges; proofs of the port work",
 			Remedy:  "nothing, if you can do without; else set native_transport_allow_older_protocols: true"})
 	}
@@ -146,9 +147,9 @@ func (r *reader) authenticators(top *mapping) {
 const authPackage = "org.apache.cassandra.auth."
 
 // doubled reports a duplicate key. Cassandra accepts duplicates, so the finding blocks nothing.
-func (r *reader) doubled(d doubled) {
-	r.add(Finding{Code: "duplicate-key", Severity: Warning, Line: d.line,
-		Message: fmt.Sprintf("the key %s stands in line %d and again in line %d: Cassandra takes the last", d.key, d.first, d.line),
+func (r *reader) doubled(d snakeyaml.Duplicate) {
+	r.add(Finding{Code: "duplicate-key", Severity: Warning, Line: d.Line,
+		Message: fmt.Sprintf("the key %s stands in line %d and again in line %d: Cassandra takes the last", d.Key, d.First, d.Line),
 		Remedy:  "remove the line that is not meant"})
 }
 

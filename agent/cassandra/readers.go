@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
 // Properties of the JVM's default TLS context, which JMX uses.
@@ -21,7 +23,7 @@ const (
 const maxReaders = 8
 
 // readers finds what else loads the node's stores. A reload reaches only the two TLS sections of cassandra.yaml.
-func (r *reader) readers(top *mapping) {
+func (r *reader) readers(top *snakeyaml.Mapping) {
 	args := commandLine(r.processDir())
 	r.jmxStores(top, args)
 	before := len(r.inst.Findings)
@@ -44,7 +46,7 @@ func (r *reader) readers(top *mapping) {
 }
 
 // jmxStores notes which of the node's files JMX over TLS uses. Package readiness judges them.
-func (r *reader) jmxStores(top *mapping, args []string) {
+func (r *reader) jmxStores(top *snakeyaml.Mapping, args []string) {
 	j := &r.inst.JMX
 	if !j.TLS || j.Port == 0 {
 		return
@@ -55,8 +57,8 @@ func (r *reader) jmxStores(top *mapping, args []string) {
 		lines := strings.Split(string(data), "\n")
 		keystore, truststore = lastValue(lines, keyStoreProperty), lastValue(lines, trustStoreProperty)
 	}
-	if m := asMapping(asMapping(top.get("jmx_server_options")).get("jmx_encryption_options")); m != nil && !j.agent {
-		keystore, truststore = m.text("keystore", ""), m.text("truststore", "")
+	if m := snakeyaml.AsMapping(snakeyaml.AsMapping(top.Get("jmx_server_options")).Get("jmx_encryption_options")); m != nil && !j.agent {
+		keystore, truststore = m.Text("keystore", ""), m.Text("truststore", "")
 	}
 	if s := r.storeWith(keystore); s != nil {
 		j.keystoreOf = s.Name
@@ -67,17 +69,17 @@ func (r *reader) jmxStores(top *mapping, args []string) {
 }
 
 // otherSections looks at the rest of cassandra.yaml, such as the parameters of an authenticator.
-func (r *reader) otherSections(top *mapping, report func(s *Store, who, program string)) {
-	for _, key := range top.order {
+func (r *reader) otherSections(top *snakeyaml.Mapping, report func(s *Store, who, program string)) {
+	for _, key := range top.Keys {
 		if key == "server_encryption_options" || key == "client_encryption_options" || key == "jmx_server_options" {
 			continue
 		}
-		if on, _ := asMapping(top.get(key)).boolean("enabled", true); !on {
+		if on, _ := snakeyaml.AsMapping(top.Get(key)).Boolean("enabled", true); !on {
 			continue
 		}
-		s := r.storeBelow(top.get(key))
+		s := r.storeBelow(top.Get(key))
 		if s != nil && key == "transparent_data_encryption_options" {
-			r.block(s, "store-holds-data-keys", top.at(key),
+			r.block(s, "store-holds-data-keys", top.LineOf(key),
 				key+" keeps its keys in a file of store "+s.Name+", and a new certificate would replace that file",
 				"copy the file, name the copy in "+key+", and restart Cassandra")
 			continue
@@ -135,7 +137,7 @@ func (r *reader) storeBelow(n *yaml.Node) *Store {
 	if n == nil {
 		return nil
 	}
-	if v := deref(n); v != nil && v.Kind == yaml.ScalarNode {
+	if v := snakeyaml.Deref(n); v != nil && v.Kind == yaml.ScalarNode {
 		return r.storeWith(v.Value)
 	}
 	for _, c := range n.Content {

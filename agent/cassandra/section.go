@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
@@ -23,7 +24,7 @@ var (
 
 // section reads server_encryption_options or client_encryption_options as Cassandra computes it. Findings about a store
 // stay in the section until stores assigns them to one.
-func (r *reader) section(top *mapping, server bool) {
+func (r *reader) section(top *snakeyaml.Mapping, server bool) {
 	key, s := "client_encryption_options", &r.inst.Client
 	if server {
 		key, s = "server_encryption_options", &r.inst.Internode
@@ -32,21 +33,21 @@ func (r *reader) section(top *mapping, server bool) {
 	if server {
 		s.Mode = "none"
 	}
-	s.server, s.Line = server, top.at(key)
-	if top.empty(key) {
+	s.server, s.Line = server, top.LineOf(key)
+	if top.Empty(key) {
 		s.Present = true
 		r.unknownSection(s, "empty-option", key+" has no options below it, which Cassandra refuses",
 			"write the options indented below it, or comment it out")
 		return
 	}
-	if !top.has(key) {
+	if !top.Has(key) {
 		s.Line = 0
 		s.keystore, s.truststore, s.format = "conf/.keystore", "conf/.truststore", keystore.JKS
 		s.Optional = r.implicitOptional(s)
 		return
 	}
 	s.Present = true
-	m := asMapping(top.get(key))
+	m := snakeyaml.AsMapping(top.Get(key))
 	if m == nil {
 		r.unknownSection(s, "not-understood", key+" is not a mapping of options, which Cassandra refuses",
 			"write the options indented below it")
@@ -65,7 +66,7 @@ func (r *reader) unknownSection(s *Section, code, message, remedy string) {
 type sectionReader struct {
 	r      *reader
 	s      *Section
-	m      *mapping
+	m      *snakeyaml.Mapping
 	server bool
 }
 
@@ -78,30 +79,30 @@ func (s *Section) note(sev Severity, code string, line int, message, remedy stri
 }
 
 func (x *sectionReader) unclear(key string) {
-	x.s.block("not-understood", x.m.at(key), "the value of "+key+" is not understood",
+	x.s.block("not-understood", x.m.LineOf(key), "the value of "+key+" is not understood",
 		"write it as Cassandra's documentation does, or report the line")
 }
 
 func (x *sectionReader) boolean(key string, absent bool) bool {
-	v, ok := x.m.boolean(key, absent)
-	if !ok && !x.m.empty(key) {
-		x.s.block("not-understood", x.m.at(key), key+" is neither true nor false, which Cassandra refuses", "write true or false")
+	v, ok := x.m.Boolean(key, absent)
+	if !ok && !x.m.Empty(key) {
+		x.s.block("not-understood", x.m.LineOf(key), key+" is neither true nor false, which Cassandra refuses", "write true or false")
 	}
 	return v
 }
 
 // policy reads a boolean that decides whether the section is on. An invalid value marks the section as Unknown.
 func (x *sectionReader) policy(key string) bool {
-	v, ok := x.m.boolean(key, false)
+	v, ok := x.m.Boolean(key, false)
 	x.s.Unknown = x.s.Unknown || !ok
 	return x.boolean(key, v)
 }
 
 func (x *sectionReader) string(key, absent string) string {
-	if v, ok := x.m.scalar(key); ok {
+	if v, ok := x.m.Scalar(key); ok {
 		return v
 	}
-	if x.m.has(key) {
+	if x.m.Has(key) {
 		x.unclear(key)
 	}
 	return absent
@@ -109,16 +110,16 @@ func (x *sectionReader) string(key, absent string) string {
 
 func (x *sectionReader) read() {
 	s, m := x.s, x.m
-	for _, d := range m.duplicates {
+	for _, d := range m.Duplicates {
 		x.r.doubled(d)
 	}
-	for _, k := range m.order {
+	for _, k := range m.Keys {
 		switch {
 		case !slices.Contains(bothOptions, k) && !(x.server && slices.Contains(serverOptions, k)):
-			s.block("unknown-option", m.at(k), "the option "+k+" is not known",
+			s.block("unknown-option", m.LineOf(k), "the option "+k+" is not known",
 				"correct its spelling or remove it; if Cassandra runs with it, keep it and report it: it belongs to a newer release")
-		case m.empty(k) && slices.Contains(valued, k):
-			s.block("empty-option", m.at(k), k+" has no value, which Cassandra refuses", "write a value, or remove the line")
+		case m.Empty(k) && slices.Contains(valued, k):
+			s.block("empty-option", m.LineOf(k), k+" has no value, which Cassandra refuses", "write a value, or remove the line")
 		}
 	}
 	x.enabled()
@@ -134,7 +135,7 @@ func (x *sectionReader) read() {
 func (x *sectionReader) protocols() {
 	s := x.s
 	var ok bool
-	if s.Protocols, ok = x.m.list("accepted_protocols"); !ok {
+	if s.Protocols, ok = x.m.List("accepted_protocols"); !ok {
 		x.unclear("accepted_protocols")
 	}
 	one := x.string("protocol", "TLS")
@@ -166,7 +167,7 @@ func (x *sectionReader) clientAuth() {
 	if r, known := release.Parse(x.r.inst.Process.Version); known && r.Major >= 6 {
 		severity = Error
 	}
-	s.note(severity, "client-auth-spelling", x.m.at(key), "Cassandra 6.0 does not start with "+key+": "+v, "write "+key+": "+s.ClientAuth)
+	s.note(severity, "client-auth-spelling", x.m.LineOf(key), "Cassandra 6.0 does not start with "+key+": "+v, "write "+key+": "+s.ClientAuth)
 }
 
 // enabled reads whether the section is on.
@@ -178,25 +179,25 @@ func (x *sectionReader) enabled() {
 	}
 	s.Mode = x.string("internode_encryption", "none")
 	if !slices.Contains([]string{"none", "dc", "rack", "all"}, s.Mode) {
-		if !x.m.empty("internode_encryption") {
-			s.block("not-understood", x.m.at("internode_encryption"),
+		if !x.m.Empty("internode_encryption") {
+			s.block("not-understood", x.m.LineOf("internode_encryption"),
 				"internode_encryption has none of the values that Cassandra takes", "write none, dc, rack or all, in small letters")
 		}
 		s.Mode, s.Unknown = "none", true
 	}
-	s.Unknown = s.Unknown || x.m.empty("internode_encryption")
+	s.Unknown = s.Unknown || x.m.Empty("internode_encryption")
 	s.Enabled = s.Mode != "none"
 	for _, k := range []string{"enable_legacy_ssl_storage_port", "legacy_ssl_storage_port_enabled"} {
 		if x.boolean(k, false) {
-			s.note(Warning, "legacy-port", x.m.at(k),
+			s.note(Warning, "legacy-port", x.m.LineOf(k),
 				"the legacy TLS port for releases before 4.0 is open as well; before 4.1.4 it keeps an old certificate after a reload",
 				"close it once no 3.x node is left")
 		}
 	}
 	for _, k := range []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"} {
 		// The same value as for incoming links names the same file, as rings with MutualTlsInternodeAuthenticator often do.
-		if x.m.has(k) && x.m.text(k, "") != x.m.text(strings.TrimPrefix(k, "outbound_"), "") {
-			s.block("outbound-keystore", x.m.at(k),
+		if x.m.Has(k) && x.m.Text(k, "") != x.m.Text(strings.TrimPrefix(k, "outbound_"), "") {
+			s.block("outbound-keystore", x.m.LineOf(k),
 				"a keystore of its own is used for outgoing links; what a node presents there cannot be probed",
 				"if the certificate in keystore has serverAuth and clientAuth and peers accept it, give outbound_keystore and its password "+
 					"the values of keystore and restart Cassandra; otherwise keep managing this pair by hand")
@@ -212,7 +213,7 @@ func (x *sectionReader) enabled() {
 func (x *sectionReader) computeOptional() {
 	s := x.s
 	switch {
-	case x.m.has("optional") || x.m.empty("optional"):
+	case x.m.Has("optional") || x.m.Empty("optional"):
 		s.Optional = x.policy("optional")
 		s.Fallback = x.server && s.Enabled && s.Optional
 	case x.server && x.boolean("enabled", false):

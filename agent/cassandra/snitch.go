@@ -6,14 +6,16 @@ import (
 	"net/netip"
 	"path/filepath"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
 // publicBySnitch names the class that sets the broadcast address to the host's public one, whatever cassandra.yaml says; empty when
 // none does. It is Ec2MultiRegionSnitch, and addresses_config in 6.0.
-func publicBySnitch(top *mapping) string {
+func publicBySnitch(top *snakeyaml.Mapping) string {
 	for key, class := range map[string]string{"endpoint_snitch": "Ec2MultiRegionSnitch",
 		"addresses_config": "Ec2MultiRegionAddressConfig"} {
-		if lastPart(top.text(key, "")) == class {
+		if lastPart(top.Text(key, "")) == class {
 			return class
 		}
 	}
@@ -21,28 +23,28 @@ func publicBySnitch(top *mapping) string {
 }
 
 // broadcastUnset returns the broadcast address if cassandra.yaml sets none. The result is invalid if it is unknown.
-func (r *reader) broadcastUnset(top *mapping) netip.Addr {
+func (r *reader) broadcastUnset(top *snakeyaml.Mapping) netip.Addr {
 	class := publicBySnitch(top)
 	if class == "" {
 		return r.inst.Listen
 	}
 	r.add(Finding{Code: "broadcast-by-snitch", Severity: Warning,
-		Line: max(top.at("endpoint_snitch"), top.at("addresses_config")), Blocks: verifiesNames(top),
+		Line: max(top.LineOf("endpoint_snitch"), top.LineOf("addresses_config")), Blocks: verifiesNames(top),
 		Message: class + " tells peers the host's public address, which cassandra.yaml does not name: a certificate would lack it",
 		Remedy:  "write broadcast_address with that address into cassandra.yaml; it needs no restart, as Cassandra uses it already"})
 	return netip.Addr{}
 }
 
 // verifiesNames reports whether peers refuse a certificate that lacks the address they dial.
-func verifiesNames(top *mapping) bool {
-	on, _ := asMapping(top.get("server_encryption_options")).boolean("require_endpoint_verification", false)
+func verifiesNames(top *snakeyaml.Mapping) bool {
+	on, _ := snakeyaml.AsMapping(top.Get("server_encryption_options")).Boolean("require_endpoint_verification", false)
 	return on
 }
 
 // snitch reads the data centre and rack for the simple snitch, GossipingPropertyFileSnitch and their 6.0 successors.
-func (r *reader) snitch(top *mapping) {
+func (r *reader) snitch(top *snakeyaml.Mapping) {
 	i := r.inst
-	i.Snitch = lastPart(top.text("endpoint_snitch", top.text("initial_location_provider", "")))
+	i.Snitch = lastPart(top.Text("endpoint_snitch", top.Text("initial_location_provider", "")))
 	switch i.Snitch {
 	case "SimpleSnitch", "SimpleLocationProvider":
 		i.Datacenter, i.Rack = "datacenter1", "rack1"
@@ -54,7 +56,7 @@ func (r *reader) snitch(top *mapping) {
 	path := filepath.Join(r.dir, "cassandra-rackdc.properties")
 	data, err := readBounded(path)
 	if err != nil {
-		r.add(Finding{Code: "no-rackdc", Severity: Info, Line: top.at("endpoint_snitch"),
+		r.add(Finding{Code: "no-rackdc", Severity: Info, Line: top.LineOf("endpoint_snitch"),
 			Message: "datacenter and rack are not known: " + clip(err.Error(), 1000),
 			Remedy:  "put cassandra-rackdc.properties beside cassandra.yaml, readable by the agent"})
 		return

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
@@ -26,7 +27,7 @@ type tlsSettings struct {
 }
 
 // suites chooses the kind of key for each store, and blocks a store whose ports the agent could not verify with that key.
-func (r *reader) suites(top *mapping) {
+func (r *reader) suites(top *snakeyaml.Mapping) {
 	for _, s := range r.inst.Stores {
 		var all []tlsSettings
 		for _, section := range s.sections {
@@ -58,14 +59,14 @@ func (r *reader) suites(top *mapping) {
 
 // readTLSSettings follows EncryptionOptions.acceptedProtocols: `protocol` is added to `accepted_protocols`, and "TLS" stands
 // for the defaults of the JVM.
-func readTLSSettings(top *mapping, s *Section) tlsSettings {
+func readTLSSettings(top *snakeyaml.Mapping, s *Section) tlsSettings {
 	t := tlsSettings{section: "client_encryption_options", line: s.Line}
 	if s.server {
 		t.section = "server_encryption_options"
 	}
-	m := asMapping(top.get(t.section))
-	protocols, _ := m.list("accepted_protocols")
-	if p, ok := m.scalar("protocol"); ok {
+	m := snakeyaml.AsMapping(top.Get(t.section))
+	protocols, _ := m.List("accepted_protocols")
+	if p, ok := m.Scalar("protocol"); ok {
 		protocols = append(protocols, p)
 	}
 	accepts := func(version string) bool {
@@ -74,8 +75,8 @@ func readTLSSettings(top *mapping, s *Section) tlsSettings {
 		})
 	}
 	t.tls12, t.tls13 = accepts("TLSv1.2"), accepts("TLSv1.3")
-	if t.suites, _ = m.list("cipher_suites"); len(t.suites) > 0 {
-		t.line = m.at("cipher_suites")
+	if t.suites, _ = m.List("cipher_suites"); len(t.suites) > 0 {
+		t.line = m.LineOf("cipher_suites")
 	}
 	return t
 }

@@ -3,10 +3,12 @@ package cassandra
 import (
 	"fmt"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
 // weak reports settings that Cassandra accepts and an auditor does not.
-func (r *reader) weak(top *mapping) {
+func (r *reader) weak(top *snakeyaml.Mapping) {
 	i := r.inst
 	server, client := &i.Internode, &i.Client
 	say := func(sev Severity, code string, line int, message, remedy string) {
@@ -58,23 +60,23 @@ func (r *reader) weak(top *mapping) {
 		say(Warning, "client-endpoint-verification", client.Line, "each CQL client's certificate must carry its own source address",
 			"turn require_endpoint_verification off in client_encryption_options, unless that is meant")
 	}
-	if p, ok := top.scalar("native_transport_port_ssl"); ok {
-		say(Warning, "native-port-ssl", top.at("native_transport_port_ssl"),
+	if p, ok := top.Scalar("native_transport_port_ssl"); ok {
+		say(Warning, "native-port-ssl", top.LineOf("native_transport_port_ssl"),
 			fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p),
 			"set optional: true in client_encryption_options, move TLS clients to native_transport_port, and remove this option")
 	}
 }
 
-func (r *reader) ciphers(top *mapping, name string) {
-	m := asMapping(top.get(name))
-	list, ok := m.list("cipher_suites")
+func (r *reader) ciphers(top *snakeyaml.Mapping, name string) {
+	m := snakeyaml.AsMapping(top.Get(name))
+	list, ok := m.List("cipher_suites")
 	if m == nil || !ok {
 		return
 	}
 	for _, c := range list {
 		for _, bad := range []string{"_NULL_", "_RC4_", "_3DES_", "_DES_", "_anon_", "_EXPORT_", "TLS_RSA_", "_MD5"} {
 			if strings.Contains(c, bad) {
-				r.add(Finding{Code: "weak-cipher", Severity: Error, Line: m.at("cipher_suites"),
+				r.add(Finding{Code: "weak-cipher", Severity: Error, Line: m.LineOf("cipher_suites"),
 					Message: name + " accepts the cipher suite " + c,
 					Remedy:  "once all peers and clients accept suites with ECDHE and GCM or CHACHA20, keep only those and restart node by node"})
 				break

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 )
 
 func TestTheDiskDecidesNotTheJournal(t *testing.T) {
@@ -71,7 +73,7 @@ func TestProofsFollowEachPollAndThenAHour(t *testing.T) {
 func TestAReplacedFileIsAlwaysNewerByTwoSeconds(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	for _, previous := range []time.Time{now.Add(-time.Hour), now, now.Add(time.Hour)} {
-		if got := fresh(now, previous); got.Before(now) || got.Sub(previous) < 2*time.Second {
+		if got := storefs.NextModTime(now, previous); got.Before(now) || got.Sub(previous) < 2*time.Second {
 			t.Errorf("fresh(%v) = %v", previous, got)
 		}
 	}

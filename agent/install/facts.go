@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -16,7 +17,7 @@ import (
 
 func (i *Installer) folder(site Site) folder {
 	return folder{dir: filepath.Join(i.o.StateDir, site.Store.Name),
-		d: disk{gate: func(do, path string) error { return i.o.Before(Op{Do: do, Path: path}) }}}
+		d: storefs.Disk{Gate: func(do, path string) error { return i.o.Before(Op{Do: do, Path: path}) }}}
 }
 
 // Record returns the path of the store's record. `csm-agent release` may change that file while the agent runs.
@@ -40,11 +41,11 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	folder := i.folder(site)
 	t := &transaction{i: i, site: site, f: folder}
 	disk, openErr := t.open()
-	if disk.keystore.exists {
-		f.KeystoreSha256 = unhex(disk.keystore.sum)
+	if disk.keystore.Exists {
+		f.KeystoreSha256 = unhex(disk.keystore.Sum)
 	}
-	if disk.truststore.exists {
-		f.TruststoreSha256 = unhex(disk.truststore.sum)
+	if disk.truststore.Exists {
+		f.TruststoreSha256 = unhex(disk.truststore.Sum)
 	}
 	if disk.key != nil && disk.key.Leaf() != nil {
 		l := disk.leaf()
@@ -93,11 +94,11 @@ func stateOf(r *record, j *journal, disk pair) (agentv1.InstallState, uint64, st
 		return agentv1.InstallState_INSTALL_STATE_MOVING, generationOf(r), ""
 	case r != nil && r.Contested:
 		return agentv1.InstallState_INSTALL_STATE_CONTESTED, r.Generation, r.Detail
-	case r != nil && r.current().same(disk.snapshot(0)) && disk.keystore.exists:
+	case r != nil && r.current().same(disk.snapshot(0)) && disk.keystore.Exists:
 		return r.State, r.Generation, r.Detail
 	case r != nil && len(r.History) > 0 && !r.Theirs:
 		return agentv1.InstallState_INSTALL_STATE_FAILED, r.Generation, "store-changed: the files are not as CSM left them"
-	case disk.keystore.exists || disk.truststore.exists:
+	case disk.keystore.Exists || disk.truststore.Exists:
 		return agentv1.InstallState_INSTALL_STATE_FOREIGN, 0, ""
 	}
 	return agentv1.InstallState_INSTALL_STATE_ABSENT, 0, ""

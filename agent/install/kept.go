@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -49,16 +50,16 @@ func (f folder) originalData(o *original) ([]byte, error) {
 		return nil, fault.New(fault.Refused, "kept-missing", "%s is missing", path).
 			Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
 	}
-	x, err := read(path)
+	x, err := storefs.Read(path)
 	switch {
 	case err != nil:
 		return nil, fault.Wrap(err, fault.Refused, "kept-unreadable", "%s", path).
 			Do("give the agent's user read access to its state folder")
-	case x.sum != o.Keystore:
+	case x.Sum != o.Keystore:
 		return nil, fault.New(fault.Refused, "kept-changed", "%s was changed after it was stored", path).
 			Do("restore the file from a backup of the state folder, or let this node keep the certificate of CSM")
 	}
-	return x.data, nil
+	return x.Data, nil
 }
 
 // takesOver reports whether this install replaces another CA's leaf with ours.
@@ -74,21 +75,21 @@ func (t *transaction) keepOriginal() error {
 		return nil
 	}
 	l := t.old.key.Leaf()
-	o := &original{Format: format, Dir: "original-" + t.old.keystore.sum[:24], Keystore: t.old.keystore.sum,
+	o := &original{Format: format, Dir: "original-" + t.old.keystore.Sum[:24], Keystore: t.old.keystore.Sum,
 		Leaf: anchorID(l), NotBefore: l.NotBefore, NotAfter: l.NotAfter, Since: t.i.o.Clock.Now()}
 	if have, err := t.f.original(); err == nil && have != nil && have.Keystore == o.Keystore {
 		if _, err := t.f.originalData(have); err == nil {
 			return nil
 		}
 	}
-	if len(t.old.keystore.data) > keystore.MaxSize {
+	if len(t.old.keystore.Data) > keystore.MaxSize {
 		return fault.New(fault.Refused, "kept-too-large",
 			"the current keystore is larger than %d bytes, so the agent cannot keep a copy for a rollback", keystore.MaxSize).
 			Do("take out of it what Cassandra does not need")
 	}
-	err := t.f.d.replace(t.f.path(filepath.Join(o.Dir, "keystore")), t.old.keystore.data)
+	err := t.f.d.Replace(t.f.path(filepath.Join(o.Dir, "keystore")), t.old.keystore.Data)
 	if err == nil {
-		err = t.f.d.syncFolder(t.f.dir)
+		err = t.f.d.SyncFolder(t.f.dir)
 	}
 	if err == nil {
 		err = t.f.save("original.json", o)
@@ -106,7 +107,7 @@ func (f folder) dropOriginals(but string) error {
 		if filepath.Base(d) == but {
 			continue
 		}
-		if err := f.d.removeAll(d); err != nil {
+		if err := f.d.RemoveAll(d); err != nil {
 			return err
 		}
 	}
@@ -117,15 +118,15 @@ func (f folder) dropOriginals(but string) error {
 func (p Plan) givesBack() bool { return p.GiveBack != [32]byte{} }
 
 // returning loads the saved keystore for this move. It must hold the requested leaf, with enough lifetime left.
-func (t *transaction) returning() (file, *keystore.KeyStore, error) {
-	refuse := func(reason, format string, args ...any) (file, *keystore.KeyStore, error) {
-		return file{}, nil, fault.New(fault.Refused, reason, format, args...).
+func (t *transaction) returning() (storefs.File, *keystore.KeyStore, error) {
+	refuse := func(reason, format string, args ...any) (storefs.File, *keystore.KeyStore, error) {
+		return storefs.File{}, nil, fault.New(fault.Refused, reason, format, args...).
 			Do("this node keeps the certificate of CSM: name it with --except when you roll the rotation back")
 	}
 	o, err := t.f.original()
 	switch {
 	case err != nil:
-		return file{}, nil, err
+		return storefs.File{}, nil, err
 	case o == nil:
 		return refuse("kept-missing", "nothing is kept of the certificate that store %s had before it was taken over", t.site.Store.Name)
 	case o.Leaf != hex.EncodeToString(t.plan.GiveBack[:]):
@@ -136,7 +137,7 @@ func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 	}
 	data, err := t.f.originalData(o)
 	if err != nil {
-		return file{}, nil, err
+		return storefs.File{}, nil, err
 	}
 	key, err := keystore.DecodeKeyStore(t.site.Store.Format, data, t.site.Store.KeystorePassword)
 	if err != nil {
@@ -148,7 +149,7 @@ func (t *transaction) returning() (file, *keystore.KeyStore, error) {
 		return refuse("kept-changed", "the kept keystore holds another certificate than %.12s", o.Leaf)
 	}
 	f := t.new.keystore
-	f.data = data
+	f.Data = data
 	return t.inherit(f, t.site.Store.KeystorePath, 0o600), key, nil
 }
 
@@ -187,10 +188,10 @@ func (i *Installer) Forget(_ context.Context, site Site, leaf [32]byte) error {
 	if err := t.f.dropOriginals(""); err != nil {
 		return unwritable(err, t.f.path("original.json"))
 	}
-	if err := t.f.d.remove(t.f.path("original.json")); err != nil {
+	if err := t.f.d.Remove(t.f.path("original.json")); err != nil {
 		return unwritable(err, t.f.path("original.json"))
 	}
-	return unwritableOrNil(t.f.d.syncFolder(t.f.dir), t.f.dir)
+	return unwritableOrNil(t.f.d.SyncFolder(t.f.dir), t.f.dir)
 }
 
 // keptFacts adds the saved leaf to the facts, unless its file is missing, changed or unreadable.

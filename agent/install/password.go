@@ -31,13 +31,13 @@ func (s *staleProcess) is(p cassandra.Process) bool {
 // An absent file and a truststore that Cassandra does not load are no failure.
 func (t *transaction) loadFailure(p pair, counts func(error) bool) (path string, err error) {
 	s := t.site.Store
-	if p.keystore.exists && p.key == nil {
-		if _, err := keystore.DecodeKeyStore(s.Format, p.keystore.data, s.KeystorePassword); err != nil && counts(err) {
+	if p.keystore.Exists && p.key == nil {
+		if _, err := keystore.DecodeKeyStore(s.Format, p.keystore.Data, s.KeystorePassword); err != nil && counts(err) {
 			return s.KeystorePath, err
 		}
 	}
-	if p.truststore.exists && len(p.anchors) == 0 && !s.TrustUnused {
-		if _, err := keystore.DecodeTrustStore(s.Format, p.truststore.data, s.TruststorePassword); err != nil && counts(err) {
+	if p.truststore.Exists && len(p.anchors) == 0 && !s.TrustUnused {
+		if _, err := keystore.DecodeTrustStore(s.Format, p.truststore.Data, s.TruststorePassword); err != nil && counts(err) {
 			return s.TruststorePath, err
 		}
 	}
@@ -99,16 +99,16 @@ func (t *transaction) reencoded(r *record, disk, saved pair) bool {
 // acceptReencoded records the files on disk as CSM's own. Older copies go, because they no longer open.
 func (t *transaction) acceptReencoded(disk pair) error {
 	s := disk.snapshot(t.rec.Generation)
-	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {
+	if err := t.f.keep(&s, disk.keystore.Data, disk.truststore.Data); err != nil {
 		return unwritable(err, t.f.path("generations"))
 	}
 	r, previous := *t.rec, t.rec.current()
 	stale := &staleProcess{PID: t.site.Instance.Process.PID}
 	if s.Keystore != previous.Keystore {
-		stale.Changed = disk.keystore.mtime
+		stale.Changed = disk.keystore.ModTime
 	}
-	if s.Truststore != previous.Truststore && !t.site.Store.TrustUnused && disk.truststore.mtime.After(stale.Changed) {
-		stale.Changed = disk.truststore.mtime
+	if s.Truststore != previous.Truststore && !t.site.Store.TrustUnused && disk.truststore.ModTime.After(stale.Changed) {
+		stale.Changed = disk.truststore.ModTime
 	}
 	r.History, r.Restoring, r.Stale = []snapshot{s}, nil, nil
 	if stale.is(t.site.Instance.Process) {

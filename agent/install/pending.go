@@ -40,7 +40,7 @@ func (i *Installer) PendingKey(site Site, generation uint64, k algorithm.Key) (c
 	if data, err = certificate.EncodeKeyPEM(key); err != nil {
 		return nil, err
 	}
-	if err := f.d.replace(path, data); err != nil {
+	if err := f.d.Replace(path, data); err != nil {
 		return nil, unwritable(err, path)
 	}
 	return key, nil
@@ -62,7 +62,7 @@ func (f folder) dropPending(r *record, proved bool) {
 	files, _ := filepath.Glob(f.path("pending-*.pem"))
 	for _, p := range files {
 		if proved && p <= f.pending(r.Generation) {
-			f.d.remove(p)
+			f.d.Remove(p)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -29,19 +30,19 @@ func (t *transaction) open() (pair, error) {
 	var p pair
 	var err error
 	s := t.site.Store
-	if p.keystore, err = read(s.KeystorePath); err == nil {
-		p.truststore, err = read(s.TruststorePath)
+	if p.keystore, err = storefs.Read(s.KeystorePath); err == nil {
+		p.truststore, err = storefs.Read(s.TruststorePath)
 	}
 	if err != nil {
 		return p, fault.Wrap(err, fault.Unavailable, "store-unreadable", "the store cannot be read").
 			Do("give the agent's user read access to %s", filepath.Dir(s.KeystorePath))
 	}
 	var first error
-	if p.keystore.exists {
-		p.key, first = keystore.DecodeKeyStore(s.Format, p.keystore.data, s.KeystorePassword)
+	if p.keystore.Exists {
+		p.key, first = keystore.DecodeKeyStore(s.Format, p.keystore.Data, s.KeystorePassword)
 	}
-	if p.truststore.exists {
-		p.anchors, err = keystore.DecodeTrustStore(s.Format, p.truststore.data, s.TruststorePassword)
+	if p.truststore.Exists {
+		p.anchors, err = keystore.DecodeTrustStore(s.Format, p.truststore.Data, s.TruststorePassword)
 		if first == nil && !s.TrustUnused { // the next move rewrites a truststore that Cassandra does not load
 			first = err
 		}
@@ -138,8 +139,8 @@ func (t *transaction) preflightNew(context.Context) error {
 	}
 	t.new = pair{keystore: t.old.keystore, truststore: t.old.truststore, key: t.old.key, anchors: anchors}
 	var err error
-	if grows+shrinks > 0 || !t.old.truststore.exists {
-		if t.new.truststore.data, err = t.encodeTrust(anchors, t.old.truststore); err != nil {
+	if grows+shrinks > 0 || !t.old.truststore.Exists {
+		if t.new.truststore.Data, err = t.encodeTrust(anchors, t.old.truststore); err != nil {
 			return err
 		}
 		t.new.truststore = t.inherit(t.new.truststore, s.TruststorePath, 0o644)
@@ -148,11 +149,11 @@ func (t *transaction) preflightNew(context.Context) error {
 		}
 	}
 	if p.Key != nil {
-		if t.new.keystore.data, err = keystore.EncodeKeyStore(s.Format, p.Key, p.Chain, s.KeystorePassword); err != nil {
+		if t.new.keystore.Data, err = keystore.EncodeKeyStore(s.Format, p.Key, p.Chain, s.KeystorePassword); err != nil {
 			return err
 		}
 		t.new.keystore = t.inherit(t.new.keystore, s.KeystorePath, 0o600)
-		if t.new.key, err = keystore.DecodeKeyStore(s.Format, t.new.keystore.data, s.KeystorePassword); err != nil {
+		if t.new.key, err = keystore.DecodeKeyStore(s.Format, t.new.keystore.Data, s.KeystorePassword); err != nil {
 			return err
 		}
 	}
@@ -205,15 +206,15 @@ func fatal(which string, problems []keystore.Problem) error {
 	return nil
 }
 
-func (t *transaction) inherit(f file, path string, mode fs.FileMode) file {
-	f.sum = hash(f.data)
-	if !f.exists {
-		uid, gid := folderOwner(filepath.Dir(path))
-		f.meta = meta{Mode: mode, UID: uid, GID: gid}
+func (t *transaction) inherit(f storefs.File, path string, mode fs.FileMode) storefs.File {
+	f.Sum = storefs.Hash(f.Data)
+	if !f.Exists {
+		uid, gid := storefs.FolderOwner(filepath.Dir(path))
+		f.Meta = storefs.Meta{Mode: mode, UID: uid, GID: gid}
 	}
-	f.exists = true
+	f.Exists = true
 	if mode == 0o600 {
-		f.meta.Mode &^= 0o007 // other users must not read a private key, whatever the old mode was
+		f.Meta.Mode &^= 0o007 // other users must not read a private key, whatever the old mode was
 	}
 	return f
 }
@@ -263,7 +264,7 @@ func union(a, b certificate.Names) (certificate.Names, error) {
 
 // oldBroken says why the pair in place could not be put back; nil when it could, or when there is none.
 func (t *transaction) oldBroken() error {
-	if !t.old.keystore.exists {
+	if !t.old.keystore.Exists {
 		return nil
 	}
 	if _, err := t.open(); err != nil {
@@ -293,7 +294,7 @@ func (t *transaction) preflightOld(ctx context.Context) error {
 // baseline probes each port to learn what it serves and that it accepts our current certificate. The handshake also
 // makes Cassandra cache its current TLS context, which it keeps if the new one fails to load.
 func (t *transaction) baseline(ctx context.Context) error {
-	if !t.running || !t.old.keystore.exists {
+	if !t.running || !t.old.keystore.Exists {
 		return nil
 	}
 	for _, port := range t.ports() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -56,7 +57,7 @@ func (i *Installer) Recover(ctx context.Context, site Site) (*Outcome, error) {
 	}
 	t.plan = Plan{Site: site, Claim: t.j.Claim, Generation: t.j.Generation}
 	disk, _ := t.open()
-	c := decide(t.j, t.rec, disk.keystore.sum, disk.truststore.sum)
+	c := decide(t.j, t.rec, disk.keystore.Sum, disk.truststore.Sum)
 	i.o.Logger.Info("finishing an interrupted install", "store", site.Store.Name, "course", string(c), "begun", t.j.Begun)
 	if c == settled {
 		t.exempt = true
@@ -100,7 +101,7 @@ func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bo
 	case forth:
 		t.changed = 1
 		t.running = t.running && normal // a node that is still starting proves nothing; the files are good, later proofs follow
-		if t.running && t.old.keystore.exists {
+		if t.running && t.old.keystore.Exists {
 			switch err := t.within(ctx, HoldGrace, t.resumeForth); {
 			case t.pending(err, t.i.o.Clock.Now()):
 				t.running = false // nothing is proved yet, and later proofs follow
@@ -132,7 +133,7 @@ func (t *transaction) resume(ctx context.Context, c course, disk pair, normal bo
 
 // servedIsOld reports whether Cassandra serves only the old leaf, so that there is nothing to undo.
 func (t *transaction) servedIsOld(ctx context.Context) bool {
-	if !t.running || !t.old.keystore.exists {
+	if !t.running || !t.old.keystore.Exists {
 		return true
 	}
 	t.step = StepProve
@@ -165,18 +166,18 @@ func (t *transaction) resumeForth(ctx context.Context) error {
 func (t *transaction) fromKept(s snapshot) (p pair, err error) {
 	st := t.site.Store
 	if s.Keystore != "" {
-		p.keystore = file{sum: s.Keystore, meta: s.KeystoreMeta, exists: true}
-		if p.keystore.data, err = t.f.kept(s, "keystore", s.Keystore); err != nil {
+		p.keystore = storefs.File{Sum: s.Keystore, Meta: s.KeystoreMeta, Exists: true}
+		if p.keystore.Data, err = t.f.kept(s, "keystore", s.Keystore); err != nil {
 			return p, err
 		}
-		p.key, _ = keystore.DecodeKeyStore(st.Format, p.keystore.data, st.KeystorePassword)
+		p.key, _ = keystore.DecodeKeyStore(st.Format, p.keystore.Data, st.KeystorePassword)
 	}
 	if s.Truststore != "" {
-		p.truststore = file{sum: s.Truststore, meta: s.TruststoreMeta, exists: true}
-		if p.truststore.data, err = t.f.kept(s, "truststore", s.Truststore); err != nil {
+		p.truststore = storefs.File{Sum: s.Truststore, Meta: s.TruststoreMeta, Exists: true}
+		if p.truststore.Data, err = t.f.kept(s, "truststore", s.Truststore); err != nil {
 			return p, err
 		}
-		p.anchors, _ = keystore.DecodeTrustStore(st.Format, p.truststore.data, st.TruststorePassword)
+		p.anchors, _ = keystore.DecodeTrustStore(st.Format, p.truststore.Data, st.TruststorePassword)
 	}
 	return p, nil
 }
@@ -184,7 +185,7 @@ func (t *transaction) fromKept(s snapshot) (p pair, err error) {
 // adopt records the pair on disk as foreign. From then on the agent only observes it.
 func (t *transaction) adopt(disk pair, cause error) (Outcome, error) {
 	s := disk.snapshot(0)
-	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {
+	if err := t.f.keep(&s, disk.keystore.Data, disk.truststore.Data); err != nil {
 		return t.failed(unwritable(err, filepath.Join(t.f.dir, "generations")), false)
 	}
 	r := t.recordFor(agentv1.InstallState_INSTALL_STATE_FOREIGN, t.i.o.Clock.Now())

@@ -251,7 +251,7 @@ func (t *transaction) untrusted(p pair) bool {
 // the proof schedule restarts.
 func (t *transaction) follow(disk pair) error {
 	s := disk.snapshot(t.rec.Generation)
-	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {
+	if err := t.f.keep(&s, disk.keystore.Data, disk.truststore.Data); err != nil {
 		return unwritable(err, t.f.path("generations"))
 	}
 	t.changed = 2

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -89,8 +90,8 @@ func (r *record) interrupted(disk pair) bool {
 		return false
 	}
 	ours, found := r.current(), *r.Restoring
-	return (disk.keystore.sum == ours.Keystore || disk.keystore.sum == found.Keystore) &&
-		(disk.truststore.sum == ours.Truststore || disk.truststore.sum == found.Truststore)
+	return (disk.keystore.Sum == ours.Keystore || disk.keystore.Sum == found.Keystore) &&
+		(disk.truststore.Sum == ours.Truststore || disk.truststore.Sum == found.Truststore)
 }
 
 // countForeign records a foreign change. The second one within ContestWindow marks the store as contested.
@@ -119,15 +120,15 @@ func (t *transaction) rewrite(ctx context.Context, disk pair) (Outcome, error) {
 	for _, f := range []struct {
 		step      Step
 		path      string
-		now, ours file
+		now, ours storefs.File
 	}{{StepTruststore, s.TruststorePath, disk.truststore, ours.truststore}, {StepKeystore, s.KeystorePath, disk.keystore, ours.keystore}} {
 		if err := t.at(f.step, true); err != nil {
 			return t.failedRestore(err)
 		}
-		if f.now.sum == f.ours.sum || !f.ours.exists {
+		if f.now.Sum == f.ours.Sum || !f.ours.Exists {
 			continue
 		}
-		if err := t.f.d.stage(stagedName(f.path, "new"), f.ours.data, f.ours.meta); err != nil {
+		if err := t.f.d.Stage(stagedName(f.path, "new"), f.ours.Data, f.ours.Meta); err != nil {
 			return t.failedRestore(unwritable(err, f.path))
 		}
 		if err := t.swap(f.path, f.now, f.ours); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"path/filepath"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -42,7 +43,7 @@ func (t *transaction) back(ctx context.Context, cause error, force bool) (Outcom
 			fault.From(err).Message).
 			Do("free some space in %s and check the node; the agent tries again", filepath.Dir(t.site.Store.KeystorePath)), false)
 	}
-	if t.running && t.old.keystore.exists {
+	if t.running && t.old.keystore.Exists {
 		if err := t.at(StepBackReload, true); err != nil {
 			return t.failed(err, false)
 		}
@@ -89,28 +90,28 @@ func (t *transaction) putBackBoth(force bool) error {
 }
 
 // putBack rewrites one file with a fresh modification time, because 4.0 to 4.1.3 never load an older file.
-func (t *transaction) putBack(path string, old, new file, force bool) error {
-	now, err := read(path)
+func (t *transaction) putBack(path string, old, new storefs.File, force bool) error {
+	now, err := storefs.Read(path)
 	if err != nil {
 		return err
 	}
-	if now.sum == old.sum || now.sum != new.sum && !force {
+	if now.Sum == old.Sum || now.Sum != new.Sum && !force {
 		return nil
 	}
 	t.changed++
-	if !old.exists {
-		if err := t.f.d.remove(path); err != nil {
+	if !old.Exists {
+		if err := t.f.d.Remove(path); err != nil {
 			return err
 		}
-		return t.f.d.syncFolder(filepath.Dir(path))
+		return t.f.d.SyncFolder(filepath.Dir(path))
 	}
 	staged := stagedName(path, "old")
-	if have, err := read(staged); err != nil || have.sum != old.sum {
-		if err := t.f.d.stage(staged, old.data, old.meta); err != nil {
+	if have, err := storefs.Read(staged); err != nil || have.Sum != old.Sum {
+		if err := t.f.d.Stage(staged, old.Data, old.Meta); err != nil {
 			return err
 		}
 	}
-	return t.f.d.place(staged, path, fresh(t.i.o.Clock.Now(), now.mtime))
+	return t.f.d.Place(staged, path, storefs.NextModTime(t.i.o.Clock.Now(), now.ModTime))
 }
 
 // settleBack records that the old pair is in force again.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -20,13 +21,13 @@ const format = 1
 // snapshot is one pair of files. Hashes are hex SHA-256, empty where a file is absent.
 type snapshot struct {
 	// Dir holds the copies, in the state folder under generations/; empty when both files are absent.
-	Dir            string `json:"dir,omitempty"`
-	Generation     uint64 `json:"generation"`
-	Keystore       string `json:"keystore,omitempty"`
-	Truststore     string `json:"truststore,omitempty"`
-	Leaf           string `json:"leaf,omitempty"`
-	KeystoreMeta   meta   `json:"keystore_meta"`
-	TruststoreMeta meta   `json:"truststore_meta"`
+	Dir            string       `json:"dir,omitempty"`
+	Generation     uint64       `json:"generation"`
+	Keystore       string       `json:"keystore,omitempty"`
+	Truststore     string       `json:"truststore,omitempty"`
+	Leaf           string       `json:"leaf,omitempty"`
+	KeystoreMeta   storefs.Meta `json:"keystore_meta"`
+	TruststoreMeta storefs.Meta `json:"truststore_meta"`
 }
 
 func (s snapshot) same(o snapshot) bool {
@@ -103,7 +104,7 @@ type journal struct {
 // folder is one store's part of the state folder.
 type folder struct {
 	dir string
-	d   disk
+	d   storefs.Disk
 }
 
 func (f folder) path(name string) string { return filepath.Join(f.dir, name) }
@@ -140,7 +141,7 @@ func (f folder) save(name string, v any) error {
 	if err != nil {
 		return err
 	}
-	return f.d.replace(f.path(name), data)
+	return f.d.Replace(f.path(name), data)
 }
 
 func (f folder) saveRecord(r *record) error {
@@ -154,41 +155,41 @@ func (f folder) saveJournal(j *journal) error {
 }
 
 func (f folder) closeJournal() error {
-	if err := f.d.remove(f.path("journal.json")); err != nil {
+	if err := f.d.Remove(f.path("journal.json")); err != nil {
 		return err
 	}
 	if _, err := os.Stat(f.dir); err != nil {
 		return nil
 	}
-	return f.d.syncFolder(f.dir)
+	return f.d.SyncFolder(f.dir)
 }
 
 // keep copies a pair into the state folder. The folder is named after the content, so a second copy costs nothing.
 func (f folder) keep(s *snapshot, keystore, truststore []byte) error {
-	s.Dir = hash([]byte(s.Keystore + "/" + s.Truststore))[:24]
+	s.Dir = storefs.Hash([]byte(s.Keystore + "/" + s.Truststore))[:24]
 	dir := f.path(filepath.Join("generations", s.Dir))
-	if err := f.d.mkdir(dir); err != nil {
+	if err := f.d.Mkdir(dir); err != nil {
 		return err
 	}
 	for _, c := range []struct {
 		name string
 		data []byte
 	}{{"keystore", keystore}, {"truststore", truststore}} {
-		if have, err := os.ReadFile(filepath.Join(dir, c.name)); c.data == nil || err == nil && hash(have) == hash(c.data) {
+		if have, err := os.ReadFile(filepath.Join(dir, c.name)); c.data == nil || err == nil && storefs.Hash(have) == storefs.Hash(c.data) {
 			continue
 		}
-		if err := f.d.replace(filepath.Join(dir, c.name), c.data); err != nil {
+		if err := f.d.Replace(filepath.Join(dir, c.name), c.data); err != nil {
 			return err
 		}
 	}
-	return f.d.syncFolder(f.path("generations"))
+	return f.d.SyncFolder(f.path("generations"))
 }
 
 // kept reads a copy back and checks it.
 func (f folder) kept(s snapshot, name, sum string) ([]byte, error) {
 	path := f.path(filepath.Join("generations", s.Dir, name))
 	data, err := os.ReadFile(path)
-	if err == nil && hash(data) != sum {
+	if err == nil && storefs.Hash(data) != sum {
 		err = errors.New("its content has changed")
 	}
 	if err != nil {
@@ -206,7 +207,7 @@ func (f folder) prune(r *record) error {
 	}
 	for _, e := range entries {
 		if !slices.ContainsFunc(r.History, func(s snapshot) bool { return s.Dir == e.Name() }) {
-			if err := f.d.removeAll(f.path(filepath.Join("generations", e.Name()))); err != nil {
+			if err := f.d.RemoveAll(f.path(filepath.Join("generations", e.Name()))); err != nil {
 				return err
 			}
 		}

@@ -46,20 +46,20 @@ func (i *Installer) Torn(site Site) error {
 // broken describes definite damage to the files, or returns "".
 func (t *transaction) broken(p pair) string {
 	s := t.site.Store
-	_, keyErr := keystore.DecodeKeyStore(s.Format, p.keystore.data, s.KeystorePassword)
-	_, trustErr := keystore.DecodeTrustStore(s.Format, p.truststore.data, s.TruststorePassword)
+	_, keyErr := keystore.DecodeKeyStore(s.Format, p.keystore.Data, s.KeystorePassword)
+	_, trustErr := keystore.DecodeTrustStore(s.Format, p.truststore.Data, s.TruststorePassword)
 	switch {
-	case !p.keystore.exists:
+	case !p.keystore.Exists:
 		return s.KeystorePath + " is gone"
-	case keyErr != nil && cutOff(s.Format, p.keystore.data):
+	case keyErr != nil && cutOff(s.Format, p.keystore.Data):
 		return s.KeystorePath + " is cut off"
 	case keyErr == nil && p.key.Leaf() != nil && p.key.Key != nil && !certificate.SameKey(p.key.Key.Public(), p.key.Leaf().PublicKey):
 		return "the private key in " + s.KeystorePath + " does not belong to its certificate"
 	case s.TrustUnused:
 		return ""
-	case !p.truststore.exists:
+	case !p.truststore.Exists:
 		return s.TruststorePath + " is gone"
-	case trustErr != nil && cutOff(s.Format, p.truststore.data):
+	case trustErr != nil && cutOff(s.Format, p.truststore.Data):
 		return s.TruststorePath + " is cut off"
 	}
 	return ""

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -18,7 +19,7 @@ import (
 
 // pair is a keystore and truststore in memory, with what they hold.
 type pair struct {
-	keystore, truststore file
+	keystore, truststore storefs.File
 	key                  *keystore.KeyStore
 	anchors              []*x509.Certificate
 }
@@ -42,8 +43,8 @@ func (p pair) leaf() (sum [32]byte) {
 }
 
 func (p pair) snapshot(generation uint64) snapshot {
-	s := snapshot{Generation: generation, Keystore: p.keystore.sum, Truststore: p.truststore.sum,
-		KeystoreMeta: p.keystore.meta, TruststoreMeta: p.truststore.meta}
+	s := snapshot{Generation: generation, Keystore: p.keystore.Sum, Truststore: p.truststore.Sum,
+		KeystoreMeta: p.keystore.Meta, TruststoreMeta: p.truststore.Meta}
 	if l := p.leaf(); l != ([32]byte{}) {
 		s.Leaf = hex.EncodeToString(l[:])
 	}
@@ -84,12 +85,12 @@ func (i *Installer) begin(site Site) (*transaction, func(), error) {
 	}
 	i.turn <- struct{}{}
 	t := &transaction{i: i, site: site, begun: i.o.Clock.Now()}
-	t.f = folder{dir: filepath.Join(i.o.StateDir, site.Store.Name), d: disk{gate: t.gate}}
+	t.f = folder{dir: filepath.Join(i.o.StateDir, site.Store.Name), d: storefs.Disk{Gate: t.gate}}
 	if err := t.at(StepLock, true); err != nil {
 		<-i.turn
 		return nil, nil, err
 	}
-	unlock, taken, err := lockFolder(filepath.Dir(site.Store.KeystorePath))
+	unlock, taken, err := storefs.LockFolder(filepath.Dir(site.Store.KeystorePath))
 	if err != nil {
 		<-i.turn
 		if taken {
@@ -236,7 +237,7 @@ func (t *transaction) forward(ctx context.Context) error {
 	if err := t.swap(t.site.Store.KeystorePath, t.old.keystore, t.new.keystore); err != nil {
 		return err
 	}
-	if !t.running || t.old.keystore.sum == "" {
+	if !t.running || t.old.keystore.Sum == "" {
 		return nil
 	}
 	if err := t.at(StepReload, false); err != nil {
@@ -263,28 +264,28 @@ func (t *transaction) theirs() bool {
 	return t.j != nil && t.j.TrustOnly && !t.j.Given && (t.rec == nil || t.rec.Theirs || len(t.rec.History) == 0)
 }
 
-func (t *transaction) trustOnly() bool { return t.old.keystore.sum == t.new.keystore.sum }
+func (t *transaction) trustOnly() bool { return t.old.keystore.Sum == t.new.keystore.Sum }
 
 func stagedName(path, kind string) string {
 	return filepath.Join(filepath.Dir(path), ".csm-"+filepath.Base(path)+"."+kind)
 }
 
 // swap renames a staged file over its target, unless they are equal. It fails if the target changed after compare.
-func (t *transaction) swap(path string, old, new file) error {
-	if old.sum == new.sum {
+func (t *transaction) swap(path string, old, new storefs.File) error {
+	if old.Sum == new.Sum {
 		return nil
 	}
-	now, err := read(path)
+	now, err := storefs.Read(path)
 	if err != nil {
 		return fault.Wrap(err, fault.Unavailable, "store-unreadable", "%s", path)
 	}
-	if now.sum != old.sum {
+	if now.Sum != old.Sum {
 		return fault.New(fault.Conflict, "store-changed", "another program changed %s during the install", path).
 			Do("find the program that writes this file")
 	}
-	if err := t.f.d.place(stagedName(path, "new"), path, fresh(t.i.o.Clock.Now(), now.mtime)); err != nil {
+	if err := t.f.d.Place(stagedName(path, "new"), path, storefs.NextModTime(t.i.o.Clock.Now(), now.ModTime)); err != nil {
 		// The rename may have happened and only its fsync failed.
-		if after, e := read(path); e == nil && after.sum == new.sum {
+		if after, e := storefs.Read(path); e == nil && after.Sum == new.Sum {
 			t.changed++
 		}
 		return unwritable(err, path)
@@ -303,7 +304,7 @@ func unwritable(err error, path string) error {
 
 // keep copies both pairs into the state folder.
 func (t *transaction) keep(context.Context) error {
-	if err := t.f.d.mkdir(t.f.dir); err != nil {
+	if err := t.f.d.Mkdir(t.f.dir); err != nil {
 		return unwritable(err, t.f.path("record.json"))
 	}
 	if err := t.keepOriginal(); err != nil {
@@ -311,12 +312,12 @@ func (t *transaction) keep(context.Context) error {
 	}
 	oldGen := t.rec.current().Generation
 	old, next := t.old.snapshot(oldGen), t.new.snapshot(t.plan.Generation)
-	if t.old.keystore.sum != "" || t.old.truststore.sum != "" {
-		if err := t.f.keep(&old, t.old.keystore.data, t.old.truststore.data); err != nil {
+	if t.old.keystore.Sum != "" || t.old.truststore.Sum != "" {
+		if err := t.f.keep(&old, t.old.keystore.Data, t.old.truststore.Data); err != nil {
 			return unwritable(err, t.f.path("generations"))
 		}
 	}
-	if err := t.f.keep(&next, t.new.keystore.data, t.new.truststore.data); err != nil {
+	if err := t.f.keep(&next, t.new.keystore.Data, t.new.truststore.Data); err != nil {
 		return unwritable(err, t.f.path("generations"))
 	}
 	t.j = &journal{Claim: t.plan.Claim, Generation: t.plan.Generation, Old: old, New: next, Ours: t.ours(), Withdrawn: t.withdrawnNow(),
@@ -334,30 +335,30 @@ func (t *transaction) stage(context.Context) error {
 	s := t.site.Store
 	for _, f := range []struct {
 		path     string
-		old, new file
+		old, new storefs.File
 	}{{s.TruststorePath, t.old.truststore, t.new.truststore}, {s.KeystorePath, t.old.keystore, t.new.keystore}} {
-		if f.old.sum == f.new.sum {
+		if f.old.Sum == f.new.Sum {
 			continue
 		}
-		if err := t.f.d.stage(stagedName(f.path, "new"), f.new.data, f.new.meta); err != nil {
+		if err := t.f.d.Stage(stagedName(f.path, "new"), f.new.Data, f.new.Meta); err != nil {
 			return unwritable(err, f.path)
 		}
-		if f.old.exists {
-			if err := t.f.d.stage(stagedName(f.path, "old"), f.old.data, f.old.meta); err != nil {
+		if f.old.Exists {
+			if err := t.f.d.Stage(stagedName(f.path, "old"), f.old.Data, f.old.Meta); err != nil {
 				return unwritable(err, f.path)
 			}
 		}
-		back, err := read(stagedName(f.path, "new"))
-		if err != nil || !bytes.Equal(back.data, f.new.data) {
+		back, err := storefs.Read(stagedName(f.path, "new"))
+		if err != nil || !bytes.Equal(back.Data, f.new.Data) {
 			return fault.New(fault.Internal, "bad-disk", "what was written to %s does not read back", filepath.Dir(f.path)).
 				Do("check the disk")
 		}
 	}
-	if err := t.f.d.syncFolder(filepath.Dir(s.TruststorePath)); err != nil {
+	if err := t.f.d.SyncFolder(filepath.Dir(s.TruststorePath)); err != nil {
 		return unwritable(err, s.TruststorePath)
 	}
 	if filepath.Dir(s.KeystorePath) != filepath.Dir(s.TruststorePath) {
-		if err := t.f.d.syncFolder(filepath.Dir(s.KeystorePath)); err != nil {
+		if err := t.f.d.SyncFolder(filepath.Dir(s.KeystorePath)); err != nil {
 			return unwritable(err, s.KeystorePath)
 		}
 	}
@@ -368,7 +369,7 @@ func (t *transaction) writeJournal(context.Context) error {
 	if err := unwritableOrNil(t.f.saveJournal(t.j), t.f.path("journal.json")); err != nil {
 		return err
 	}
-	if t.running && t.old.keystore.exists && t.i.o.Budget != nil {
+	if t.running && t.old.keystore.Exists && t.i.o.Budget != nil {
 		return t.i.o.Budget.Take()
 	}
 	return nil
@@ -385,8 +386,8 @@ func unwritableOrNil(err error, path string) error {
 func (t *transaction) sweep() {
 	t.exempt = true
 	for _, p := range []string{t.site.Store.TruststorePath, t.site.Store.KeystorePath} {
-		t.f.d.remove(stagedName(p, "new"))
-		t.f.d.remove(stagedName(p, "old"))
+		t.f.d.Remove(stagedName(p, "new"))
+		t.f.d.Remove(stagedName(p, "old"))
 	}
 	t.f.closeJournal()
 }
@@ -394,7 +395,7 @@ func (t *transaction) sweep() {
 // commit records the new pair and removes the files staged for a rollback.
 func (t *transaction) commit(context.Context) (Outcome, error) {
 	t.exempt = true
-	proved := t.running && t.old.keystore.sum != ""
+	proved := t.running && t.old.keystore.Sum != ""
 	result, state := agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
 	if proved {
 		result, state = agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.InstallState_INSTALL_STATE_PROVEN
@@ -466,7 +467,7 @@ func (t *transaction) outcome(result agentv1.MoveOutcome, err error) Outcome {
 	}
 	if t.rec != nil {
 		o.State = t.rec.State
-	} else if t.old.keystore.exists {
+	} else if t.old.keystore.Exists {
 		o.State = agentv1.InstallState_INSTALL_STATE_FOREIGN
 	} else {
 		o.State = agentv1.InstallState_INSTALL_STATE_ABSENT

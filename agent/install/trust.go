@@ -4,6 +4,7 @@ import (
 	"crypto/x509"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -24,9 +25,9 @@ func missing(a, b []*x509.Certificate) (out []*x509.Certificate) {
 
 // encodeTrust encodes a truststore in the format of the existing file, whatever store_type says. Other programs that
 // read the file may support only that format.
-func (t *transaction) encodeTrust(anchors []*x509.Certificate, inPlace file) ([]byte, error) {
+func (t *transaction) encodeTrust(anchors []*x509.Certificate, inPlace storefs.File) ([]byte, error) {
 	s, f := t.site.Store, t.site.Store.Format
-	if have := keystore.Sniff(inPlace.data); f != keystore.PEM && (have == keystore.PKCS12 || have == keystore.JKS) {
+	if have := keystore.Sniff(inPlace.Data); f != keystore.PEM && (have == keystore.PKCS12 || have == keystore.JKS) {
 		f = have
 	}
 	return keystore.EncodeTrustStore(f, anchors, s.TruststorePassword)
@@ -36,13 +37,13 @@ func (t *transaction) encodeTrust(anchors []*x509.Certificate, inPlace file) ([]
 // It decodes both files in the same way.
 func (t *transaction) keepsTrust() error {
 	s := t.site.Store
-	if t.new.truststore.sum == t.old.truststore.sum {
+	if t.new.truststore.Sum == t.old.truststore.Sum {
 		return nil
 	}
 	if err := t.trustKnown(); err != nil {
 		return err
 	}
-	after, err := keystore.DecodeTrustStore(s.Format, t.new.truststore.data, s.TruststorePassword)
+	after, err := keystore.DecodeTrustStore(s.Format, t.new.truststore.Data, s.TruststorePassword)
 	if err != nil {
 		return err
 	}
@@ -60,10 +61,10 @@ func (t *transaction) keepsTrust() error {
 // NoWayBack does not override this. An operator who needs nothing in the file can move it away.
 func (t *transaction) trustKnown() error {
 	s, old := t.site.Store, t.old.truststore
-	if len(old.data) == 0 || s.TrustUnused {
+	if len(old.Data) == 0 || s.TrustUnused {
 		return nil
 	}
-	if _, err := keystore.DecodeTrustStore(s.Format, old.data, s.TruststorePassword); err != nil {
+	if _, err := keystore.DecodeTrustStore(s.Format, old.Data, s.TruststorePassword); err != nil {
 		return fault.Wrap(err, fault.Refused, "trust-unknown",
 			"the truststore %s cannot be read, so what it trusts would be lost", s.TruststorePath).
 			Do("correct it or its password, or move it away if nothing in it is needed")
@@ -71,7 +72,7 @@ func (t *transaction) trustKnown() error {
 	if s.Format != keystore.PEM {
 		return nil
 	}
-	if n, why := keystore.Overlooked(old.data); n > 0 {
+	if n, why := keystore.Overlooked(old.Data); n > 0 {
 		return fault.New(fault.Refused, "trust-overlooked",
 			"Cassandra does not see %d of the certificates in %s, and they would be lost: %s", n, s.TruststorePath, why).
 			Do("write each BEGIN and END into a line of its own, without blanks; or remove what is not to be trusted")
@@ -108,12 +109,12 @@ func (t *transaction) added(disk, ours pair) []*x509.Certificate {
 // current pair, and the anchors stay.
 func (t *transaction) grown(disk, ours pair) (bool, error) {
 	more := t.added(disk, ours)
-	if disk.keystore.sum != ours.keystore.sum || len(more) == 0 || len(more) != len(missing(disk.anchors, ours.anchors)) ||
+	if disk.keystore.Sum != ours.keystore.Sum || len(more) == 0 || len(more) != len(missing(disk.anchors, ours.anchors)) ||
 		len(missing(ours.anchors, disk.anchors)) > 0 {
 		return false, nil
 	}
 	s := disk.snapshot(t.rec.Generation)
-	if err := t.f.keep(&s, disk.keystore.data, disk.truststore.data); err != nil {
+	if err := t.f.keep(&s, disk.keystore.Data, disk.truststore.Data); err != nil {
 		return false, unwritable(err, t.f.path("generations"))
 	}
 	r := t.recordFor(t.rec.State, t.i.o.Clock.Now())
@@ -133,17 +134,17 @@ func (t *transaction) grown(disk, ours pair) (bool, error) {
 // withAdded returns our pair plus the anchors that others added, so that a restore removes no trust.
 func (t *transaction) withAdded(disk, ours pair) (pair, error) {
 	more := t.added(disk, ours)
-	if len(more) == 0 || !ours.truststore.exists {
+	if len(more) == 0 || !ours.truststore.Exists {
 		return ours, nil
 	}
 	ours.anchors = slices.Concat(ours.anchors, more)
 	var err error
-	if ours.truststore.data, err = t.encodeTrust(ours.anchors, ours.truststore); err != nil {
+	if ours.truststore.Data, err = t.encodeTrust(ours.anchors, ours.truststore); err != nil {
 		return ours, err
 	}
-	ours.truststore.sum = hash(ours.truststore.data)
+	ours.truststore.Sum = storefs.Hash(ours.truststore.Data)
 	s := ours.snapshot(t.rec.Generation)
-	if err := t.f.keep(&s, ours.keystore.data, ours.truststore.data); err != nil {
+	if err := t.f.keep(&s, ours.keystore.Data, ours.truststore.Data); err != nil {
 		return ours, unwritable(err, t.f.path("generations"))
 	}
 	t.rec.succeed(s, false)

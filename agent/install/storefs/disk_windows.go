@@ -1,4 +1,4 @@
-package install
+package storefs
 
 import (
 	"errors"
@@ -9,16 +9,17 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func metaOf(_ string, st fs.FileInfo) meta {
-	return meta{Mode: st.Mode().Perm(), UID: -1, GID: -1} // access lists are inherited from the folder
+func metaOf(_ string, st fs.FileInfo) Meta {
+	return Meta{Mode: st.Mode().Perm(), UID: -1, GID: -1} // access lists are inherited from the folder
 }
 
-func folderOwner(string) (uid, gid int) { return -1, -1 }
+// FolderOwner returns no owner, because access lists are inherited.
+func FolderOwner(string) (uid, gid int) { return -1, -1 }
 
 func chown(*os.File, int, int) error { return nil }
 
-// lockFolder locks a file in the folder, since folders cannot be locked here.
-func lockFolder(dir string) (unlock func(), taken bool, err error) {
+// LockFolder locks a file in the folder, since folders cannot be locked here.
+func LockFolder(dir string) (unlock func(), taken bool, err error) {
 	f, err := os.OpenFile(filepath.Join(dir, ".csm-lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, false, err

@@ -1,8 +1,6 @@
-package cassandra
+package snakeyaml
 
 import (
-	"strings"
-
 	"gopkg.in/yaml.v3"
 )
 
@@ -11,10 +9,10 @@ const mergeTag = "!!merge"
 
 // merge adds the keys of other mappings that m lacks, regardless of the merge key's position. The first mapping with a
 // key wins, and each mapping is read only once. It returns false if a merge key refers to anything but mappings.
-func (m *mapping) merge(from []*yaml.Node) bool {
+func (m *Mapping) merge(from []*yaml.Node) bool {
 	seen := map[*yaml.Node]bool{}
 	for len(from) > 0 {
-		n := deref(from[0])
+		n := Deref(from[0])
 		from = from[1:]
 		switch {
 		case n == nil || n.Kind != yaml.MappingNode && n.Kind != yaml.SequenceNode:
@@ -36,7 +34,7 @@ func (m *mapping) merge(from []*yaml.Node) bool {
 			if k.Tag == mergeTag {
 				inner = append(inner, v)
 			} else if _, own := m.values[k.Value]; !own {
-				m.order = append(m.order, k.Value)
+				m.Keys = append(m.Keys, k.Value)
 				m.values[k.Value], m.lines[k.Value] = v, k.Line
 			}
 		}
@@ -47,24 +45,19 @@ func (m *mapping) merge(from []*yaml.Node) bool {
 
 // nest handles a dotted key such as client_encryption_options.enabled (4.1 and later,
 // YamlConfigurationLoader.getNestedProperty). It changes one option of an earlier section, or creates the section.
-func (m *mapping) nest(nested map[string]*yaml.Node, outer string, inner, v *yaml.Node) {
+func (m *Mapping) nest(nested map[string]*yaml.Node, outer string, inner, v *yaml.Node) {
 	section := nested[outer]
 	if section == nil {
 		section = &yaml.Node{Kind: yaml.MappingNode, Line: inner.Line}
-		if above := deref(m.values[outer]); above != nil && above.Kind == yaml.MappingNode {
+		if above := Deref(m.values[outer]); above != nil && above.Kind == yaml.MappingNode {
 			section.Content, section.Line = append(section.Content, above.Content...), above.Line
 		}
 		nested[outer] = section
 		if _, there := m.values[outer]; !there {
-			m.order = append(m.order, outer)
+			m.Keys = append(m.Keys, outer)
 			m.lines[outer] = inner.Line
 		}
 		m.values[outer] = section
 	}
 	section.Content = append(section.Content, inner, v)
-}
-
-// lastPart is the name of a class without its package.
-func lastPart(class string) string {
-	return class[strings.LastIndexByte(class, '.')+1:]
 }

@@ -1,4 +1,6 @@
-package cassandra
+// Package snakeyaml reads YAML as Cassandra does, which differs from YAML 1.2 in duplicate keys, dotted keys, booleans
+// and numbers.
+package snakeyaml
 
 import (
 	"bytes"
@@ -12,23 +14,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// mapping is a YAML mapping as Cassandra's parser (SnakeYAML) builds it: merges are applied, and the last duplicate key
+// Mapping is a YAML mapping as Cassandra's parser (SnakeYAML) builds it: merges are applied, and the last duplicate key
 // wins.
-type mapping struct {
+type Mapping struct {
 	line       int
 	values     map[string]*yaml.Node
 	lines      map[string]int
-	order      []string
-	duplicates []doubled
+	Keys       []string
+	Duplicates []Duplicate
 }
 
-// doubled is a duplicate key. The occurrence at line wins.
-type doubled struct {
-	key         string
-	first, line int
+// Duplicate is a duplicate key. The occurrence at Line wins.
+type Duplicate struct {
+	Key         string
+	First, Line int
 }
 
-func parseDocument(path string, data []byte) (*mapping, error) {
+// Parse reads a file of options. path appears in errors.
+func Parse(path string, data []byte) (*Mapping, error) {
 	bad := func(format string, args ...any) error {
 		return fault.New(fault.Invalid, "bad-yaml", format, args...).Do("correct %s: Cassandra itself would not start with it", path)
 	}
@@ -48,20 +51,20 @@ func parseDocument(path string, data []byte) (*mapping, error) {
 	if len(doc.Content) != 1 {
 		return nil, bad("%s is empty", path)
 	}
-	m := asMapping(doc.Content[0])
+	m := AsMapping(doc.Content[0])
 	if m == nil {
 		return nil, bad("%s is not a mapping of options", path)
 	}
 	return m, nil
 }
 
-// asMapping reads a mapping node; nil when n is something else or has keys that are not plain text.
-func asMapping(n *yaml.Node) *mapping {
-	n = deref(n)
+// AsMapping reads a mapping node; nil when n is something else or has keys that are not plain text.
+func AsMapping(n *yaml.Node) *Mapping {
+	n = Deref(n)
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
-	m := &mapping{line: n.Line, values: map[string]*yaml.Node{}, lines: map[string]int{}}
+	m := &Mapping{line: n.Line, values: map[string]*yaml.Node{}, lines: map[string]int{}}
 	var merged []*yaml.Node
 	nested := map[string]*yaml.Node{}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -85,28 +88,29 @@ func asMapping(n *yaml.Node) *mapping {
 }
 
 // set stores a key. It records a duplicate, and the later value wins.
-func (m *mapping) set(key string, line int, v *yaml.Node) {
+func (m *Mapping) set(key string, line int, v *yaml.Node) {
 	if _, twice := m.values[key]; twice {
-		m.duplicates = append(m.duplicates, doubled{key, m.lines[key], line})
+		m.Duplicates = append(m.Duplicates, Duplicate{key, m.lines[key], line})
 	} else {
-		m.order = append(m.order, key)
+		m.Keys = append(m.Keys, key)
 	}
 	m.values[key], m.lines[key] = v, line
 }
 
-func deref(n *yaml.Node) *yaml.Node {
+// Deref returns the node that an alias refers to.
+func Deref(n *yaml.Node) *yaml.Node {
 	for n != nil && n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
 	return n
 }
 
-// get returns the value of a key; nil when it is absent or null.
-func (m *mapping) get(key string) *yaml.Node {
+// Get returns the value of a key; nil when it is absent or null.
+func (m *Mapping) Get(key string) *yaml.Node {
 	if m == nil {
 		return nil
 	}
-	n := deref(m.values[key])
+	n := Deref(m.values[key])
 	if isNull(n) {
 		return nil
 	}
@@ -117,18 +121,20 @@ func isNull(n *yaml.Node) bool {
 	return n == nil || n.Kind == yaml.ScalarNode && n.Tag == "!!null"
 }
 
-func (m *mapping) has(key string) bool { return m.get(key) != nil }
+// Has reports whether a key has a value.
+func (m *Mapping) Has(key string) bool { return m.Get(key) != nil }
 
-// empty reports whether a key is present without a value.
-func (m *mapping) empty(key string) bool {
+// Empty reports whether a key is present without a value.
+func (m *Mapping) Empty(key string) bool {
 	if m == nil {
 		return false
 	}
 	_, there := m.values[key]
-	return there && !m.has(key)
+	return there && !m.Has(key)
 }
 
-func (m *mapping) at(key string) int {
+// LineOf returns the line of a key, or of the mapping if it lacks the key.
+func (m *Mapping) LineOf(key string) int {
 	if m == nil {
 		return 0
 	}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package install
+package storefs
 
 import (
 	"errors"
@@ -11,17 +11,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func metaOf(path string, st fs.FileInfo) meta {
-	m := meta{Mode: st.Mode().Perm(), UID: -1, GID: -1, Xattrs: xattrs(path)}
+func metaOf(path string, st fs.FileInfo) Meta {
+	m := Meta{Mode: st.Mode().Perm(), UID: -1, GID: -1, Xattrs: xattrs(path)}
 	if s, ok := st.Sys().(*syscall.Stat_t); ok {
 		m.UID, m.GID = int(s.Uid), int(s.Gid)
 	}
 	return m
 }
 
-// folderOwner returns the owner for the first file in a folder. An agent that runs as root must not leave files that
+// FolderOwner returns the owner for the first file in a folder. An agent that runs as root must not leave files that
 // Cassandra's user cannot read.
-func folderOwner(dir string) (uid, gid int) {
+func FolderOwner(dir string) (uid, gid int) {
 	if os.Geteuid() != 0 {
 		return -1, -1
 	}
@@ -45,8 +45,8 @@ func chown(f *os.File, uid, gid int) error {
 	return f.Chown(uid, gid)
 }
 
-// lockFolder locks the folder itself with flock(2), which leaves no file behind. taken is true if it is already locked.
-func lockFolder(dir string) (unlock func(), taken bool, err error) {
+// LockFolder locks the folder itself with flock(2), which leaves no file behind. taken is true if it is already locked.
+func LockFolder(dir string) (unlock func(), taken bool, err error) {
 	d, err := os.Open(dir)
 	if err != nil {
 		return nil, false, err

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package install
+package storefs
 
 func xattrs(string) map[string][]byte { return nil }
 

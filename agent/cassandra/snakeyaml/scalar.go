@@ -1,4 +1,4 @@
-package cassandra
+package snakeyaml
 
 import (
 	"math"
@@ -8,29 +8,30 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// scalar returns the text of a key, and whether it is a scalar. Numbers and booleans are text as written.
-func (m *mapping) scalar(key string) (string, bool) {
-	n := m.get(key)
+// Scalar returns the text of a key, and whether it is a scalar. Numbers and booleans are text as written.
+func (m *Mapping) Scalar(key string) (string, bool) {
+	n := m.Get(key)
 	if n == nil || n.Kind != yaml.ScalarNode || n.Tag == "!!binary" {
 		return "", false
 	}
 	return n.Value, true
 }
 
-func (m *mapping) text(key, absent string) string {
-	if s, ok := m.scalar(key); ok {
+// Text returns the text of a key, or absent if it is not a scalar.
+func (m *Mapping) Text(key, absent string) string {
+	if s, ok := m.Scalar(key); ok {
 		return s
 	}
 	return absent
 }
 
-// boolean parses a boolean as SnakeYAML does: in any case, quoted or not. ok is false for a value that Cassandra
+// Boolean parses a boolean as SnakeYAML does: in any case, quoted or not. ok is false for a value that Cassandra
 // refuses.
-func (m *mapping) boolean(key string, absent bool) (value, ok bool) {
-	if !m.has(key) {
-		return absent, !m.empty(key)
+func (m *Mapping) Boolean(key string, absent bool) (value, ok bool) {
+	if !m.Has(key) {
+		return absent, !m.Empty(key)
 	}
-	s, ok := m.scalar(key)
+	s, ok := m.Scalar(key)
 	if !ok {
 		return absent, false
 	}
@@ -43,9 +44,9 @@ func (m *mapping) boolean(key string, absent bool) (value, ok bool) {
 	return absent, false
 }
 
-// integer parses a YAML 1.1 integer as SnakeYAML does: underscores, a sign, 0x, 0b, a leading zero for octal, and base
+// Integer parses a YAML 1.1 integer as SnakeYAML does: underscores, a sign, 0x, 0b, a leading zero for octal, and base
 // 60.
-func integer(s string) (int64, bool) {
+func Integer(s string) (int64, bool) {
 	s = strings.ReplaceAll(s, "_", "")
 	sign := int64(1)
 	if rest, minus := strings.CutPrefix(s, "-"); minus {
@@ -77,9 +78,9 @@ func integer(s string) (int64, bool) {
 	return sign * int64(n), err == nil
 }
 
-// list reads a sequence of scalars; a single scalar is not one.
-func (m *mapping) list(key string) (out []string, ok bool) {
-	n := m.get(key)
+// List reads a sequence of scalars; a single scalar is not one.
+func (m *Mapping) List(key string) (out []string, ok bool) {
+	n := m.Get(key)
 	if n == nil {
 		return nil, true
 	}
@@ -87,7 +88,7 @@ func (m *mapping) list(key string) (out []string, ok bool) {
 		return nil, false
 	}
 	for _, c := range n.Content {
-		if c = deref(c); c == nil || c.Kind != yaml.ScalarNode {
+		if c = Deref(c); c == nil || c.Kind != yaml.ScalarNode {
 			return nil, false
 		}
 		out = append(out, c.Value)
@@ -95,11 +96,11 @@ func (m *mapping) list(key string) (out []string, ok bool) {
 	return out, true
 }
 
-// class reads a class with parameters (ParameterizedClass): its name alone, a mapping with class_name, or a list of one.
-func (m *mapping) class(key string) (name string, options *mapping, ok bool) {
-	n := m.get(key)
+// Class reads a class with parameters (ParameterizedClass): its name alone, a mapping with class_name, or a list of one.
+func (m *Mapping) Class(key string) (name string, options *Mapping, ok bool) {
+	n := m.Get(key)
 	if n != nil && n.Kind == yaml.SequenceNode && len(n.Content) > 0 {
-		n = deref(n.Content[0])
+		n = Deref(n.Content[0])
 	}
 	switch {
 	case n == nil:
@@ -107,15 +108,7 @@ func (m *mapping) class(key string) (name string, options *mapping, ok bool) {
 	case n.Kind == yaml.ScalarNode:
 		return n.Value, nil, true
 	}
-	options = asMapping(n)
-	name, ok = options.scalar("class_name")
+	options = AsMapping(n)
+	name, ok = options.Scalar("class_name")
 	return name, options, ok
-}
-
-// inPackage qualifies a class name as Cassandra does: a name without a dot belongs to pkg.
-func inPackage(class, pkg string) string {
-	if class == "" || strings.Contains(class, ".") {
-		return class
-	}
-	return pkg + class
 }

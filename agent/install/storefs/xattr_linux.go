@@ -1,4 +1,4 @@
-package install
+package storefs
 
 import (
 	"bytes"
