@@ -136,6 +136,7 @@ type Node struct {
 	looked     time.Time
 	pace       time.Duration
 	sent       *agentv1.Report
+	compared   *agentv1.Hello // the snapshot that was last compared with sent
 	inventory  inventory
 	flushAt    time.Time
 	// flushBroken: a kept report failed with an internal error, so waiting for it may never end.
@@ -566,9 +567,13 @@ func (n *Node) sendFacts() {
 	n.mu.Lock()
 	h, connected := n.snapshot, n.online.Connected
 	n.mu.Unlock()
+	if !connected || h == n.compared {
+		return
+	}
+	n.compared = h
 	r := &agentv1.Report{Agent: proto.CloneOf(h.Agent), Instance: h.Instance, Stores: h.Stores, Trusts: h.Trusts}
 	r.Agent.Clock = nil
-	if !connected || n.sent != nil && connection.SameReport(n.sent, r) {
+	if n.sent != nil && connection.SameReport(n.sent, r) {
 		return
 	}
 	n.sent = r
