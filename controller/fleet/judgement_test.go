@@ -70,10 +70,14 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {
 	twice := Condition{Type: "leaf-expires", Severity: "warning"}
 	bad := Condition{Type: "store-failed", Severity: "error"}
-	got := sumUp([]Node{{Cluster: "a", Conditions: []Condition{twice, twice}}, {Cluster: "a", Conditions: []Condition{twice}},
-		{Cluster: "b", Conditions: []Condition{bad, {Severity: "info"}}}})
-	want := []Trouble{{Cluster: "b", Type: "store-failed", Severity: "error", Nodes: 1, First: bad},
-		{Cluster: "a", Type: "leaf-expires", Severity: "warning", Nodes: 2, First: twice}}
+	later := Condition{Type: "leaf-expires", Severity: "warning", Message: "of the second node"}
+	sum := troubleSum{}
+	sum.add("tenants/t/clusters/a/nodes/2", []Condition{later})
+	sum.add("tenants/t/clusters/a/nodes/1", []Condition{twice, twice})
+	sum.add("tenants/t/clusters/b/nodes/1", []Condition{bad, {Severity: "info"}})
+	got := sum.list()
+	want := []Trouble{{Cluster: "tenants/t/clusters/b", Type: "store-failed", Severity: "error", Nodes: 1, First: bad},
+		{Cluster: "tenants/t/clusters/a", Type: "leaf-expires", Severity: "warning", Nodes: 2, First: twice}}
 	if !slices.Equal(got, want) {
 		t.Errorf("%+v", got)
 	}

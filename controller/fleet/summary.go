@@ -20,14 +20,9 @@ type Trouble struct {
 
 // Troubles summarises the problems of all nodes, worst first.
 func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
-	var troubled []Node
-	err := f.eachVerdict(ctx, func(name string, v *verdict) {
-		if len(v.conditions) > 0 {
-			troubled = append(troubled, Node{Name: name, Cluster: resource.Parent(name), Conditions: v.conditions})
-		}
-	})
-	slices.SortFunc(troubled, func(a, b Node) int { return cmp.Compare(a.Name, b.Name) })
-	return sumUp(troubled), err
+	sum := troubleSum{}
+	err := f.eachVerdict(ctx, func(node string, v *verdict) { sum.add(node, v.conditions) })
+	return sum.list(), err
 }
 
 // AgentVersions counts the agents by their version.
@@ -40,27 +35,40 @@ func (f *Fleet) AgentVersions(ctx context.Context) (map[string]int, error) {
 	})
 }
 
-// sumUp counts the conditions of nodes, which must be sorted by name. A node counts once per type. It is pure.
-func sumUp(nodes []Node) []Trouble {
-	type key struct{ cluster, kind, severity string }
-	found := map[key]*Trouble{}
-	for _, n := range nodes {
-		seen := map[key]bool{}
-		for _, c := range n.Conditions {
-			k := key{n.Cluster, c.Type, c.Severity}
-			if c.Severity == "info" || seen[k] {
-				continue
-			}
-			seen[k] = true
-			if found[k] == nil {
-				found[k] = &Trouble{Cluster: n.Cluster, Type: c.Type, Severity: c.Severity, First: c}
-			}
-			found[k].Nodes++
+// troubleSum counts the conditions of nodes, which may arrive in any order. A node counts once per type.
+type troubleSum map[troubleKey]*troubleCount
+
+type troubleKey struct{ cluster, kind, severity string }
+
+type troubleCount struct {
+	Trouble
+	firstNode, lastAdded string
+}
+
+func (s troubleSum) add(node string, conditions []Condition) {
+	for _, c := range conditions {
+		if c.Severity == "info" {
+			continue
+		}
+		k := troubleKey{resource.Parent(node), c.Type, c.Severity}
+		t := s[k]
+		if t == nil {
+			t = &troubleCount{Trouble: Trouble{Cluster: k.cluster, Type: c.Type, Severity: c.Severity}}
+			s[k] = t
+		}
+		if t.Nodes == 0 || node < t.firstNode {
+			t.First, t.firstNode = c, node
+		}
+		if node != t.lastAdded {
+			t.Nodes, t.lastAdded = t.Nodes+1, node
 		}
 	}
-	out := make([]Trouble, 0, len(found))
-	for _, t := range found {
-		out = append(out, *t)
+}
+
+func (s troubleSum) list() []Trouble {
+	out := make([]Trouble, 0, len(s))
+	for _, t := range s {
+		out = append(out, t.Trouble)
 	}
 	slices.SortFunc(out, func(a, b Trouble) int {
 		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Type, b.Type)) // error before warning
