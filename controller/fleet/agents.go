@@ -7,9 +7,11 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/copies"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -176,7 +178,7 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 		return &clusterv1.Empty{}, err
 	}
 	if c.Keep != "" {
-		return &clusterv1.Empty{}, pin(a, n, c.Keep)
+		return &clusterv1.Empty{}, copies.Pin(a, n, c.Keep)
 	}
 	_, err = a.Exec(`DELETE FROM agent_copies WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation)
 	return &clusterv1.Empty{}, err
@@ -205,7 +207,7 @@ func setAgent(a *state.Apply, n record.Node, to, reason string) error {
 	a.Touch(state.Signalled, record.AgentSignal(n.UID))
 	record.SignalWave(a, n.Cluster)
 	if to == record.Revoked {
-		return dropRemoval(a, n.Name)
+		return removal.Drop(a, n.Name)
 	}
 	return nil
 }
@@ -228,7 +230,7 @@ func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv
 		c.Controller, c.Stream, a.Now.UnixMilli(), n.UID, n.Incarnation); err != nil || !n.RingMoved {
 		return r, err
 	}
-	return r, proposeRemovals(a, n.Cluster, n.Name)
+	return r, removal.Update(a, n.Cluster, n.Name)
 }
 
 func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.AgentReportedReply, error) {
@@ -236,7 +238,7 @@ func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.
 	if err != nil || !n.RingMoved {
 		return r, err
 	}
-	return r, proposeRemovals(a, n.Cluster, n.Name)
+	return r, removal.Update(a, n.Cluster, n.Name)
 }
 
 func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*clusterv1.Empty, error) {
@@ -272,11 +274,11 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
 		return nil, n, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
-	if err := theCopy(a, n, &agent); err != nil {
+	if err := copies.RefuseCopy(a, n, &agent); err != nil {
 		return nil, n, err
 	}
 	if why := copied(n.Agent, &agent); why != "" {
-		if err := noteCopies(a, n, &agent, &instance); err != nil {
+		if err := copies.Note(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
 		if err := setAgent(a, n, record.Suspended, why); err != nil {
@@ -338,4 +340,28 @@ func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 		return x, r.Scan(&x.Node, &x.UID, &x.Incarnation, &x.Connected)
 	}, `SELECT n.name, n.uid, n.incarnation, g.connected FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE g.state <> ? ORDER BY n.name`,
 		record.Revoked)
+}
+
+// RecordedStream returns the ID of the agent's stream if the state already has all that Connected would record: an open
+// stream on this controller, and the facts of the report. A new stream can then continue under that ID without a
+// command. Otherwise it returns "".
+func (f *Fleet) RecordedStream(ctx context.Context, report *clusterv1.AgentReported, controller string) (string, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (string, error) {
+		var node, stream string
+		var agent, instance []byte
+		ok, err := state.Found(q.QueryRowContext(ctx, `SELECT n.name, g.stream, g.facts, n.instance
+			FROM agents g JOIN nodes n ON n.name = g.node AND n.incarnation = g.incarnation
+			WHERE g.uid = ? AND g.incarnation = ? AND g.state = ? AND g.connected = 1 AND g.controller = ?`,
+			report.Uid, report.Incarnation, record.Active, controller).Scan(&node, &stream, &agent, &instance))
+		if err != nil || !ok || !bytes.Equal(agent, report.Agent) || !bytes.Equal(instance, report.Instance) {
+			return "", err
+		}
+		if same, err := move.StoresRecorded(ctx, q, node, report.Stores); err != nil || !same {
+			return "", err
+		}
+		if same, err := ring.Recorded(ctx, q, node, report); err != nil || !same {
+			return "", err
+		}
+		return stream, nil
+	})
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/copies"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -25,14 +27,14 @@ func conditions(ctx context.Context, q state.Querier, name string, z *freeze.Fre
 			out = append(out, *c)
 		}
 	}
-	gone, err := removals(ctx, q, name)
+	gone, err := removal.List(ctx, q, name)
 	for _, r := range gone {
-		out = append(out, r.condition())
+		out = append(out, r.Condition())
 	}
 	if err != nil || record.ScopeKind(name) != "node" {
 		return out, err
 	}
-	twice, err := copies(ctx, q, name)
+	twice, err := copies.Condition(ctx, q, name)
 	if twice != nil {
 		out = append(out, *twice)
 	}

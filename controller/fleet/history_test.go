@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/ledgertest"
@@ -18,7 +19,7 @@ func TestPruningBoundsAlarmsKeepsTheirCountAndForgetsScans(t *testing.T) {
 			return &clusterv1.Empty{}, record.RaiseAlarm(a, "token-reused", cluster, "")
 		})
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.PruneHistory) (*clusterv1.Empty, error) {
-			_, err := fleet.PruneHistory(a)
+			_, err := history.Prune(a)
 			return &clusterv1.Empty{}, err
 		})
 	}}

@@ -1,9 +1,12 @@
 package fleet
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -21,12 +24,12 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: 511, SQL: tokenAges, Opens: "indexes for fleets with thousands of join tokens"},
 			{Number: 530, SQL: ring.ViewsSchema},
 			{Number: 531, SQL: freezeSchema},
-			{Number: 532, SQL: removalsSchema},
+			{Number: 532, SQL: removal.Schema},
 			{Number: 540, SQL: trust.WithdrawnSchema},
 			{Number: 541, SQL: move.ProvenSchema},
 			{Number: 550, SQL: ring.LinksSchema},
 			{Number: 555, SQL: ring.HealthSchema},
-			{Number: schemaPrunedAlarms, SQL: prunedAlarmsSchema, Opens: "a bound on the list of alarms"},
+			{Number: history.Migration, SQL: history.Schema, Opens: "a bound on the list of alarms"},
 			{Number: SchemaPods, SQL: podTables, Opens: "nodes that join with a Kubernetes service account token"},
 			{Number: ring.Leavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
 			{Number: 1350, SQL: largeRingIndexes, Opens: "indexes for rings of hundreds of nodes"},
@@ -35,7 +38,7 @@ func Module(asked ...move.Gates) state.Module {
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
 			{Number: schemaForget, Opens: "removal of nodes and clusters"},
-			{Number: schemaKeepProofsOnRejoin, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
+			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyCreateCluster)

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/history"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
 	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archiveapi"
@@ -16,7 +16,7 @@ import (
 var archiveSources = []archive.Source{ledger.ArchiveSource(), auditarchive.Source()}
 
 func archiveModule() state.Module {
-	return archive.Module(archiveSources, ledger.PruneHistory, fleet.PruneHistory, rotation.PruneRollouts)
+	return archive.Module(archiveSources, ledger.PruneHistory, history.Prune, rotation.PruneRollouts)
 }
 
 func (s Services) archive() feature.Feature {

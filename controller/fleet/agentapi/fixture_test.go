@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -91,7 +92,7 @@ func newWorld(t testing.TB) *world {
 		anchors, err := cas.Anchors(ctx, name)
 		return certificate.Raw(anchors), err
 	})
-	w.fleet.Revocations(ledger.IsRevoked)
+	w.fleet.Revocations(lookup.IsRevoked)
 	_, err = w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: cluster, Authority: ca.Name, Region: "eu"}, ann)
 	w.must(err)
 	w.server = agentapi.New(agentapi.Deps{Fleet: w.fleet, Joining: w.joining, Store: w.log.Store, Log: w.log, Issuer: w.door,

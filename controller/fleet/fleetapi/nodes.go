@@ -93,6 +93,26 @@ func (s *api) nodes() {
 		}) (*rest.One[Node], error) {
 			return s.oneNode(ctx, in.name())
 		})
+	s.nodeCertificates(base, tags)
+	s.nodeVerb("suspendNode", "suspend", "Suspend a node's agent until it is resumed; files on the node stay", s.Fleet.Suspend)
+	s.resumeNode()
+	s.nodeTokens()
+	s.forgetting()
+	s.nodeVerb("removeNode", "remove",
+		"Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token",
+		s.Fleet.Revoke)
+	s.nodeFreeze("freezeNode", "freeze", "Stop all changes on a node", func(ctx context.Context, node string, w rest.Why) error {
+		return s.Fleet.Freeze(ctx, node, w.Reason, w.Until, rest.Actor(ctx))
+	})
+	s.nodeFreeze("unfreezeNode", "unfreeze", "Lift the freeze of a node; freezes above it stay",
+		func(ctx context.Context, node string, w rest.Why) error {
+			return s.Fleet.Unfreeze(ctx, node, w.Reason, rest.Actor(ctx))
+		})
+	s.moves()
+}
+
+// nodeCertificates registers the routes that change what a node serves.
+func (s *api) nodeCertificates(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "renewNode", Method: http.MethodPost, Path: base + "/{node}:renew",
 		Tags: tags, DefaultStatus: http.StatusAccepted,
 		Summary: "Request new certificates for a node; it renews them when its turn comes"}, "node:renew",
@@ -154,21 +174,6 @@ func (s *api) nodes() {
 			}
 			return s.oneNode(ctx, in.name())
 		})
-	s.nodeVerb("suspendNode", "suspend", "Suspend a node's agent until it is resumed; files on the node stay", s.Fleet.Suspend)
-	s.resumeNode()
-	s.nodeTokens()
-	s.forgetting()
-	s.nodeVerb("removeNode", "remove",
-		"Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token",
-		s.Fleet.Revoke)
-	s.nodeFreeze("freezeNode", "freeze", "Stop all changes on a node", func(ctx context.Context, node string, w rest.Why) error {
-		return s.Fleet.Freeze(ctx, node, w.Reason, w.Until, rest.Actor(ctx))
-	})
-	s.nodeFreeze("unfreezeNode", "unfreeze", "Lift the freeze of a node; freezes above it stay",
-		func(ctx context.Context, node string, w rest.Why) error {
-			return s.Fleet.Unfreeze(ctx, node, w.Reason, rest.Actor(ctx))
-		})
-	s.moves()
 }
 
 // matches refuses a request if the node has changed since the caller read it.

@@ -5,10 +5,9 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
-
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -170,7 +169,7 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
-	if err := fleet.SameRing(a, t.cluster, &instance); err != nil {
+	if err := enrolment.SameRing(a, t.cluster, &instance); err != nil {
 		return nil, err
 	}
 	var uid string
@@ -203,8 +202,8 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 		return nil, err
 	}
 	a.Touch(state.Updated, t.name)
-	reply, err := fleet.Enrol(a,
-		fleet.Enrolment{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
+	reply, err := enrolment.Enrol(a,
+		enrolment.Join{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
 			Instance: c.Instance, Running: instance.Running, Replaces: t.replaces})
 	if err != nil {
 		return nil, err

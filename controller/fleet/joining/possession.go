@@ -6,10 +6,9 @@ import (
 	"crypto/sha256"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
-
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -125,7 +124,7 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 		return nil, fault.New(fault.Invalid, "no-cluster-name", "the agent does not know the cluster_name of its Cassandra").
 			Do("let it read cassandra.yaml: `csm-agent inspect`")
 	}
-	if err := fleet.SameRing(a, c.Cluster, &instance); err != nil {
+	if err := enrolment.SameRing(a, c.Cluster, &instance); err != nil {
 		return nil, err
 	}
 	if err := RequireNewKey(a, c.KeySha256); err != nil {
@@ -336,6 +335,6 @@ func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.In
 	if err := closeRequest(a, c.KeySha256); err != nil {
 		return nil, err
 	}
-	return fleet.Enrol(a, fleet.Enrolment{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent,
+	return enrolment.Enrol(a, enrolment.Join{Node: node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent,
 		Agent: c.Agent, Instance: c.Instance, Running: instance.Running})
 }

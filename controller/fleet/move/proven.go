@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -108,7 +109,7 @@ func ProvenIn(ctx context.Context, q state.Querier, cluster string) (map[string]
 	return out, err
 }
 
-var provenStores = state.Derived[Proven]{Name: "proven", Read: readProven, Child: func(p *Proven) string { return p.Node },
+var provenStores = derived.List[Proven]{Name: "proven", Read: readProven, Child: func(p *Proven) string { return p.Node },
 	From: map[string]string{"nodes": "name", "stores": "node", "port_proofs": "node"}}
 
 func readProven(ctx context.Context, q state.Querier, first, last string) ([]Proven, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -120,7 +121,7 @@ func StandingOf(all []Standing, node string) *Standing {
 }
 
 // standings omits claims, because they expire without a command.
-var standings = state.Derived[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
+var standings = derived.List[Standing]{Name: "standings", Read: readStandings, Child: func(s *Standing) string { return s.Node },
 	From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node"}}
 
 func readStandings(ctx context.Context, q state.Querier, first, last string) ([]Standing, error) {

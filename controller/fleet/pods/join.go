@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
@@ -127,7 +128,7 @@ func enrol(a *state.Apply, c *clusterv1.JoinPod, node record.Node, verb state.Ve
 		return nil, fault.New(fault.Invalid, "bad-facts", "the agent's facts cannot be read")
 	}
 	cluster, now := resource.Parent(node.Name), a.Now.UnixMilli()
-	if err := fleet.SameRing(a, cluster, &instance); err != nil {
+	if err := enrolment.SameRing(a, cluster, &instance); err != nil {
 		return nil, err
 	}
 	if err := joining.RequireNewKey(a, c.KeySha256); err != nil {
@@ -146,6 +147,6 @@ func enrol(a *state.Apply, c *clusterv1.JoinPod, node record.Node, verb state.Ve
 		node.Name, node.Incarnation+1, c.Rule, c.PodUid, c.IssuedMs, c.KeySha256); err != nil {
 		return nil, err
 	}
-	return fleet.Enrol(a, fleet.Enrolment{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Key: c.KeySha256,
+	return enrolment.Enrol(a, enrolment.Join{Node: node.Name, UID: node.UID, Incarnation: node.Incarnation, Key: c.KeySha256,
 		Facts: &agent, Agent: c.Agent, Instance: c.Instance, Running: instance.Running})
 }

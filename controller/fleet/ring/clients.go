@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -146,7 +147,7 @@ type clientRow struct {
 }
 
 // clientRows has one slice for each node: a driver connects to every node, so there are hundreds of times as many rows as nodes.
-var clientRows = state.Derived[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string {
+var clientRows = derived.List[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string {
 	return (*r)[0].Node
 },
 	From: map[string]string{"clients_seen": "node"}}
@@ -169,7 +170,7 @@ func readClientRows(ctx context.Context, q state.Querier, first, last string) (o
 	return out, err
 }
 
-var clientLooks = state.Derived[Look]{Name: "looks for clients", Read: readClientLooks, Child: func(l *Look) string { return l.Node },
+var clientLooks = derived.List[Look]{Name: "looks for clients", Read: readClientLooks, Child: func(l *Look) string { return l.Node },
 	From: map[string]string{"nodes": "name", "clients_looked": "node"}}
 
 func readClientLooks(ctx context.Context, q state.Querier, first, last string) ([]Look, error) {

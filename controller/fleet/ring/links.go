@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -95,7 +96,7 @@ func Links(ctx context.Context, q state.Querier, cluster string) ([]NodeLinks, e
 	return nodeLinks.Of(ctx, q, cluster)
 }
 
-var nodeLinks = state.Derived[NodeLinks]{Name: "links", Read: readLinks, Child: func(l *NodeLinks) string { return l.Node },
+var nodeLinks = derived.List[NodeLinks]{Name: "links", Read: readLinks, Child: func(l *NodeLinks) string { return l.Node },
 	From: map[string]string{"nodes": "name", "link_wishes": "node"}}
 
 func readLinks(ctx context.Context, q state.Querier, first, last string) ([]NodeLinks, error) {

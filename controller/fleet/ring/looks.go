@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -188,7 +189,7 @@ type told struct {
 	facts  *agentv1.HealthFacts
 }
 
-var toldRows = state.Derived[told]{Name: "health", Read: readTold, Child: func(t *told) string { return t.node },
+var toldRows = derived.List[told]{Name: "health", Read: readTold, Child: func(t *told) string { return t.node },
 	From: map[string]string{"nodes": "name", "agents": "node", "ring_health": "node"}}
 
 func readTold(ctx context.Context, q state.Querier, first, last string) ([]told, error) {

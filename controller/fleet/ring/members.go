@@ -13,6 +13,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -57,14 +58,14 @@ type Doubt struct {
 // Of reads the members of a cluster's ring as its nodes report them, for gates. If the views that count disagree about
 // a member, Of lists the member and adds a Doubt. Both Apply and readers may call it.
 //
-// In a state.Excerpt, Members holds only the nodes of the excerpt and the members without a node, and Witnesses is empty.
+// In a derived.Excerpt, Members holds only the nodes of the excerpt and the members without a node, and Witnesses is empty.
 func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error) {
 	all, err := membershipOf(ctx, q, cluster)
 	if err != nil {
 		return Membership{}, err
 	}
 	r := Membership{Doubts: slices.Clone(all.Doubts), Coordinators: slices.Clone(all.Coordinators)}
-	nodes, only := state.Excerpted(q)
+	nodes, only := derived.Excerpted(q)
 	if !only {
 		r.Witnesses, r.Members = slices.Clone(all.Witnesses), slices.Clone(all.Members)
 		return r, nil
@@ -92,7 +93,7 @@ func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexed
 	if err != nil {
 		return indexedMembership{}, err
 	}
-	return state.Summary[indexedMembership]{Name: "membership", From: []state.Source{viewRows, enrolledNodes}, Key: fmt.Sprint(minds),
+	return derived.Summary[indexedMembership]{Name: "membership", From: []derived.Source{viewRows, enrolledNodes}, Key: fmt.Sprint(minds),
 		Build: func(ctx context.Context, q state.Querier) (r indexedMembership, err error) {
 			views, err := Views(ctx, q, cluster)
 			if err != nil {
@@ -120,7 +121,7 @@ type enrolledNode struct {
 	active                          bool
 }
 
-var enrolledNodes = state.Derived[enrolledNode]{Name: "enrolled", Read: readEnrolled, Child: func(e *enrolledNode) string { return e.name },
+var enrolledNodes = derived.List[enrolledNode]{Name: "enrolled", Read: readEnrolled, Child: func(e *enrolledNode) string { return e.name },
 	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"}}
 
 func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]enrolledNode, error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -21,7 +22,7 @@ func overviewOf(ctx context.Context, q state.Querier, cluster string) (overview,
 	if err != nil {
 		return overview{}, err
 	}
-	return state.Summary[overview]{Name: "overview", From: []state.Source{viewRows, enrolledNodes, joinedNodes}, Key: fmt.Sprint(minds),
+	return derived.Summary[overview]{Name: "overview", From: []derived.Source{viewRows, enrolledNodes, joinedNodes}, Key: fmt.Sprint(minds),
 		Build: func(ctx context.Context, q state.Querier) (o overview, err error) {
 			r, err := membershipOf(ctx, q, cluster)
 			if err != nil {
@@ -54,7 +55,7 @@ func notableMembers(members []Member) (nodes []string) {
 	return nodes
 }
 
-// Notable returns the nodes that a state.Excerpt needs for gates on the membership. Every other node that has joined
+// Notable returns the nodes that a derived.Excerpt needs for gates on the membership. Every other node that has joined
 // is a member that is up, normal and active, and runs the same Cassandra version as one of these.
 func Notable(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
 	o, err := overviewOf(ctx, q, cluster)
@@ -68,12 +69,12 @@ func Calm(ctx context.Context, q state.Querier, cluster string) (bool, error) {
 	if err != nil || o.unseen {
 		return false, err
 	}
-	troubled, err := state.Index{Name: "troubled", From: toldRows.From,
-		Mark: func(ctx context.Context, q state.Querier) (marks []state.Mark, err error) {
+	troubled, err := derived.Index{Name: "troubled", From: toldRows.From,
+		Mark: func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
 			reports, err := toldRows.Of(ctx, q, cluster)
 			for _, t := range reports {
 				if t.counts && (len(t.facts.Works) > 0 || slices.ContainsFunc(t.facts.Probes, failedQuorum)) {
-					marks = append(marks, state.Mark{Child: t.node})
+					marks = append(marks, derived.Mark{Child: t.node})
 				}
 			}
 			return marks, err

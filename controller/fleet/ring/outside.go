@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
 // Leavers is the migration after which gates stop waiting for nodes outside the ring. Until it is in force, gates must
@@ -47,7 +48,7 @@ type joinedNode struct {
 	revoked bool
 }
 
-var joinedNodes = state.Derived[joinedNode]{Name: "joined", Read: readJoined, Child: func(n *joinedNode) string { return n.name },
+var joinedNodes = derived.List[joinedNode]{Name: "joined", Read: readJoined, Child: func(n *joinedNode) string { return n.name },
 	From: map[string]string{"nodes": "name", "agents": "node"}}
 
 func readJoined(ctx context.Context, q state.Querier, first, last string) ([]joinedNode, error) {

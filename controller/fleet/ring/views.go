@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -193,7 +194,7 @@ type viewRow struct {
 	sum     []byte
 }
 
-var viewRows = state.Derived[viewRow]{Name: "views", Read: readViewRows, Child: func(r *viewRow) string { return r.view.Node },
+var viewRows = derived.List[viewRow]{Name: "views", Read: readViewRows, Child: func(r *viewRow) string { return r.view.Node },
 	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"}}
 
 func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]viewRow, error) {

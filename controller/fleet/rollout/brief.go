@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
 // Labels of a rollout's index. The last two end with the wave, so that the next pending and the latest proved nodes
@@ -39,10 +40,10 @@ func briefFacts(ctx context.Context, q state.Querier, r row, now time.Time) (f F
 	if err != nil {
 		return f, from, false, err
 	}
-	if f, from, err = factsOf(ctx, state.Excerpt(q, nodes), r, now); err != nil {
+	if f, from, err = factsOf(ctx, derived.Excerpt(q, nodes), r, now); err != nil {
 		return f, from, false, err
 	}
-	if _, ok = f.wave(); ok && state.Verifies(q) {
+	if _, ok = f.wave(); ok && derived.Verifies(q) {
 		all, _, err := factsOf(ctx, q, r, now)
 		if brief, full := decisions(f), decisions(all); err != nil || !reflect.DeepEqual(brief, full) {
 			panic(fmt.Sprintf("rollout: the nodes %v decide otherwise than all (%v):\n%+v\n%+v", nodes, err, brief, full))
@@ -92,11 +93,11 @@ func decisiveNodes(ctx context.Context, q state.Querier, r row, now time.Time) (
 		marks.First(labelPending, r.spec.Width+spareCandidates+len(frozen)), marks.First(labelProved, r.spec.Width)), err
 }
 
-func (r row) index(now time.Time) state.Index {
-	return state.Index{Name: "rollout", Key: fmt.Sprint(r.name, r.state, r.back, r.spec.Aside),
+func (r row) index(now time.Time) derived.Index {
+	return derived.Index{Name: "rollout", Key: fmt.Sprint(r.name, r.state, r.back, r.spec.Aside),
 		From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node",
 			"rollout_stores": "node"},
-		Mark: func(ctx context.Context, q state.Querier) ([]state.Mark, error) {
+		Mark: func(ctx context.Context, q state.Querier) ([]derived.Mark, error) {
 			stores, err := storesOf(ctx, q, r.name)
 			if err != nil {
 				return nil, err
@@ -110,8 +111,8 @@ func (r row) index(now time.Time) state.Index {
 }
 
 // marks labels nodes for decisiveNodes. It is pure.
-func (r row) marks(stores []storeRow, nodes []move.Standing) (out []state.Mark) {
-	mark := func(label, node string) { out = append(out, state.Mark{Label: label, Child: node}) }
+func (r row) marks(stores []storeRow, nodes []move.Standing) (out []derived.Mark) {
+	mark := func(label, node string) { out = append(out, derived.Mark{Label: label, Child: node}) }
 	for _, n := range nodes {
 		if n.Incarnation > 0 && !(n.Running && n.Connected) ||
 			slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Unproved }) {

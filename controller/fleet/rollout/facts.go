@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -79,7 +80,7 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	if len(next) == 0 {
 		return nil
 	}
-	if _, only := state.Excerpted(q); only {
+	if _, only := derived.Excerpted(q); only {
 		if !begun {
 			return nil // briefFacts discards these facts
 		}
@@ -87,7 +88,7 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 			return err
 		}
 	}
-	h, err := ring.Health(ctx, state.Whole(q), r.spec.Cluster)
+	h, err := ring.Health(ctx, derived.Whole(q), r.spec.Cluster)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -98,7 +99,7 @@ func scanStore(s state.Scanner) (*storeRow, error) {
 
 // storesOf reads the stores of a rollout, by wave, node and store.
 func storesOf(ctx context.Context, q state.Querier, rollout string) ([]storeRow, error) {
-	byNode, err := state.Derived[*storeRow]{Name: rollout, From: map[string]string{"rollout_stores": "node"},
+	byNode, err := derived.List[*storeRow]{Name: rollout, From: map[string]string{"rollout_stores": "node"},
 		Child: func(x **storeRow) string { return (*x).node },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]*storeRow, error) {
 			return state.Collect(ctx, q, scanStore, storeColumns+`WHERE rollout = ? AND node BETWEEN ? AND ? ORDER BY node, store`,

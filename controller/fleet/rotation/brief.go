@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -59,7 +60,7 @@ func (r row) claimStep() Step {
 
 // brief returns a loader that sees the given nodes, those that may close a gate of claimStep, and those that may need a
 // request outside the waves. It returns nil if a node's part depends on the time or on other nodes.
-func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row, nodes ...string) (*viewLoader, state.Marks, error) {
+func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row, nodes ...string) (*viewLoader, derived.Marks, error) {
 	if missed, err := r.missed(ctx, q); err != nil || len(missed) > 0 || r.kind == Takeover && r.phase.Undo() {
 		return nil, nil, err
 	}
@@ -79,10 +80,10 @@ func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row,
 		return nil, nil, err
 	}
 	marks, err := index.Of(ctx, q, r.cluster)
-	return look(ctx, state.Excerpt(q, slices.Concat(nodes, members, marks.All(labelNotable))), now, r), marks, err
+	return look(ctx, derived.Excerpt(q, slices.Concat(nodes, members, marks.All(labelNotable))), now, r), marks, err
 }
 
-func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row) (x state.Index, err error) {
+func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row) (x derived.Index, err error) {
 	byReload, err := look(ctx, q, now, r).trustsByReload()
 	if err != nil {
 		return x, err
@@ -95,10 +96,10 @@ func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row)
 	if err != nil {
 		return x, err
 	}
-	x = state.Index{Name: "rotation", Key: fmt.Sprint(r.name, r.phase, r.generation, byReload, withdrawn, bundleRoles(bundles)),
+	x = derived.Index{Name: "rotation", Key: fmt.Sprint(r.name, r.phase, r.generation, byReload, withdrawn, bundleRoles(bundles)),
 		From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node",
 			"port_proofs": "node", "moves": "node", "certificates": "node", "clients_seen": "node", "clients_looked": "node"}}
-	x.Mark = func(ctx context.Context, q state.Querier) (marks []state.Mark, err error) {
+	x.Mark = func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
 		s := look(ctx, q, now, r)
 		stores, err := s.stores()
 		if err != nil {
@@ -108,7 +109,7 @@ func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row)
 		for _, n := range s.standings {
 			m := Member{Node: n.Node, Active: true, Up: true, State: "normal", Stores: stores[n.Node]}
 			if members = append(members, m); n.Incarnation > 0 && g.notable(r, m) {
-				marks = append(marks, state.Mark{Label: labelNotable, Child: n.Node})
+				marks = append(marks, derived.Mark{Label: labelNotable, Child: n.Node})
 			}
 		}
 		if r.phase != phases.Reissue || (View{Emergency: r.emergency, Relaxed: r.relaxed}).relaxes(relaxCanary) {
@@ -135,17 +136,17 @@ func (g Gates) notable(r row, m Member) bool {
 }
 
 // clientMarks marks the nodes that may have a client in View.Seen. It is pure.
-func (r row) clientMarks(all ring.SeenClients, bundles []bundle.Bundle, speak map[string]bool) (marks []state.Mark) {
+func (r row) clientMarks(all ring.SeenClients, bundles []bundle.Bundle, speak map[string]bool) (marks []derived.Mark) {
 	for _, c := range withoutBundles(all.Clients, bundles) {
 		for _, x := range c.Sights {
 			if c.TLS != "" && !x.Last.Before(r.created.Add(-seenSince)) {
-				marks = append(marks, state.Mark{Label: exceptSeen, Child: x.Node})
+				marks = append(marks, derived.Mark{Label: exceptSeen, Child: x.Node})
 			}
 		}
 	}
 	if unseen := unseenClients(all.Looks, speak); unseen != nil {
 		for _, node := range unseen.Nodes {
-			marks = append(marks, state.Mark{Label: exceptUnseen, Child: node})
+			marks = append(marks, derived.Mark{Label: exceptUnseen, Child: node})
 		}
 	}
 	return marks

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -31,7 +32,7 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 	}
 	ctx, q := a.Context(), a.Querier()
 	granted, err := g.grantsBriefly(ctx, q, a.Now, r, mv)
-	if err != nil || granted && !state.Verifies(q) {
+	if err != nil || granted && !derived.Verifies(q) {
 		return false, err
 	}
 	s := look(ctx, q, a.Now, r)

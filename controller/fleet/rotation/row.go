@@ -178,3 +178,15 @@ func (r row) urgency() string {
 	}
 	return ", an emergency that gives up " + strings.Join(r.relaxed, ", ")
 }
+
+// Idle returns an error while any rotation runs.
+func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
+	var name, cluster string
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name, cluster FROM rotations WHERE ended_ms = 0 ORDER BY name LIMIT 1`).
+		Scan(&name, &cluster))
+	if !found {
+		return err
+	}
+	return fault.New(fault.Refused, "rotation-runs", "the rotation %s of %s has not ended", resource.Last(name), resource.Last(cluster)).
+		Do("finish it or roll it back: `csm rotation status`")
+}

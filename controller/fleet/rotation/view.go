@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -245,7 +245,7 @@ func (s *viewLoader) signed(all map[string]move.Proven) (err error) {
 			leaves = append(leaves, p.Leaf)
 		}
 	}
-	s.issuers, err = ledger.IssuersOf(s.ctx, s.q, leaves)
+	s.issuers, err = lookup.IssuersOf(s.ctx, s.q, leaves)
 	return err
 }
 
@@ -301,7 +301,7 @@ func (s *viewLoader) side(leaf []byte) (phases.Side, error) {
 	issuer, ok := s.issuers[string(leaf)]
 	if !ok {
 		var err error
-		if issuer, err = ledger.IssuerOf(s.ctx, s.q, leaf); err != nil {
+		if issuer, err = lookup.IssuerOf(s.ctx, s.q, leaf); err != nil {
 			return phases.Unknown, err
 		}
 		s.issuers[string(leaf)] = issuer
@@ -381,7 +381,7 @@ func (s *viewLoader) clients() ([]Client, error) {
 		return nil, err
 	}
 	have := map[string]bool{}
-	if _, err := s.validCertificates(stays, func(l ledger.Living) { have[l.Subject] = true }); err != nil {
+	if _, err := s.validCertificates(stays, func(l lookup.Living) { have[l.Subject] = true }); err != nil {
 		return nil, err
 	}
 	ofBundles, err := s.bundleCertificates()
@@ -389,7 +389,7 @@ func (s *viewLoader) clients() ([]Client, error) {
 		return nil, err
 	}
 	var out []Client
-	more, err := s.validCertificates(withdrawnAnchors, func(l ledger.Living) {
+	more, err := s.validCertificates(withdrawnAnchors, func(l lookup.Living) {
 		if !have[l.Subject] && !ofBundles[hex.EncodeToString(l.SHA256)] {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
@@ -405,13 +405,13 @@ func (s *viewLoader) clients() ([]Client, error) {
 }
 
 // validCertificates visits the valid application certificates of an authority. more is true if there were too many to visit.
-func (s *viewLoader) validCertificates(name string, each func(ledger.Living)) (more bool, err error) {
+func (s *viewLoader) validCertificates(name string, each func(lookup.Living)) (more bool, err error) {
 	ca, err := authority.InState(s.ctx, s.q, name)
 	if err != nil {
 		return false, err
 	}
 	for _, i := range ca.Issuers {
-		list, err := ledger.LivingOf(s.ctx, s.q, i.Name, s.r.cluster, s.now, maxClients+1)
+		list, err := lookup.LivingOf(s.ctx, s.q, i.Name, s.r.cluster, s.now, maxClients+1)
 		if err != nil {
 			return false, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -117,7 +118,7 @@ func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name st
 		return nil, false, err
 	}
 	v.Rollout.State = rolloutRunning
-	if out, err = r.commands(ctx, q, x, v); err == nil && state.Verifies(q) {
+	if out, err = r.commands(ctx, q, x, v); err == nil && derived.Verifies(q) {
 		all, err := r.dueOfAll(ctx, q, name)
 		if err != nil || !slices.EqualFunc(out, all, func(a, b due) bool { return proto.Equal(a.command, b.command) }) {
 			panic(fmt.Sprintf("rotation: a few nodes need %v, all need %v (%v)", out, all, err))

@@ -65,3 +65,14 @@ func (Rollouts) Stand(ctx context.Context, q state.Querier, name string, now tim
 	}
 	return Rollout{Name: name, State: r.State, Detail: strings.Join(words, "; ")}, nil
 }
+
+// PruneRollouts is the archive.Pruner of old rollouts. It keeps each rotation's last rollout, and all those of a
+// rotation that has not ended.
+func PruneRollouts(a *state.Apply) (int64, error) {
+	needed, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT rollout FROM rotations WHERE rollout <> ''
+		UNION SELECT name FROM rotations WHERE ended_ms = 0 ORDER BY 1`)
+	if err != nil {
+		return 0, err
+	}
+	return rollout.PruneOne(a, needed)
+}

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -239,7 +240,7 @@ func recorded(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, e
 	if err != nil || !held || external {
 		return held, err
 	}
-	revoked, err := ledger.IsRevoked(a.Context(), a.Querier(), sum[:])
+	revoked, err := lookup.IsRevoked(a.Context(), a.Querier(), sum[:])
 	if err == nil && revoked {
 		err = fault.New(fault.Refused, "revoked-ca", "the certificate of %s is revoked", i.Name).
 			Do("make a new request with `csm ca csr`, and have that signed")

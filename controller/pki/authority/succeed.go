@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -129,7 +129,7 @@ func (s *Authorities) succeed(ctx context.Context, a *Authority, old *Issuer) er
 func (s *Authorities) retireServed(ctx context.Context, i *Issuer) error {
 	var needed bool
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		needed, err = ledger.HasLiving(ctx, q, i.Name, s.clock.Now())
+		needed, err = lookup.HasLiving(ctx, q, i.Name, s.clock.Now())
 		return err
 	})
 	if err != nil || needed {

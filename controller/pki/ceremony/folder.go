@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -36,7 +37,7 @@ func openFolder(dir string, wrote func(string)) (*folder, error) {
 		return nil, fault.Wrap(err, fault.Invalid, "no-folder", "the folder of the ceremony cannot be used").
 			Do("name the folder of `csm ceremony run`, on a medium that can be written")
 	}
-	if err := lock(f.lock); err != nil {
+	if locked, _ := filelock.Try(f.lock); !locked {
 		f.lock.Close()
 		return nil, fault.New(fault.Conflict, "ceremony-running", "another csm works in %s", dir).
 			Do("wait until it has ended; its window shows what it does")

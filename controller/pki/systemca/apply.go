@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -267,7 +267,7 @@ func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, err
 		if len(s.LeafSha256) != 32 {
 			return nil, fault.New(fault.Invalid, "bad-leaf", "a leaf is named by its SHA-256")
 		}
-		leaf, err := ledger.IdentityLeaf(a.Context(), a.Querier(), s.Identity, hex.EncodeToString(s.LeafSha256))
+		leaf, err := lookup.IdentityLeaf(a.Context(), a.Querier(), s.Identity, hex.EncodeToString(s.LeafSha256))
 		if err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -348,7 +348,7 @@ type DesiredRoots struct {
 	Agents int
 	// Stray holds, during a rollback, the last certificate that the outgoing root signed for each SPIFFE ID. An
 	// identity with an older leaf may be about to install that certificate, so it must renew again.
-	Stray map[string]ledger.Leaf
+	Stray map[string]lookup.Leaf
 	// Foreign holds, by SPIFFE ID, the SHA-256 of leaves that were seen but are not in the ledger. They were signed
 	// after the backup from which this state was restored.
 	Foreign map[string][]byte
@@ -427,7 +427,7 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		}
 	}
 	if x.phase.Undo() {
-		if w.Stray, err = ledger.LastOf(ctx, q, x.after, x.since); err != nil {
+		if w.Stray, err = lookup.LastOf(ctx, q, x.after, x.since); err != nil {
 			return w, err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -104,7 +104,7 @@ func (s *viewLoader) judge(x Identity, id identity.ID) Identity {
 
 // strays finds identities whose last seen leaf is older than a certificate from the root that is being rolled back.
 func (s *viewLoader) strays() error {
-	last, err := ledger.LastOf(s.ctx, s.q, s.r.after, s.now)
+	last, err := lookup.LastOf(s.ctx, s.q, s.r.after, s.now)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (s *viewLoader) strays() error {
 		if !ok {
 			continue
 		}
-		leaf, err := ledger.IdentityLeaf(s.ctx, s.q, id, hex.EncodeToString(k.leaf))
+		leaf, err := lookup.IdentityLeaf(s.ctx, s.q, id, hex.EncodeToString(k.leaf))
 		if err != nil {
 			return err
 		}
@@ -162,8 +162,8 @@ func (s *viewLoader) admins() (out []Identity, err error) {
 		}
 		id := identity.AdminID(s.sys.TrustDomain, short(a.Name)).String()
 		x := Identity{Kind: Admin, Name: a.Name, Named: s.named[id], id: id}
-		var l ledger.Leaf
-		if l, err = ledger.IdentityLeaf(s.ctx, s.q, id, a.Certificate); err != nil {
+		var l lookup.Leaf
+		if l, err = lookup.IdentityLeaf(s.ctx, s.q, id, a.Certificate); err != nil {
 			return nil, err
 		}
 		if k, ok := s.seen[id]; ok && (a.Certificate == hex.EncodeToString(k.leaf) || a.Certificate == "" && k.issuer == l.Issuer) {

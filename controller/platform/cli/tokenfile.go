@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -101,7 +102,7 @@ func (f tokenFile) lock(ctx context.Context) (unlock func(), err error) {
 		return nil, f.unusable(err)
 	}
 	for {
-		locked, err := tryLock(file)
+		locked, err := filelock.Try(file)
 		if locked {
 			return func() { file.Close() }, nil
 		}

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -109,7 +110,7 @@ func (s *Store) transact(logs []*raft.Log, answers []any, careful bool) (*batch,
 	b := &batch{store: s, w: s.current.writer, head: s.head, careful: careful}
 	n, err := b.run(logs, answers)
 	if err != nil {
-		b.w.conn.ExecContext(context.Background(), "ROLLBACK")
+		b.w.Plain.ExecContext(context.Background(), "ROLLBACK")
 		s.memory.forget()
 	}
 	return b, n, err
@@ -135,7 +136,7 @@ func (b *batch) exec(query string, args ...any) error {
 
 // run returns an error only for errUndo, a failure of this machine, or an entry that this binary does not support.
 func (b *batch) run(logs []*raft.Log, answers []any) (n int, err error) {
-	b.w.broken = nil
+	b.w.Broken = nil
 	if err := b.exec("BEGIN IMMEDIATE"); err != nil {
 		return 0, fmt.Errorf("begin: %w", err)
 	}
@@ -256,22 +257,22 @@ func (b *batch) attempt(l *raft.Log, a *Apply) (reply []byte, refusal, answer *f
 			return nil, nil, nil, err
 		}
 	}
-	b.w.wrote = false
+	b.w.Wrote = false
 	b.w.written.begin(b.trackedTables(e.Kind))
 	reply, err = b.handle(a, e)
 	b.w.written.end()
-	if n := b.w.settle(); n > 0 {
+	if n := b.w.Settle(); n > 0 {
 		b.store.log.Error("internal error: a handler left rows open", "kind", e.Kind, "rows", n)
 	}
-	if b.w.broken != nil {
-		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, b.w.broken)
+	if b.w.Broken != nil {
+		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, b.w.Broken)
 	}
 	if err == nil {
 		if len(a.touched) > maxTouched {
 			err = fault.New(fault.Invalid, "too-large", "the command touches %d resources, %d are allowed", len(a.touched), maxTouched).
 				Do("split the request into smaller ones")
 		}
-	} else if ofMachine(err) {
+	} else if sqlconn.IsLocal(err) {
 		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, err)
 	} else if errors.As(err, new(*crash)) || errors.As(err, new(unsound)) {
 		if !b.careful {
@@ -280,11 +281,11 @@ func (b *batch) attempt(l *raft.Log, a *Apply) (reply []byte, refusal, answer *f
 		return nil, nil, nil, fmt.Errorf("%s: %w", e.Kind, err)
 	}
 	if err != nil {
-		if b.w.wrote && !b.careful {
+		if b.w.Wrote && !b.careful {
 			return nil, nil, nil, errUndo
 		}
-		if b.w.wrote {
-			b.w.lists.forget() // SQLite reports only the rollback of a whole transaction
+		if b.w.Wrote {
+			b.w.lists.Forget() // SQLite reports only the rollback of a whole transaction
 			if err := b.exec("ROLLBACK TO command"); err != nil {
 				return nil, nil, nil, err
 			}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -41,7 +42,7 @@ func (s *Store) writeOutLoop(ctx context.Context) {
 			g := s.current
 			g.busy.Add(1)
 			s.mu.RUnlock()
-			writeOut(g.path + "-wal")
+			sqlconn.WriteOut(g.path + "-wal")
 			g.busy.Done()
 		}
 	}
@@ -71,7 +72,7 @@ func (s *Store) checkpointOnce(ctx context.Context) {
 	if err := fold(ctx, g); err != nil && ctx.Err() == nil {
 		s.log.Error("failed to checkpoint the state database", "error", err)
 		// A disk error is permanent, so stop the store. Use TryLock because Close holds the lock while it waits for us.
-		if badDisk(err) && s.writing.TryLock() {
+		if sqlconn.IsBadDisk(err) && s.writing.TryLock() {
 			defer s.writing.Unlock()
 			if s.failed == nil {
 				s.fail(err)

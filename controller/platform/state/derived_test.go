@@ -10,12 +10,13 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // shelves runs the SQL of a StringValue and answers with the derived list of shelf "s". SQL that mentions "refuse" is refused after that.
 func shelves(reads *[]string) state.Module {
-	books := state.Derived[string]{Name: "books", From: map[string]string{"books": "name", "shelves": "name"},
+	books := derived.List[string]{Name: "books", From: map[string]string{"books": "name", "shelves": "name"},
 		Child: func(s *string) string { return strings.Split(*s, "=")[0] },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]string, error) {
 			*reads = append(*reads, first)

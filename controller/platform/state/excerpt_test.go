@@ -9,12 +9,13 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
 // library has an index and a summary over the books of shelf "s", and notes how often each is computed.
 type library struct {
 	*machine
-	books  state.Derived[string]
+	books  derived.List[string]
 	marked []string
 	counts int
 }
@@ -24,7 +25,7 @@ func newLibrary(t *testing.T) *library {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &library{machine: m, books: state.Derived[string]{Name: "titles", From: map[string]string{"books": "name"},
+	l := &library{machine: m, books: derived.List[string]{Name: "titles", From: map[string]string{"books": "name"},
 		Child: func(s *string) string { return strings.Split(*s, "=")[0] },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]string, error) {
 			return state.Collect(ctx, q, state.Text, `SELECT name || '=' || title FROM books WHERE name BETWEEN ? AND ? ORDER BY name`,
@@ -36,24 +37,24 @@ func newLibrary(t *testing.T) *library {
 
 // read returns the red books and the number of all books.
 func (l *library) read(ctx context.Context, q state.Querier, key string) (string, error) {
-	marks, err := state.Index{Name: "by title", From: l.books.From, Key: key,
-		Mark: func(ctx context.Context, q state.Querier) (marks []state.Mark, err error) {
+	marks, err := derived.Index{Name: "by title", From: l.books.From, Key: key,
+		Mark: func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
 			books, err := l.books.Of(ctx, q, "s")
 			for _, b := range books {
 				name, title, _ := strings.Cut(b, "=")
-				marks, l.marked = append(marks, state.Mark{Label: title, Child: name}), append(l.marked, name)
+				marks, l.marked = append(marks, derived.Mark{Label: title, Child: name}), append(l.marked, name)
 			}
 			return marks, err
 		}}.Of(ctx, q, "s")
 	if err != nil {
 		return "", err
 	}
-	q = state.Excerpt(q, marks.All("red"))
+	q = derived.Excerpt(q, marks.All("red"))
 	red, err := l.books.Of(ctx, q, "s")
 	if err != nil {
 		return "", err
 	}
-	all, err := state.Summary[int]{Name: "count", From: []state.Source{l.books}, Key: key,
+	all, err := derived.Summary[int]{Name: "count", From: []derived.Source{l.books}, Key: key,
 		Build: func(ctx context.Context, q state.Querier) (int, error) {
 			l.counts++
 			books, err := l.books.Of(ctx, q, "s")

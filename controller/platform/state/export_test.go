@@ -15,7 +15,7 @@ func (s *Store) LimitPages(n int) error {
 		return err
 	}
 	var now int
-	return s.current.writer.conn.QueryRowContext(ctx, "PRAGMA max_page_count="+strconv.Itoa(pages+n)).Scan(&now)
+	return s.current.writer.Plain.QueryRowContext(ctx, "PRAGMA max_page_count="+strconv.Itoa(pages+n)).Scan(&now)
 }
 
 // Tamper changes the state without a log entry, as a bug would.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -118,7 +119,7 @@ func Inspect(dir string) (FileInfo, error) {
 }
 
 func inspectFile(ctx context.Context, path string) (info FileInfo, err error) {
-	db, err := openDB(path)
+	db, err := sqlconn.OpenDB(path)
 	if err != nil {
 		return info, err
 	}
@@ -127,8 +128,8 @@ func inspectFile(ctx context.Context, path string) (info FileInfo, err error) {
 	if err != nil {
 		return info, broken(err)
 	}
-	defer r.close()
-	if err := checkVersion(ctx, r); err != nil {
+	defer r.Close()
+	if err := sqlconn.CheckVersion(ctx, r); err != nil {
 		return info, err
 	}
 	if info, err = readInfo(ctx, r); err != nil {
@@ -147,7 +148,7 @@ func Examine(ctx context.Context, dir string) (info FileInfo, migrations []int, 
 	if err != nil {
 		return info, nil, err
 	}
-	db, err := openDB(generationFile(dir, number))
+	db, err := sqlconn.OpenDB(generationFile(dir, number))
 	if err != nil {
 		return info, nil, err
 	}
@@ -156,7 +157,7 @@ func Examine(ctx context.Context, dir string) (info FileInfo, migrations []int, 
 	if err != nil {
 		return info, nil, broken(err)
 	}
-	defer r.close()
+	defer r.Close()
 	if info, err = readInfo(ctx, r); err != nil {
 		return info, nil, err
 	}
@@ -203,7 +204,7 @@ func broken(err error) error {
 	if errors.As(err, &f) {
 		return err
 	}
-	if ofSurroundings(err) {
+	if sqlconn.IsEnvironment(err) {
 		return fault.Wrap(err, fault.Internal, "state-unreadable", "the state file cannot be opened").
 			Do("check the owner, the mode and the disk of the state folder, and that no other controller uses it")
 	}

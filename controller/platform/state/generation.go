@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -53,7 +55,7 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 	if err != nil {
 		return nil, head{}, broken(err)
 	}
-	db, err := openDB(path)
+	db, err := sqlconn.OpenDB(path)
 	if err != nil {
 		return nil, head{}, errors.Join(err, file.Close())
 	}
@@ -66,11 +68,11 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 		if g.writer, err = openSession(ctx, db, writerCache); err != nil {
 			return h, broken(err)
 		}
-		g.writer.track = true
+		g.writer.Track = true
 		if err := g.writer.keepLists(s.opts.VerifyDerived); err != nil {
 			return h, err
 		}
-		if err := checkVersion(ctx, g.writer); err != nil {
+		if err := sqlconn.CheckVersion(ctx, g.writer); err != nil {
 			return h, err
 		}
 		if g.check, err = openSession(ctx, db, "busy_timeout=100"); err != nil {
@@ -154,7 +156,7 @@ func (s *Store) take(ctx context.Context) (*generation, *session, error) {
 // give returns a reader to the pool. It closes a reader that failed to end its transaction.
 func (g *generation) give(r *session, spoiled bool) {
 	if spoiled {
-		r.close()
+		r.Close()
 		r = nil
 	}
 	g.free <- r
@@ -178,7 +180,7 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	if _, err := r.ExecContext(context.Background(), "BEGIN"); err != nil {
 		return err
 	}
-	r.lists = &lists{reader: true}
+	r.lists = derived.ForReader()
 	err = fn(bounded, r)
 	r.lists = nil
 	cancel() // closes rows that fn left open; they would keep the transaction alive
@@ -206,11 +208,11 @@ func (g *generation) pin(ctx context.Context) (*session, head, error) {
 			return r, h, nil
 		}
 	}
-	return nil, head{}, errors.Join(err, r.close())
+	return nil, head{}, errors.Join(err, r.Close())
 }
 
 func (g *generation) unpin(r *session) {
-	r.close()
+	r.Close()
 	g.pinned.Add(-1)
 	g.busy.Done()
 }
@@ -249,14 +251,14 @@ func (g *generation) close() error {
 		select {
 		case r := <-g.free:
 			if r != nil {
-				errs = append(errs, r.close())
+				errs = append(errs, r.Close())
 			}
 		default:
 		}
 	}
 	for _, w := range []*session{g.check, g.writer} {
 		if w != nil {
-			errs = append(errs, w.close())
+			errs = append(errs, w.Close())
 		}
 	}
 	return errors.Join(append(errs, g.db.Close(), g.file.Close())...)

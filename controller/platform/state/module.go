@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -122,10 +123,7 @@ type querier interface {
 }
 
 // Querier is a read transaction.
-type Querier interface {
-	QueryContext(context.Context, string, ...any) (*sql.Rows, error)
-	QueryRowContext(context.Context, string, ...any) *sql.Row
-}
+type Querier = sqlconn.Querier
 
 // Exec runs a statement.
 func (a *Apply) Exec(query string, args ...any) (sql.Result, error) {
@@ -231,4 +229,25 @@ func Reply[R proto.Message](ctx context.Context, l Log, p Proposal) (R, error) {
 		return zero, fmt.Errorf("state: %T answered with %T", p.Command, res.Reply)
 	}
 	return r, nil
+}
+
+// CreationCheck judges a resource that a command has just created, given by its full name. It runs inside the command's
+// transaction, after the handler. An error refuses the command. The rules of Handle apply.
+type CreationCheck func(a *Apply, name string) error
+
+// OnCreate adds a check for the resources that the commands of all modules create.
+func (r *Registry) OnCreate(check CreationCheck) { r.creationChecks = append(r.creationChecks, check) }
+
+func (r *Registry) checkCreated(a *Apply) error {
+	for _, c := range a.touched {
+		if c.Verb != Created {
+			continue
+		}
+		for _, check := range r.creationChecks {
+			if err := check(a, c.Resource); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

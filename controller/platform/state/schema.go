@@ -251,7 +251,7 @@ func upgrade(ctx context.Context, s *session, known schema, now time.Time) error
 // run executes migrations and records their numbers in the table named by note.
 func run(ctx context.Context, s *session, migrations []Migration, note string) error {
 	for _, m := range migrations {
-		if _, err := s.conn.ExecContext(ctx, m.SQL); err != nil {
+		if _, err := s.Plain.ExecContext(ctx, m.SQL); err != nil {
 			return fmt.Errorf("migration %d: %w", m.Number, err)
 		}
 		if _, err := s.ExecContext(ctx, "INSERT INTO "+note+" (number) VALUES (?)", m.Number); err != nil {

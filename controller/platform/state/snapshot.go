@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/raft"
 	sqlite "modernc.org/sqlite"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -84,6 +85,9 @@ func (p *Pinned) Migrations() []int { return p.n.migrations }
 
 // Write streams the state in snapshot format. It needs free space for a full copy in the state directory.
 func (p *Pinned) Write(w io.Writer) (SnapshotInfo, error) { return p.n.persist(w) }
+
+// Querier reads the pinned state. It must not be used during Write or after Release.
+func (p *Pinned) Querier() Querier { return p.n.session }
 
 // Release ends the read transaction. It may be called more than once.
 func (p *Pinned) Release() { p.n.Release() }
@@ -203,7 +207,7 @@ func (n *snapshot) persist(sink io.Writer) (info SnapshotInfo, err error) {
 
 func (n *snapshot) backup(path string) error {
 	to := "file:" + (&url.URL{Path: path}).EscapedPath() + "?_pragma=journal_mode(OFF)&_pragma=synchronous(OFF)"
-	return n.session.conn.Raw(func(driverConn any) error {
+	return n.session.Plain.Raw(func(driverConn any) error {
 		source, ok := driverConn.(interface {
 			NewBackup(string) (*sqlite.Backup, error)
 		})
@@ -342,7 +346,7 @@ func placeSnapshot(ctx context.Context, dir string, number uint64, nodeID string
 
 // adopt sets the node ID of a restored file and checks that its content matches the snapshot header.
 func adopt(ctx context.Context, path, nodeID string, want SnapshotInfo) (info FileInfo, err error) {
-	db, err := openDB(path)
+	db, err := sqlconn.OpenDB(path)
 	if err != nil {
 		return info, err
 	}
@@ -351,7 +355,7 @@ func adopt(ctx context.Context, path, nodeID string, want SnapshotInfo) (info Fi
 	if err != nil {
 		return info, broken(err)
 	}
-	defer w.close()
+	defer w.Close()
 	if _, err := w.ExecContext(ctx, "UPDATE local_meta SET node_id = ?, clean = 1 WHERE id = 1", nodeID); err != nil {
 		return info, broken(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -185,7 +186,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return 0, err
 	}
-	db, err := openDB(path)
+	db, err := sqlconn.OpenDB(path)
 	if err != nil {
 		return 0, err
 	}
@@ -194,7 +195,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("make the state file: %w", err)
 	}
-	if err := errors.Join(create(ctx, w, s.schema.migrations, s.opts.ClusterID, s.opts.NodeID), w.close()); err != nil {
+	if err := errors.Join(create(ctx, w, s.schema.migrations, s.opts.ClusterID, s.opts.NodeID), w.Close()); err != nil {
 		return 0, fmt.Errorf("make the state file: %w", err)
 	}
 	return first, setCurrent(s.opts.Dir, first)

@@ -46,7 +46,7 @@ func (s *Store) Try(p Proposal, now time.Time) error {
 	}
 	s.memory.begin(e.Kind)
 	_, err = b.handle(b.apply(s.head.applied+1, e), e)
-	b.w.settle()
+	b.w.Settle()
 	s.memory.forget()
 	if _, undo := b.w.ExecContext(context.Background(), "ROLLBACK"); undo != nil {
 		return s.fail(fmt.Errorf("take back a trial: %w", undo))

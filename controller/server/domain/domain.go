@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -144,7 +145,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 			Rules: d.Rules, Facts: RuleFacts(certificates, func() *fleet.Fleet { return d.Fleet })})
 	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
 	d.Fleet = fleet.New(store, log, clock, d.anchors)
-	d.Fleet.Revocations(ledger.IsRevoked)
+	d.Fleet.Revocations(lookup.IsRevoked)
 	d.Joining = joining.New(store, log, clock)
 	d.Rollouts = rollout.New(store, log, clock)
 	d.Rotations = rotation.New(store, log, clock, rotation.Rollouts{})

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -75,6 +76,6 @@ func (s *Service) needsRevocation(ctx context.Context, q state.Querier, b bundle
 	if err != nil {
 		return false, err
 	}
-	revoked, err := ledger.IsRevoked(ctx, q, sum)
+	revoked, err := lookup.IsRevoked(ctx, q, sum)
 	return !revoked, err
 }

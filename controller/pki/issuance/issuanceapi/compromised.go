@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -17,7 +17,7 @@ func (d Deps) compromised() feature.Loop {
 		Run: func(ctx context.Context) error {
 			var leaves []fleet.Leaf
 			err := d.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-				found, err := ledger.CompromisedLeaves(ctx, q, time.Now())
+				found, err := lookup.CompromisedLeaves(ctx, q, time.Now())
 				for _, c := range found {
 					leaves = append(leaves, fleet.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
 				}

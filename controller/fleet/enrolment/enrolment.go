@@ -1,8 +1,10 @@
-package fleet
+// Package enrolment gives a node its next incarnation after an approved join, by any method.
+package enrolment
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -11,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Enrolment is an approved join, by any method. Incarnation is the incarnation that it replaces.
-type Enrolment struct {
+// Join is an approved join, by any method. Incarnation is the incarnation that it replaces.
+type Join struct {
 	Node, UID       string
 	Incarnation     uint64
 	Key             []byte
@@ -24,7 +26,7 @@ type Enrolment struct {
 }
 
 // Enrol starts the node's next incarnation and revokes the identity of the previous one.
-func Enrol(a *state.Apply, e Enrolment) (*clusterv1.JoinNodeReply, error) {
+func Enrol(a *state.Apply, e Join) (*clusterv1.JoinNodeReply, error) {
 	if l, err := trust.LifecycleOf(a.Context(), a.Querier(), resource.Parent(e.Node)); err != nil {
 		return nil, err
 	} else if l.Released > 0 {
@@ -71,14 +73,14 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 		Do("check cluster_name in cassandra.yaml and the cluster that the agent is to join")
 }
 
-// schemaKeepProofsOnRejoin is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
+// SchemaKeepProofs is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
 // the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
-const schemaKeepProofsOnRejoin = 559
+const SchemaKeepProofs = 559
 
 // replace ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
 // records. If the same Cassandra keeps running, the store records stay, and those that contradict the new agent's
 // report are dropped later.
-func replace(a *state.Apply, e Enrolment) error {
+func replace(a *state.Apply, e Join) error {
 	if e.Incarnation == 0 {
 		return nil
 	}
@@ -96,11 +98,11 @@ func replace(a *state.Apply, e Enrolment) error {
 	}
 	a.Touch(state.Signalled, record.AgentSignal(e.UID))
 	record.SignalWave(a, resource.Parent(e.Node))
-	return dropRemoval(a, e.Node)
+	return removal.Drop(a, e.Node)
 }
 
-func forgetFiles(a *state.Apply, e Enrolment) error {
-	if e.Running && !e.Replaces && a.InForce(schemaKeepProofsOnRejoin) {
+func forgetFiles(a *state.Apply, e Join) error {
+	if e.Running && !e.Replaces && a.InForce(SchemaKeepProofs) {
 		// The new agent has no record of the files, so it has to write them again, outside any plan.
 		_, err := a.Exec(`UPDATE stores SET generation = ?, reason = 'joined again', wish_move = 0, plan_hash = NULL WHERE node = ?`,
 			a.Index, e.Node)

@@ -1,4 +1,6 @@
-package ledger
+// Package lookup answers small questions from the ledger's rows in the state. It never reads the archive or Cassandra,
+// so Apply may call it.
+package lookup
 
 import (
 	"cmp"
@@ -9,11 +11,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // IssuerOf returns the full name of the issuer of the certificate with this SHA-256, or "" if it is not in the ledger.
-// It may be called in Apply.
 func IssuerOf(ctx context.Context, q state.Querier, sha256 []byte) (issuer string, err error) {
 	err = q.QueryRowContext(ctx, `SELECT issuer FROM certificates WHERE sha256 = ?`, sha256).Scan(&issuer)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -22,7 +24,7 @@ func IssuerOf(ctx context.Context, q state.Querier, sha256 []byte) (issuer strin
 	return issuer, err
 }
 
-// IsRevoked reports whether the certificate with this SHA-256 was revoked. It may be called in Apply.
+// IsRevoked reports whether the certificate with this SHA-256 was revoked.
 func IsRevoked(ctx context.Context, q state.Querier, sha256 []byte) (revoked bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM certificates WHERE sha256 = ? AND state = 'revoked')`, sha256).Scan(&revoked)
 	return revoked, err
@@ -45,7 +47,7 @@ type CompromisedLeaf struct {
 func CompromisedLeaves(ctx context.Context, q state.Querier, now time.Time) (out []CompromisedLeaf, err error) {
 	rows, err := q.QueryContext(ctx, `SELECT node, store, sha256 FROM certificates
 		WHERE state = 'revoked' AND state <> 'active' AND reason = ? AND node <> '' AND not_after > ? ORDER BY seq`,
-		uint32(KeyCompromise), now.UnixMilli())
+		uint32(ledger.KeyCompromise), now.UnixMilli())
 	if err != nil {
 		return nil, err
 	}
@@ -63,8 +65,7 @@ func CompromisedLeaves(ctx context.Context, q state.Querier, now time.Time) (out
 // issuersAtOnce limits the number of fingerprints in one query.
 const issuersAtOnce = 200
 
-// IssuersOf maps each SHA-256 to the certificate's issuer, or to "" if it is not in the ledger. It may be called in
-// Apply.
+// IssuersOf maps each SHA-256 to the certificate's issuer, or to "" if it is not in the ledger.
 func IssuersOf(ctx context.Context, q state.Querier, sums [][]byte) (map[string]string, error) {
 	out := make(map[string]string, len(sums))
 	for some := range slices.Chunk(sums, issuersAtOnce) {
@@ -121,7 +122,7 @@ func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now 
 		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &end); err != nil {
 			return nil, err
 		}
-		l.NotAfter, l.Subject = state.Time(end), cmp.Or(l.Subject, LabelOf(l.SHA256))
+		l.NotAfter, l.Subject = state.Time(end), cmp.Or(l.Subject, ledger.LabelOf(l.SHA256))
 		out = append(out, l)
 	}
 	return out, rows.Err()

@@ -1,4 +1,5 @@
-package fleet
+// Package copies handles two machines that share one identity, because of a cloned image or a stolen state folder.
+package copies
 
 import (
 	"context"
@@ -9,16 +10,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// This file handles two machines that share one identity, because of a cloned image or a stolen state folder.
-
-// noteCopies records the machines that used one identity, so that an operator can choose which to keep.
-func noteCopies(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
+// Note records the machines that used one identity, so that an operator can choose which to keep.
+func Note(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.Name).Scan(&encoded); err != nil {
 		return err
@@ -42,8 +42,8 @@ func noteCopies(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instanc
 	return nil
 }
 
-// copies returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
-func copies(ctx context.Context, q state.Querier, node string) (*Condition, error) {
+// Condition returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
+func Condition(ctx context.Context, q state.Querier, node string) (*health.Condition, error) {
 	var since int64
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (string, error) {
 		var machine []byte
@@ -60,15 +60,15 @@ func copies(ctx context.Context, q state.Querier, node string) (*Condition, erro
 	if err != nil || len(list) < 2 {
 		return nil, err
 	}
-	return &Condition{Type: "copied-state", Severity: "error", Resource: node, Since: state.Time(since),
+	return &health.Condition{Type: "copied-state", Severity: "error", Resource: node, Since: state.Time(since),
 		Message: "the identity of this node came from machines " + strings.Join(list, " and "),
 		Remedy: fmt.Sprintf("keep one: `csm node resume %s --keep MACHINE --reason ... --yes`; the other is refused from then on: remove its state folder and let it join as a node of its own. "+
 			"If the copy may be a theft: `csm node rejoin %s` makes a new identity, and both old ones end",
 			resource.Short(node), resource.Short(node))}, nil
 }
 
-// pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
-func pin(a *state.Apply, n record.Node, keep string) error {
+// Pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.
+func Pin(a *state.Apply, n record.Node, keep string) error {
 	machines, err := state.Collect(a.Context(), a.Querier(), state.Bytes,
 		`SELECT machine FROM agent_copies WHERE uid = ? AND incarnation = ? ORDER BY machine`, n.UID, n.Incarnation)
 	if err != nil {
@@ -90,8 +90,8 @@ func pin(a *state.Apply, n record.Node, keep string) error {
 	return err
 }
 
-// theCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
-func theCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
+// RefuseCopy refuses a report if the identity is pinned to another machine. The pinned machine is not affected.
+func RefuseCopy(a *state.Apply, n record.Node, says *agentv1.AgentFacts) error {
 	var pinned bool
 	if err := a.QueryRow(`SELECT pinned FROM agents WHERE uid = ? AND incarnation = ?`, n.UID, n.Incarnation).Scan(&pinned); err != nil {
 		return err

@@ -1,4 +1,6 @@
-package fleet
+// Package removal proposes to remove the nodes that have left the ring, according to their peers. Only an operator
+// removes a node.
+package removal
 
 import (
 	"context"
@@ -8,12 +10,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// removalsSchema holds the nodes that left their peers' gossip, and the machines that shared one identity.
-const removalsSchema = `
+// Schema holds the nodes that left their peers' gossip, and the machines that shared one identity.
+const Schema = `
 CREATE TABLE removals (
 	node TEXT PRIMARY KEY,
 	cluster TEXT NOT NULL,
@@ -32,14 +36,14 @@ CREATE TABLE agent_copies (
 ) STRICT, WITHOUT ROWID;
 `
 
-// removal is a node that has left the ring, according to its peers.
-type removal struct {
+// Proposal names a node that has left the ring, according to its peers.
+type Proposal struct {
 	node, hostID string
 	witnesses    []string
 	since        time.Time
 }
 
-func (r removal) message() string {
+func (r Proposal) message() string {
 	var who []string
 	for _, w := range r.witnesses {
 		who = append(who, resource.Last(w))
@@ -48,14 +52,16 @@ func (r removal) message() string {
 		r.hostID, strings.Join(who, " and "))
 }
 
-func (r removal) condition() Condition {
-	return Condition{Type: "removal-proposed", Severity: "warning", Resource: r.node, Message: r.message(), Since: r.since,
+// Condition tells the operator what to do.
+func (r Proposal) Condition() health.Condition {
+	return health.Condition{Type: "removal-proposed", Severity: "warning", Resource: r.node, Message: r.message(), Since: r.since,
 		Remedy: fmt.Sprintf("if it is meant to be: `csm node remove %s --reason decommissioned --dry-run`, then with --plan; nothing is removed by itself",
 			resource.Short(r.node))}
 }
 
-func removals(ctx context.Context, q state.Querier, name string) ([]removal, error) {
-	return state.Collect(ctx, q, func(r state.Scanner) (x removal, err error) {
+// List returns the proposals for a node, or for the nodes of a cluster.
+func List(ctx context.Context, q state.Querier, name string) ([]Proposal, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (x Proposal, err error) {
 		var who string
 		var since int64
 		err = r.Scan(&x.node, &x.hostID, &who, &since)
@@ -64,23 +70,34 @@ func removals(ctx context.Context, q state.Querier, name string) ([]removal, err
 	}, `SELECT node, host_id, witnesses, since_ms FROM removals WHERE node = ?1 OR cluster = ?1 ORDER BY node`, name)
 }
 
-// proposeRemovals compares the peers' views with the known nodes and updates the proposed removals. Only an operator
-// removes a node. by is the node that just reported. If it sees every node and no removal is proposed, the other views
-// are not read. This matters when a ring of hundreds of nodes starts and sends hundreds of reports.
-func proposeRemovals(a *state.Apply, cluster, by string) error {
-	hosts := map[string]string{}
-	names, err := state.Collect(a.Context(), a.Querier(), func(r state.Scanner) (string, error) {
-		var node, id string
-		err := r.Scan(&node, &id)
-		hosts[node] = id
-		return node, err
-	}, `SELECT s.node, s.host_id FROM ring_seen s JOIN nodes n ON n.name = s.node AND n.incarnation = s.incarnation
-		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE s.cluster = ? AND s.host_id <> '' AND g.state <> 'revoked' ORDER BY s.node`, cluster)
+// hostID is the identity that a node has in its ring.
+type hostID struct{ node, id string }
+
+// hostIDs is cached, because every node of a ring reports when one goes down.
+var hostIDs = derived.List[hostID]{Name: "host IDs", Child: func(h *hostID) string { return h.node },
+	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"},
+	Read: func(ctx context.Context, q state.Querier, first, last string) ([]hostID, error) {
+		return state.Collect(ctx, q, func(r state.Scanner) (h hostID, err error) {
+			err = r.Scan(&h.node, &h.id)
+			return h, err
+		}, `SELECT s.node, s.host_id FROM ring_seen s JOIN nodes n ON n.name = s.node AND n.incarnation = s.incarnation
+			JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+			WHERE s.node BETWEEN ? AND ? AND s.host_id <> '' AND g.state <> 'revoked' ORDER BY s.node`, first, last)
+	}}
+
+// Update compares the peers' views with the known nodes and updates the proposed removals. by is the node that just
+// reported. If it sees every node and no removal is proposed, the other views are not read.
+func Update(a *state.Apply, cluster, by string) error {
+	nodes, err := hostIDs.Of(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return err
 	}
+	hosts := make(map[string]string, len(nodes))
+	for _, n := range nodes {
+		hosts[n.node] = n.id
+	}
 	known := map[string]bool{}
-	old, err := removals(a.Context(), a.Querier(), cluster)
+	old, err := List(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return err
 	}
@@ -98,18 +115,19 @@ func proposeRemovals(a *state.Apply, cluster, by string) error {
 	}
 	now := ring.Gone(views, hosts)
 	var said []string
-	for _, node := range names {
+	for _, n := range nodes {
+		node := n.node
 		who, is := now[node]
 		if is == known[node] {
 			continue
 		}
 		if !is {
-			if err := dropRemoval(a, node); err != nil {
+			if err := Drop(a, node); err != nil {
 				return err
 			}
 			continue
 		}
-		r := removal{node: node, hostID: hosts[node], witnesses: who}
+		r := Proposal{node: node, hostID: hosts[node], witnesses: who}
 		said = append(said, r.message())
 		if _, err := a.Exec(`INSERT INTO removals (node, cluster, host_id, witnesses, since_ms) VALUES (?,?,?,?,?)`, node,
 			cluster, r.hostID, strings.Join(who, ","), a.Now.UnixMilli()); err != nil {
@@ -124,8 +142,8 @@ func proposeRemovals(a *state.Apply, cluster, by string) error {
 	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
 }
 
-// dropRemoval deletes a proposed removal after the node was seen again, removed or replaced.
-func dropRemoval(a *state.Apply, node string) error {
+// Drop deletes a proposed removal after the node was seen again, removed or replaced.
+func Drop(a *state.Apply, node string) error {
 	res, err := a.Exec(`DELETE FROM removals WHERE node = ?`, node)
 	if err != nil {
 		return err

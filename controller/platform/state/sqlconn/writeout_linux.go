@@ -1,4 +1,4 @@
-package state
+package sqlconn
 
 import (
 	"os"
@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// writeOut asks the kernel to start writing a file to disk. It is best effort and ignores errors.
-func writeOut(path string) {
+// WriteOut asks the kernel to start writing a file to disk. It is best effort and ignores errors.
+func WriteOut(path string) {
 	f, err := os.Open(path)
 	if err != nil {
 		return

@@ -1,4 +1,5 @@
-package fleet
+// Package history bounds what the fleet keeps about the past.
+package history
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
@@ -8,19 +9,20 @@ import (
 // keepAlarms is how many alarms stay in the state. The audit log has all of them.
 const keepAlarms = 1000
 
-const schemaPrunedAlarms = 951
+// Migration creates Schema.
+const Migration = 951
 
-// pruned_alarms keeps the metric of alarms from falling, which would look like a restart of the counter.
-const prunedAlarmsSchema = `
+// Schema counts the pruned alarms. That keeps the metric of alarms from falling, which would look like a restart of the counter.
+const Schema = `
 CREATE TABLE pruned_alarms (
   kind TEXT PRIMARY KEY,
   count INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;
 `
 
-// PruneHistory is the fleet's archive.Pruner. It deletes old alarms, and what agents found on nodes that are forgotten.
-func PruneHistory(a *state.Apply) (int64, error) {
-	if !a.InForce(schemaPrunedAlarms) {
+// Prune is the fleet's archive.Pruner. It deletes old alarms, and what agents found on nodes that are forgotten.
+func Prune(a *state.Apply) (int64, error) {
+	if !a.InForce(Migration) {
 		return 0, nil
 	}
 	forgotten, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT node FROM found_scans s

@@ -1,46 +1,47 @@
-package state
+package derived
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 )
 
 // excerpt is a Querier in which derived lists hold only some children.
 type excerpt struct {
-	Querier
+	sqlconn.Querier
 	children []string
 }
 
-// Excerpt returns a Querier in which every Derived list holds only the named children. SQL still sees all rows. A
+// Excerpt returns a Querier in which every List holds only the named children. SQL still sees all rows. A
 // decision that only a few children affect can thus run its usual code, at a cost that the others do not add to.
-func Excerpt(q Querier, children []string) Querier {
+func Excerpt(q sqlconn.Querier, children []string) sqlconn.Querier {
 	return excerpt{Whole(q), slices.Compact(slices.Sorted(slices.Values(children)))}
 }
 
 // Excerpted returns the sorted children of an Excerpt. It returns false for any other Querier.
-func Excerpted(q Querier) (children []string, ok bool) {
+func Excerpted(q sqlconn.Querier) (children []string, ok bool) {
 	e, ok := q.(excerpt)
 	return e.children, ok
 }
 
 // Whole undoes Excerpt.
-func Whole(q Querier) Querier {
+func Whole(q sqlconn.Querier) sqlconn.Querier {
 	if e, ok := q.(excerpt); ok {
 		return e.Querier
 	}
 	return q
 }
 
-// Verifies reports whether Options.VerifyDerived applies to q. A decision from an Excerpt must then be compared with
+// Verifies reports whether state.Options.VerifyDerived applies to q. A decision from an Excerpt must then be compared with
 // the decision from all children.
-func Verifies(q Querier) bool {
-	ls := listsOf(q)
-	return ls != nil && ls.verify
+func Verifies(q sqlconn.Querier) bool {
+	c := cacheOf(q)
+	return c != nil && c.verify
 }
 
 // Mark puts a label on a child.
@@ -68,13 +69,13 @@ func (m Marks) All(prefix string) []string { return m.First(prefix, len(m)) }
 // Index finds the children that belong in an Excerpt. Apply caches it and marks a child again only after one of its
 // rows was written.
 type Index struct {
-	// Name and From are as in Derived.
+	// Name and From are as in List.
 	Name string
 	From map[string]string
 	// Key holds all other inputs of Mark. When it changes, all children are marked again.
 	Key string
 	// Mark labels the children that q shows. The labels of a child must not depend on other children, or on the time.
-	Mark func(ctx context.Context, q Querier) ([]Mark, error)
+	Mark func(ctx context.Context, q sqlconn.Querier) ([]Mark, error)
 }
 
 // marked is the cached form of an Index.
@@ -101,14 +102,14 @@ func (m *marked) replace(children []string, marks []Mark) {
 }
 
 // Of returns the marks of all children. The caller must not modify them, or keep them after a write.
-func (x Index) Of(ctx context.Context, q Querier, parent string) (Marks, error) {
+func (x Index) Of(ctx context.Context, q sqlconn.Querier, parent string) (Marks, error) {
 	q = Whole(q)
-	ls := listsOf(q)
-	if ls == nil {
+	c := cacheOf(q)
+	if c == nil {
 		m, err := x.build(ctx, q)
 		return m.sorted, err
 	}
-	l, err := ls.find(ctx, q, parent, x.Name, x.From)
+	l, err := c.find(ctx, q, parent, x.Name, x.From)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +127,7 @@ func (x Index) Of(ctx context.Context, q Querier, parent string) (Marks, error) 
 	}
 	l.values, l.key, l.size = m, x.Key, maxIndexed
 	clear(l.written)
-	if held && ls.verify {
+	if held && c.verify {
 		fresh, err := x.build(ctx, q)
 		l.mustEqual(append(Marks{}, m.sorted...), append(Marks{}, fresh.sorted...), err)
 	}
@@ -136,16 +137,16 @@ func (x Index) Of(ctx context.Context, q Querier, parent string) (Marks, error) 
 // maxIndexed stands in for the size of an Index, to bound the written children that it remembers.
 const maxIndexed = 1024
 
-func (x Index) build(ctx context.Context, q Querier) (*marked, error) {
+func (x Index) build(ctx context.Context, q sqlconn.Querier) (*marked, error) {
 	marks, err := x.Mark(ctx, q)
 	m := &marked{byChild: map[string][]Mark{}}
 	m.replace(nil, marks)
 	return m, err
 }
 
-// Source is a Derived list.
+// Source is a List.
 type Source interface {
-	version(ctx context.Context, q Querier, parent string) (uint64, error)
+	version(ctx context.Context, q sqlconn.Querier, parent string) (uint64, error)
 }
 
 // Summary is a value that depends on all children of some lists. Apply builds it again only after a value in one of
@@ -155,14 +156,14 @@ type Summary[V any] struct {
 	From []Source
 	// Key holds all other inputs of Build.
 	Key   string
-	Build func(ctx context.Context, q Querier) (V, error)
+	Build func(ctx context.Context, q sqlconn.Querier) (V, error)
 }
 
 // Of returns the summary of all children, also in an Excerpt. The caller must not modify it.
-func (s Summary[V]) Of(ctx context.Context, q Querier, parent string) (v V, err error) {
+func (s Summary[V]) Of(ctx context.Context, q sqlconn.Querier, parent string) (v V, err error) {
 	q = Whole(q)
-	ls := listsOf(q)
-	if ls == nil {
+	c := cacheOf(q)
+	if c == nil {
 		return s.Build(ctx, q)
 	}
 	key := s.Key
@@ -173,12 +174,12 @@ func (s Summary[V]) Of(ctx context.Context, q Querier, parent string) (v V, err 
 		}
 		key += fmt.Sprint(" ", version)
 	}
-	l, err := ls.find(ctx, q, parent, s.Name, nil)
+	l, err := c.find(ctx, q, parent, s.Name, nil)
 	if err != nil {
 		return v, err
 	}
 	v, held := l.values.(V)
-	if held = held && l.key == key; held && ls.verify {
+	if held = held && l.key == key; held && c.verify {
 		fresh, err := s.Build(ctx, q)
 		l.mustEqual(v, fresh, err)
 	}
@@ -188,34 +189,4 @@ func (s Summary[V]) Of(ctx context.Context, q Querier, parent string) (v V, err 
 		}
 	}
 	return v, err
-}
-
-// ViewCached is like View, but fn sees the lists that Apply has cached. Apply waits meanwhile, so use it only in loops
-// that decide from an Excerpt, and never for requests.
-func ViewCached(ctx context.Context, v Viewer, fn func(ctx context.Context, q Querier) error) (err error) {
-	s, ok := v.(*Store)
-	if !ok {
-		return v.View(ctx, fn)
-	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if s.failed != nil {
-		return s.failed
-	}
-	ctx, w := context.WithoutCancel(ctx), s.current.writer // an interrupt must not reach the writer
-	if _, err := w.conn.ExecContext(ctx, "BEGIN"); err != nil {
-		return err
-	}
-	w.wrote = false
-	defer func() {
-		w.settle()
-		end := "COMMIT" // a rollback would drop the lists
-		if w.wrote {
-			end, err = "ROLLBACK", errors.New("a view tried to write")
-		}
-		if _, failed := w.conn.ExecContext(ctx, end); failed != nil {
-			err = fmt.Errorf("end a view: %w", failed)
-		}
-	}()
-	return fn(ctx, w)
 }

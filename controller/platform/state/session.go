@@ -1,0 +1,77 @@
+package state
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+
+	sqlite "modernc.org/sqlite"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
+)
+
+// session is a connection, with what the state remembers about the rows that it has read and written.
+type session struct {
+	*sqlconn.Conn
+	// lists is set in the writer, and in a reader during a View.
+	lists *derived.Cache
+	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
+	written rowLog
+	indexed openBlock
+}
+
+func openSession(ctx context.Context, db *sql.DB, pragmas ...string) (*session, error) {
+	conn, err := sqlconn.Open(ctx, db, pragmas...)
+	if err != nil {
+		return nil, err
+	}
+	return &session{Conn: conn}, nil
+}
+
+// DerivedLists implements derived.Holder.
+func (s *session) DerivedLists() *derived.Cache { return s.lists }
+
+// keepLists makes s the writer: it installs the hooks that keep its caches current.
+func (s *session) keepLists(verify bool) error {
+	s.lists = derived.ForWriter(verify)
+	s.OnWrite = s.lists.NoteStatement
+	return s.Hook(func(change sqlite.SQLitePreUpdateData) {
+		s.lists.NoteChange(change)
+		s.written.note(change)
+	}, func() {
+		s.lists.Forget()
+		s.indexed.forget()
+	})
+}
+
+// ViewCached is like View, but fn sees the lists that Apply has cached. Apply waits meanwhile, so use it only in loops
+// that decide from a derived.Excerpt, and never for requests.
+func ViewCached(ctx context.Context, v Viewer, fn func(ctx context.Context, q Querier) error) (err error) {
+	s, ok := v.(*Store)
+	if !ok {
+		return v.View(ctx, fn)
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.failed != nil {
+		return s.failed
+	}
+	ctx, w := context.WithoutCancel(ctx), s.current.writer // an interrupt must not reach the writer
+	if _, err := w.Plain.ExecContext(ctx, "BEGIN"); err != nil {
+		return err
+	}
+	w.Wrote = false
+	defer func() {
+		w.Settle()
+		end := "COMMIT" // a rollback would drop the lists
+		if w.Wrote {
+			end, err = "ROLLBACK", errors.New("a view tried to write")
+		}
+		if _, failed := w.Plain.ExecContext(ctx, end); failed != nil {
+			err = fmt.Errorf("end a view: %w", failed)
+		}
+	}()
+	return fn(ctx, w)
+}
