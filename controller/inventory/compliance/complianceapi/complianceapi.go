@@ -37,8 +37,9 @@ import (
 
 const (
 	assessJob = "assessment"
-	// interval is the age at which a tenant is assessed again.
-	interval = 5 * time.Minute
+	// interval is the age at which a tenant is assessed again. It grows to restFactor times the duration of the last
+	// pass, because a pass over a million certificates keeps a core busy for minutes.
+	interval, restFactor = 5 * time.Minute, 10
 	// timeout bounds one pass over all tenants.
 	timeout = 30 * time.Minute
 )
@@ -67,6 +68,8 @@ type service struct {
 	assessor *assess.Assessor
 	remedies *remedy.Remedies
 	tenants  *tenant.Tenants
+	// lastPass is how long assessDue last worked. Only that loop uses it.
+	lastPass time.Duration
 }
 
 // Feature returns the routes, loops, job and metrics of compliance.
@@ -127,7 +130,7 @@ func (s *service) assessDue(ctx context.Context) error {
 	due := false
 	for id, standing := range all {
 		if duty.Covers(ctx, resource.Tenant(id)) {
-			tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= interval
+			tenants, due = append(tenants, id), due || s.env.Clock.Since(standing.Assessed) >= max(interval, restFactor*s.lastPass)
 		}
 	}
 	if err != nil || !due {
@@ -135,7 +138,10 @@ func (s *service) assessDue(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return s.assessor.Assess(ctx, tenants...)
+	began := time.Now()
+	err = s.assessor.Assess(ctx, tenants...)
+	s.lastPass = time.Since(began)
+	return err
 }
 
 func (s *service) conditions(ctx context.Context) (out []health.Condition, err error) {
