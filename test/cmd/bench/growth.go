@@ -57,7 +57,7 @@ func (b *bench) growth(ctx context.Context) error {
 		if err := c.Start(); err != nil {
 			return err
 		}
-		if err := p.Ready(ctx); err != nil {
+		if err := awaitIdle(ctx, p); err != nil {
 			return err
 		}
 		took, err := asked(ctx, p, questions)
@@ -71,6 +71,29 @@ func (b *bench) growth(ctx context.Context) error {
 		b.grown(questions, before, took, few, to, "certificates")
 	}
 	return b.searches(ctx, p, 10*few, len(der))
+}
+
+// awaitIdle returns when the controllers are ready and use less than a fifth of a core. A new leader first assesses
+// and counts all certificates, which takes minutes for a million. Both begin within firstPasses.
+func awaitIdle(ctx context.Context, p *controllers.Plane) error {
+	const firstPasses, span = 85 * time.Second, 5 * time.Second
+	if err := p.Ready(ctx); err != nil {
+		return err
+	}
+	if err := pause(ctx, firstPasses); err != nil {
+		return err
+	}
+	return controllers.Eventually(ctx, 30*time.Minute, func() error {
+		before, err := spent(p)()
+		if err := errors.Join(err, pause(ctx, span)); err != nil {
+			return err
+		}
+		after, err := spent(p)()
+		if err == nil && after.CPU-before.CPU > span/5 {
+			err = errors.New("the controllers are still busy")
+		}
+		return err
+	})
 }
 
 const searchesEach = 40

@@ -165,7 +165,7 @@ func (b *bench) fillLedger(ctx context.Context, p *controllers.Plane, rows int) 
 	if err := errors.Join(err, db.Close(), c.Start()); err != nil {
 		return 0, err
 	}
-	return len(leaf.Bytes), p.Ready(ctx)
+	return len(leaf.Bytes), awaitIdle(ctx, p)
 }
 
 // copyCertificate gives the copies keys between those of a new system's first certificates and all later ones.
