@@ -19,7 +19,8 @@ func TestTheLedgerGuide(t *testing.T) {
 	const limit = 40
 	node := startNode(t)
 	s := newSite(t, connectionTo(node)+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")
-	s.issueMany(300) // more than a block of the audit log, so that the migration moves a segment
+	s.issueMany(2 * limit)
+	s.fillAuditBlock()
 	s.follow("Connect", "embedded")
 	s.awaitConnected()
 	s.underLoad(func() { s.follow("Migrate", "succeeded", "outbox") })
@@ -41,7 +42,7 @@ func TestTheLedgerGuide(t *testing.T) {
 	s.await("empty")
 	s.Follow(t, outage[1])
 	s.awaitConnected()
-	s.issueBatch(5)
+	s.issued = append(s.issued, s.issueBatch(5, "ledger.example")...)
 	s.await("empty")
 	s.findAll()
 	if again, err := s.request(s.issued[1].DNS[0]); err != nil || again.PEM != s.issued[1].PEM {

@@ -48,7 +48,8 @@ func TestANewSystemIsRestoredFromABucket(t *testing.T) {
 		"backup: {to: \"s3://%[4]s\", lock: {mode: governance, period: 1d}}\n"+
 		"archive: {to: \"s3://%[4]s\", lock: {mode: governance, period: 2d}}\n",
 		access.Endpoint, access.CA, access.CredentialsFile, bucket), "eu-west")
-	s.issueMany(300)
+	s.issueMany(5)
+	s.fillAuditBlock()
 	s.awaitConnected()
 	s.follow("Migrate", "succeeded")
 	s.await("empty")

@@ -135,11 +135,12 @@ func (s *site) issueMany(n int) {
 	}
 }
 
-func (s *site) issueBatch(n int) {
+// issueBatch issues n certificates for names in a domain with one request.
+func (s *site) issueBatch(n int, domain string) (issued []certificate) {
 	s.t.Helper()
 	var requests []map[string]any
 	for range n {
-		name := fmt.Sprintf("app%d.ledger.example", s.count.Add(1))
+		name := fmt.Sprintf("app%d.%s", s.count.Add(1), domain)
 		requests = append(requests, map[string]any{"authority": "root", "subject": name, "dns": []string{name}, "csr": s.csr})
 	}
 	var answer struct {
@@ -147,7 +148,15 @@ func (s *site) issueBatch(n int) {
 	}
 	must(s.t, s.API.Do(s.t.Context(), http.MethodPost, certificatesPath+":batchIssue", map[string]any{"requests": requests}, &answer))
 	for _, r := range answer.Results {
-		s.issued = append(s.issued, r.Certificate)
+		issued = append(issued, r.Certificate)
+	}
+	return issued
+}
+
+// fillAuditBlock causes enough audit events for a migration to move a segment.
+func (s *site) fillAuditBlock() {
+	for range 3 {
+		s.issueBatch(100, "filler.example")
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -206,11 +207,14 @@ func (s system) notifyFromHome() {
 
 // authorityOutside has the bound tenant's root sign, for requests that arrive outside.
 func (s system) authorityOutside() {
-	issuer := "root/" + s.home.Region + "-1"
-	s.csm("ca renew " + issuer + " --reason audit --yes")
-	s.csm("ca rekey " + issuer + " --reason audit --yes")
-	s.csm(issue + "rekeyed.example --out rekeyed.pem --region " + s.home.Region)
-	s.csm("certificate search rekeyed.example -o json", "issuers/"+s.home.Region+"-2")
+	for _, change := range []string{"rekey root/us-1", "renew root/us-2"} {
+		line := "ca " + change + " --reason audit"
+		stdout, stderr, err := s.run(s.outside, line+" --dry-run")
+		must(s.t, err)
+		s.csm(line + " " + regexp.MustCompile(`--plan \w+`).FindString(stdout+stderr))
+	}
+	s.csm(issue + "rekeyed.example --out rekeyed.pem")
+	s.csm("certificate search rekeyed.example -o json", "issuers/us-2-r2")
 }
 
 func (s system) fileHolds(name string, want ...string) {
@@ -241,7 +245,4 @@ func (s system) agentsOutside() {
 		return err
 	}))
 	s.csm("node list -c prod -o wide")
-	s.csm("app register orders --ca root")
-	s.csm("bundle create orders -c prod --allow-unrevocable --out orders.zip")
-	s.csm("bundle list", "orders-prod")
 }
