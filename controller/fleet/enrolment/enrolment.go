@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Join is an approved join, by any method. Incarnation is the incarnation that it replaces.
+// Join is an approved join. Incarnation is the incarnation that it replaces.
 type Join struct {
 	Node, UID       string
 	Incarnation     uint64
@@ -73,8 +73,8 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 		Do("check cluster_name in cassandra.yaml and the cluster that the agent is to join")
 }
 
-// SchemaKeepProofs is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running. Without
-// the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
+// SchemaKeepProofs is the alteration that keeps a node's proofs if its agent rejoins while Cassandra keeps running.
+// Without the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
 const SchemaKeepProofs = 559
 
 // replace ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store

@@ -12,7 +12,7 @@ const keepAlarms = 1000
 // Migration creates Schema.
 const Migration = 951
 
-// Schema counts the pruned alarms. That keeps the metric of alarms from falling, which would look like a restart of the counter.
+// Schema counts the pruned alarms. That keeps the metric of alarms from falling, which would look like a restart.
 const Schema = `
 CREATE TABLE pruned_alarms (
   kind TEXT PRIMARY KEY,
