@@ -211,7 +211,9 @@ func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
 	const warning = "tenant default: a found certificate expires within 7d"
 	s.eventually(s.postedTo("/pagerduty"), `"event_action":"trigger"`, warning)
 	s.eventually(s.postedTo("/team/csm"), warning)
-	s.eventually(s.postedTo("/slack"), warning, "the channel system/channels/siem cannot deliver", "451")
+	// Both alerts must be raised before the leader dies, or the next leader has nothing to resolve.
+	s.eventually(s.postedTo("/slack"), warning, "the channel system/channels/siem cannot deliver",
+		"the channel system/channels/mail cannot deliver", "451 ")
 	s.eventually(s.output("csm doctor"), "system/channels/mail cannot deliver", "next: csm notify test system/siem")
 
 	t.Log("the leader dies, and the next one delivers what has waited")
