@@ -51,13 +51,14 @@ func (s *Store) writeOutLoop(ctx context.Context) {
 // checkpointLoop checkpoints the WAL in the background, so that commits never have to. SQLite's wal_autocheckpoint is
 // off because it makes some commits a hundred times slower than others.
 func (s *Store) checkpointLoop(ctx context.Context) {
-	tick := s.clock.NewTicker(checkpointEvery)
-	defer tick.Stop()
+	due := s.clock.NewTimer(checkpointEvery) // a fake clock that skips a year would fire a ticker for each second of it
+	defer due.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.Chan():
+		case <-due.Chan():
+			due.Reset(checkpointEvery)
 			s.checkpointOnce(ctx)
 		}
 	}

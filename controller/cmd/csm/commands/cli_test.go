@@ -58,6 +58,7 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 	defer interrupt()
 	root := commands.Root()
 	g := ui.Of(root)
+	defer func() { *g = ui.Global{} }() // cobra keeps each command for ever, and through g it would keep the controller
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err, g.Now = strings.NewReader(""), writer(func(b []byte) {
 		if out.Write(b); enough(out.String()) {

@@ -46,8 +46,7 @@ func New(t testing.TB, modules ...state.Module) *Log {
 	return NewAt(t, Start, modules...)
 }
 
-// NewAt is like New but starts the clock at start. Use it with programs that read the real clock, because advancing the
-// fake clock by months takes seconds.
+// NewAt is like New but starts the clock at start. Use it with programs that read the real clock.
 func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
 	l := open(t, start, modules...)
