@@ -49,7 +49,13 @@ func (v *visit) runAgent(ctx context.Context) error {
 	if err != nil {
 		return cmp.Or(command.Wait(exitWait), error(fault.Wrap(err, fault.Unavailable, "command-failed", "%s ended at once", program)))
 	}
-	result, err := v.serve(ctx, streams)
+	request, err := v.newRequest(ctx)
+	if err != nil {
+		streams.Close()
+		_ = command.Wait(exitWait) // the agent only reports that no request came, which would hide the cause
+		return err
+	}
+	result, err := v.serve(request, streams)
 	streams.Close()
 	exit := command.Wait(exitWait)
 	switch {
@@ -61,16 +67,19 @@ func (v *visit) runAgent(ctx context.Context) error {
 	return exit
 }
 
-// serve sends the request, passes the agent's connections to the agent port, and returns the agent's result.
-func (v *visit) serve(ctx context.Context, streams *yamux.Session) (result tunnel.Result, err error) {
-	request := tunnel.Request{Controllers: v.Controllers(), Pin: v.Pin(ctx), Cluster: v.target.Cluster, Node: resource.Last(v.target.Node),
+// newRequest returns the request for the agent, with a new token if the node has to join.
+func (v *visit) newRequest(ctx context.Context) (request tunnel.Request, err error) {
+	request = tunnel.Request{Controllers: v.Controllers(), Pin: v.Pin(ctx), Cluster: v.target.Cluster, Node: resource.Last(v.target.Node),
 		Mode: v.settings.Mode, CassandraYAML: v.spec.CassandraYAML, AgentYAML: v.spec.AgentYAML}
 	if v.target.MayJoin {
 		request.Rejoin = v.target.Incarnation > 0
-		if request.Token, err = v.createToken(ctx); err != nil {
-			return result, err
-		}
+		request.Token, err = v.createToken(ctx)
 	}
+	return request, err
+}
+
+// serve sends the request, passes the agent's connections to the agent port, and returns the agent's result.
+func (v *visit) serve(request tunnel.Request, streams *yamux.Session) (result tunnel.Result, err error) {
 	control, err := streams.Open()
 	if err == nil {
 		err = json.NewEncoder(control).Encode(request)
