@@ -37,7 +37,13 @@ func openFolder(dir string, wrote func(string)) (*folder, error) {
 		return nil, fault.Wrap(err, fault.Invalid, "no-folder", "the folder of the ceremony cannot be used").
 			Do("name the folder of `csm ceremony run`, on a medium that can be written")
 	}
-	if locked, _ := filelock.Try(f.lock); !locked {
+	locked, err := filelock.Try(f.lock)
+	if err != nil {
+		f.lock.Close()
+		return nil, fault.Wrap(err, fault.Invalid, "no-folder", "the folder of the ceremony cannot be locked").
+			Do("use a folder on a file system that supports locks")
+	}
+	if !locked {
 		f.lock.Close()
 		return nil, fault.New(fault.Conflict, "ceremony-running", "another csm works in %s", dir).
 			Do("wait until it has ended; its window shows what it does")
