@@ -257,7 +257,7 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 	@$(BIN)/bench -bin $(BIN) -out build/bench.json -page docs/bench.md -only "$(ONLY)"
 
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: 20 minutes more, into build/bench-full.json
-	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only fleet,storm -agents 10000
+	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only large-fleet,storm
 
 drill-rotation: setup ## replace the root of a real ring of two data centres under load while things break (7 to 17 minutes)
 	@mkdir -p $(BIN)

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -17,8 +18,8 @@ import (
 )
 
 const (
-	// fleetAgents is what has been seen to fit two cores beside other work; -agents asks for more.
-	fleetAgents = 500
+	// fleetAgents fit two cores beside other work. largeFleetAgents take a quarter of an hour.
+	fleetAgents, largeFleetAgents = 500, 10_000
 	// ringNodes is the size of each ring of the fleet; simAgents what one simulator runs: each agent holds two descriptors.
 	ringNodes, simAgents = 100, 5_000
 	// fleetRamp is how many agents join in a second, fleetReturn how many of a simulator that starts again come back with full handshakes:
@@ -35,8 +36,16 @@ type crowd struct {
 	sims   []*fleetsim.Fleet
 }
 
-// fleet measures what many agents cost the controllers, and how long they need to come back to them.
 func (b *bench) fleet(ctx context.Context) error {
+	return b.fleetOf(ctx, cmp.Or(b.agents, fleetAgents))
+}
+
+func (b *bench) largeFleet(ctx context.Context) error {
+	return b.fleetOf(ctx, largeFleetAgents)
+}
+
+// fleetOf measures what many agents cost the controllers, and how long they need to come back to them.
+func (b *bench) fleetOf(ctx context.Context, agents int) error {
 	p, release, err := b.plane(ctx, "fleet", 3)
 	if err != nil {
 		return err
@@ -45,10 +54,7 @@ func (b *bench) fleet(ctx context.Context) error {
 	if err := b.authority(ctx, p, "P-384"); err != nil {
 		return err
 	}
-	e := &crowd{b: b, p: p, agents: fleetAgents}
-	if b.agents > 0 {
-		e.agents = b.agents
-	}
+	e := &crowd{b: b, p: p, agents: agents}
 	dir, err := os.MkdirTemp("/dev/shm", "csm-fleet-")
 	if err != nil {
 		return fmt.Errorf("agents' folders are kept in memory: %w", err)

@@ -39,12 +39,18 @@ func fillPage(page, part string, figures []figure) (string, error) {
 	return before + blockStart(part) + "\n" + table(figures) + blockEnd + after, nil
 }
 
-// table returns figures in Markdown, without the columns that are empty.
+// table returns figures in Markdown, without the columns that are empty. Each load is written out once, below the
+// table.
 func table(figures []figure) string {
 	head := []string{"Figure", "Value", "Beside it, same run", "Goal", "Holds", "Load"}
+	loads := distinctLoads(figures)
 	var rows [][]string
 	for _, f := range figures {
-		rows = append(rows, cells(f))
+		load := ""
+		if i := slices.Index(loads, f.Load); i >= 0 && len(loads) > 1 {
+			load = strconv.Itoa(i + 1)
+		}
+		rows = append(rows, append(cells(f), load))
 	}
 	var used []int
 	for column := range head {
@@ -59,7 +65,30 @@ func table(figures []figure) string {
 		}
 		out.WriteString("|\n")
 	}
-	return out.String()
+	return out.String() + listLoads(loads)
+}
+
+func distinctLoads(figures []figure) (loads []string) {
+	for _, f := range figures {
+		if f.Load != "" && !slices.Contains(loads, f.Load) {
+			loads = append(loads, f.Load)
+		}
+	}
+	return loads
+}
+
+func listLoads(loads []string) string {
+	switch len(loads) {
+	case 0:
+		return ""
+	case 1:
+		return "\nLoad: " + loads[0] + "\n"
+	}
+	list := "\nLoads:\n"
+	for i, load := range loads {
+		list += fmt.Sprintf("%d. %s\n", i+1, load)
+	}
+	return list
 }
 
 var cellText = strings.NewReplacer("|", `\|`, "\n", " ")
@@ -72,7 +101,7 @@ func cells(f figure) []string {
 	if f.Holds != nil {
 		holds = map[bool]string{true: "yes", false: "no"}[*f.Holds]
 	}
-	return []string{f.Name, strings.TrimSpace(number(f.Value) + " " + f.Unit), peer, f.Goal, holds, f.Load}
+	return []string{f.Name, strings.TrimSpace(number(f.Value) + " " + f.Unit), peer, f.Goal, holds}
 }
 
 // number has three significant digits, or all that stand before the point.

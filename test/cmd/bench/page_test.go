@@ -29,3 +29,19 @@ func TestARunReplacesOnlyItsOwnBlock(t *testing.T) {
 		t.Errorf("got %v:\n%s", err, got)
 	}
 }
+
+func TestEachLoadIsWrittenOnce(t *testing.T) {
+	idle, busy := figure{Name: "a", Value: 1, Load: "idle"}, figure{Name: "b", Value: 2, Load: "busy"}
+	for _, test := range []struct {
+		figures []figure
+		want    string
+	}{
+		{[]figure{idle, idle}, "| Figure | Value |\n| --- | --- |\n| a | 1 |\n| a | 1 |\n\nLoad: idle\n"},
+		{[]figure{idle, busy, idle}, "| Figure | Value | Load |\n| --- | --- | --- |\n" +
+			"| a | 1 | 1 |\n| b | 2 | 2 |\n| a | 1 | 1 |\n\nLoads:\n1. idle\n2. busy\n"},
+	} {
+		if got := table(test.figures); got != test.want {
+			t.Errorf("got:\n%s\nwant:\n%s", got, test.want)
+		}
+	}
+}

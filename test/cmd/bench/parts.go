@@ -19,7 +19,7 @@ type part struct {
 const partOfBackup = "start"
 
 // onRequest are the parts that run only when -only names them.
-var onRequest = []string{partOfBackup, "root", "storm", "upgrade", "ledger"}
+var onRequest = []string{partOfBackup, "root", "large-fleet", "storm", "upgrade", "ledger"}
 
 func (b *bench) parts() []part {
 	return []part{
@@ -40,6 +40,7 @@ func (b *bench) parts() []part {
 		{"gateway", b.gateway},
 		{"images", b.images},
 		{"fleet", b.fleet},
+		{"large-fleet", b.largeFleet},
 		{"storm", b.storm},
 		{"upgrade", b.upgrade},
 		{"hsm", b.hsm},

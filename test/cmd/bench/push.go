@@ -97,10 +97,13 @@ func timePush(ctx context.Context, api *controllers.API, hosts int) (time.Durati
 	if err := api.Do(ctx, http.MethodPost, pushCluster+"/pushTargets:run", map[string]any{}, nil); err != nil {
 		return 0, err
 	}
-	err := controllers.Eventually(ctx, 10*time.Minute, func() error {
-		var targets struct {
-			Items []struct{ Name, State string }
+	var targets struct {
+		Items []struct {
+			Name, State string
+			Error       struct{ Message string }
 		}
+	}
+	err := controllers.Eventually(ctx, 10*time.Minute, func() error {
 		err := api.Do(ctx, http.MethodGet, pushCluster+"/pushTargets", nil, &targets)
 		for _, t := range targets.Items {
 			if t.State == "requested" || t.State == "connected" {
@@ -121,6 +124,11 @@ func timePush(ctx context.Context, api *controllers.API, hosts int) (time.Durati
 	}
 	if err == nil && hosts > 0 {
 		err = fmt.Errorf("%d hosts got no certificate", hosts)
+		for _, t := range targets.Items {
+			if t.State == "failed" {
+				err = fmt.Errorf("%w; %s: %s", err, t.Name, t.Error.Message)
+			}
+		}
 	}
 	return took, err
 }
