@@ -58,14 +58,14 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 	defer interrupt()
 	root := commands.Root()
 	g := ui.Of(root)
-	defer func() { *g = ui.Global{} }() // cobra keeps each command for ever, and through g it would keep the controller
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err, g.Now = strings.NewReader(""), writer(func(b []byte) {
 		if out.Write(b); enough(out.String()) {
 			interrupt()
 		}
 	}), &errs, u.w.Log.Clock.Now
-	g.Env = func(k string) string { return u.env[k] }
+	env := u.env // cobra keeps each command for ever, so g must not refer to u and its controller
+	g.Env = func(k string) string { return env[k] }
 	code := ui.Run(ctx, root, args)
 	return result{code, out.String(), errs.String()}
 }
