@@ -27,6 +27,8 @@ func TestTheLedgerGuide(t *testing.T) {
 	s.await("empty")
 	s.prints("csm ledger migrate --to cassandra --yes", 3, "already")
 
+	_, err := node.RunNodetool(t.Context(), "flush") // a killed node loses the writes of its last moments
+	must(t, err)
 	node.Kill()
 	outage := s.blocks("When Cassandra is down")
 	s.holds(s.Follow(t, outage[0]), fmt.Sprintf("1 of %d", limit))

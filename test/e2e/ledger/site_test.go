@@ -15,12 +15,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
@@ -153,11 +155,19 @@ func (s *site) issueBatch(n int, domain string) (issued []certificate) {
 	return issued
 }
 
-// fillAuditBlock causes enough audit events for a migration to move a segment.
+// fillAuditBlock causes enough audit events for a migration to move a segment. It waits until a checkpoint covers
+// them, because only such events are archived.
 func (s *site) fillAuditBlock() {
 	for range 3 {
 		s.issueBatch(100, "filler.example")
 	}
+	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
+		out, _ := s.Try(s.t, "csm audit checkpoint | sed -n 2p")
+		if size, _ := strconv.Atoi(strings.TrimSpace(out)); size < audit.Block {
+			return fmt.Errorf("the checkpoint's size is %q", out)
+		}
+		return nil
+	}))
 }
 
 // underLoad issues certificates and reads them back for as long as work runs. No request may fail.
