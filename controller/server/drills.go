@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
-	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillwork"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/server/drillwork"
 )
 
 // drills returns this controller's drill service, and registers its work for drills that other controllers run.

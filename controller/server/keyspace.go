@@ -2,12 +2,12 @@ package server
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivering"
-	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace/keyspaceapi"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/ledgerapi"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivering"
+	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace/keyspaceapi"
+	"github.com/cassandra-security-manager/csm/controller/ledger/ledgerapi"
+	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 

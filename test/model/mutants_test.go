@@ -151,11 +151,11 @@ const (
 	levelFile   = "agent/survey/placement.go"
 	probeFile   = "agent/survey/ring.go"
 
-	sysGates   = "controller/pki/systemca/gate.go"
-	sysDecide  = "controller/pki/systemca/decide.go"
-	sysApply   = "controller/pki/systemca/apply.go"
-	sysView    = "controller/pki/systemca/view.go"
-	sysWish    = "controller/pki/systemca/service.go"
+	sysGates   = "controller/fleet/systemca/gate.go"
+	sysDecide  = "controller/fleet/systemca/decide.go"
+	sysApply   = "controller/fleet/systemca/apply.go"
+	sysView    = "controller/fleet/systemca/view.go"
+	sysWish    = "controller/fleet/systemca/service.go"
 	phasesFile = "controller/fleet/rotation/phases/phases.go"
 )
 

@@ -3,7 +3,7 @@ package auditarchive
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/ops/bootstrap"
-	"github.com/cassandra-security-manager/csm/controller/ops/dev"
+	"github.com/cassandra-security-manager/csm/controller/server/bootstrap"
+	"github.com/cassandra-security-manager/csm/controller/server/dev"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/ops/recovery"
-	"github.com/cassandra-security-manager/csm/controller/ops/setup"
+	"github.com/cassandra-security-manager/csm/controller/server/recovery"
+	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

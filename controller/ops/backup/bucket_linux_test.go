@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivetest"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"

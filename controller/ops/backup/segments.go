@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivebucket"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

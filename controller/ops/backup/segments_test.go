@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive"
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivetest"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivetest"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -3,7 +3,7 @@ package acme
 import (
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

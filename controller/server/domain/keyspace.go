@@ -1,9 +1,9 @@
 package domain
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/inventory/archive/archivering"
-	"github.com/cassandra-security-manager/csm/controller/inventory/keyspace"
-	"github.com/cassandra-security-manager/csm/controller/inventory/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivering"
+	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 )
 
 // ledgerTables are the tables of the ledger on Cassandra.

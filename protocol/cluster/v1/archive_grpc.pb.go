@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: cluster/v1/archive.proto
 
-// Commands of controller/inventory/archive, and the service that copies segments between controllers.
+// Commands of controller/ledger/archive, and the service that copies segments between controllers.
 
 package clusterv1
 

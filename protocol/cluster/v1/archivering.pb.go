@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/archivering.proto
 
-// Commands of controller/inventory/archive/archivering. All reply Empty.
+// Commands of controller/ledger/archive/archivering. All reply Empty.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/inherit.proto
 
-// Commands of controller/inventory/ledger about CAs that signed elsewhere before.
+// Commands of controller/ledger about CAs that signed elsewhere before.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/ledger.proto
 
-// Commands of controller/inventory/ledger. What Apply refuses is never handed out.
+// Commands of controller/ledger. What Apply refuses is never handed out.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: cluster/v1/outbox.proto
 
-// Commands of controller/inventory/ledger/outbox. All reply Empty.
+// Commands of controller/ledger/outbox. All reply Empty.
 
 package clusterv1
 

@@ -4,7 +4,7 @@
 // - protoc             (unknown)
 // source: cluster/v1/report.proto
 
-// Commands of controller/inventory/report. Each replies Empty.
+// Commands of controller/ops/report. Each replies Empty.
 
 package clusterv1
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
-	"github.com/cassandra-security-manager/csm/controller/pki/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 )
 
 // source is where codes of reasons are written: the first group of a pattern, after a prefix, in the files of a glob.
@@ -47,7 +47,7 @@ var tables = []table{
 		25},
 	{"rotations", "guides/rotation.md", []string{"Gate", "Refused"}, []source{{"fleet/rotation/*.go", "", written}},
 		gates(rotation.All(), func(g rotation.Gate) string { return g.Code }), nil, 20},
-	{"the system CA", "guides/rotation.md", []string{"System gate"}, []source{{"pki/systemca/*.go", "", written}},
+	{"the system CA", "guides/rotation.md", []string{"System gate"}, []source{{"fleet/systemca/*.go", "", written}},
 		gates(systemca.All(), func(g systemca.Gate) string { return g.Code }), nil, 12},
 }
 

@@ -1,0 +1,119 @@
+package archivebucket
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Copier keeps a bucket in step with the catalog.
+type Copier struct {
+	Archive *archive.Archive
+	Store   *Store
+}
+
+// survey returns the readable segments of the catalog, their files, and the files that the catalog does not name. It
+// reads the catalog first, because a file is written before its entry.
+func (c Copier) survey(ctx context.Context) (readable map[string]s3.File, others []s3.File, err error) {
+	catalog, err := c.Archive.List(ctx, archive.Query{Shredded: true})
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := c.Store.files(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	readable = map[string]s3.File{}
+	for _, s := range catalog {
+		if !s.Shredded {
+			readable[s.ID] = files[s.ID]
+		}
+		delete(files, s.ID)
+	}
+	for _, f := range files {
+		others = append(others, f)
+	}
+	return readable, others, nil
+}
+
+// Copy uploads the segments of which the bucket has no intact copy: those from before it was configured, and those that
+// were deleted or overwritten there. It downloads each other copy once, to compare it.
+func (c Copier) Copy(ctx context.Context) error {
+	readable, _, err := c.survey(ctx)
+	if err != nil {
+		return err
+	}
+	for id, f := range readable {
+		if c.Store.isIntact(f) {
+			continue
+		}
+		file, err := c.Archive.File(ctx, id)
+		if err == nil {
+			err = c.Store.Put(ctx, id, file)
+		}
+		if err != nil && !fault.HasReason(err, archive.Unreadable) { // the checker reports a lost segment
+			return err
+		}
+	}
+	return nil
+}
+
+// Purge deletes the files that Delete could only hide, once their lock has ended.
+func (c Copier) Purge(ctx context.Context) error {
+	_, others, err := c.survey(ctx)
+	for _, f := range others {
+		if !f.Hidden {
+			continue
+		}
+		if err := c.Store.Bucket.Remove(ctx, f); err != nil && !fault.HasReason(err, s3.Locked) {
+			return err
+		}
+	}
+	return err
+}
+
+// strayAge exceeds the time for which a file waits for its entry in the catalog, or for its deletion.
+const strayAge = 3 * time.Hour
+
+// Diagnose reports how the bucket differs from the catalog.
+func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error) {
+	readable, others, err := c.survey(ctx)
+	if err != nil {
+		if strings.HasPrefix(fault.From(err).Reason, "s3-") { // package s3api reports a store that fails
+			err = nil
+		}
+		return nil, err
+	}
+	var missing, hidden, stray int
+	for _, f := range readable {
+		if _, exists := f.Current(); !exists {
+			missing++
+		}
+	}
+	for _, f := range others {
+		if v, exists := f.Current(); exists && c.Archive.Clock.Since(v.Modified) > strayAge {
+			stray++
+		} else if f.Hidden && len(f.Versions) > 0 {
+			hidden++
+		}
+	}
+	add := func(n int, kind, severity, what, remedy string) {
+		if n > 0 {
+			out = append(out, health.Condition{Type: kind, Severity: severity, Resource: archive.Retention{}.Name(),
+				Message: fmt.Sprintf("%s %s: %d", c.Store.Bucket.Location(""), what, n), Remedy: remedy})
+		}
+	}
+	add(missing, "archive-not-copied", health.Warning, "lacks segments of the archive",
+		"the leader copies them each minute; if this lasts, its log says why")
+	add(hidden, "archive-copies-locked", health.Info, "still holds deleted segments, which object lock kept",
+		"the leader deletes each within an hour of the end of its lock")
+	add(stray, "archive-copies-unknown", health.Info, "holds segments that are not in the catalog, and that retention does not delete",
+		"backups from before a restore may need them; see docs/guides/s3.md")
+	return out, nil
+}

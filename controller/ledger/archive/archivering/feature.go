@@ -1,0 +1,52 @@
+package archivering
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+// tooManyWaiting is the number of waiting audit events from which an operator is warned.
+const tooManyWaiting = 25 * fullBatch
+
+// Feature returns the leader's loops, and what operators see of them. It sets m.Archive.Ledger.
+func Feature(env feature.Env, m Mover, k *keyspace.Keyspace) feature.Feature {
+	store := Store{Keyspace: k, Clock: env.Clock}
+	if m.Archive != nil {
+		m.Archive.Ledger = store
+	}
+	// The connection reports its own problems, so the loops do not repeat them in the log.
+	whileReady := func(run func(context.Context) error) func(context.Context) error {
+		return func(ctx context.Context) error {
+			if k.Ready() != nil || !m.Archive.Keys.Unsealed() {
+				return nil
+			}
+			return run(ctx)
+		}
+	}
+	return feature.Feature{
+		Loops: []feature.Loop{
+			{Name: "move audit events to Cassandra", Leader: true, Every: 10 * time.Second, Run: whileReady(m.Maintain)},
+			{Name: "delete old segments on Cassandra", Leader: true, Every: 10 * time.Minute, Run: whileReady(func(ctx context.Context) error {
+				return store.Sweep(ctx, m.Archive, env.Quorum.Linearize)
+			})},
+		},
+		Conditions: m.conditions,
+		Metrics:    []feature.Metrics{m.metrics()},
+	}
+}
+
+func (m Mover) conditions(ctx context.Context) ([]health.Condition, error) {
+	w, err := m.due(ctx)
+	if err != nil || w.events < tooManyWaiting {
+		return nil, err
+	}
+	return []health.Condition{{Type: "ledger-audit-behind", Severity: health.Warning, Resource: events.Name,
+		Message: fmt.Sprintf("%d audit events wait in the state for Cassandra", w.events),
+		Remedy:  `this is normal during a migration; otherwise look for "move audit events to Cassandra" in the leader's log`}}, nil
+}

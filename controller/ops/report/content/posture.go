@@ -1,0 +1,137 @@
+package content
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
+	"github.com/cassandra-security-manager/csm/controller/platform/document"
+)
+
+// worstFindings is how many findings the posture report lists.
+const worstFindings = 15
+
+// Measure returns the current figures of tenants, by their IDs. It reads the inventory once. It ignores r.Tenant.
+func (r Reader) Measure(ctx context.Context, tenants ...string) (map[string]*trend.DailyFigures, error) {
+	all := map[string]*trend.DailyFigures{}
+	for _, r.Tenant = range tenants {
+		f, err := r.measureCompliance(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all[r.Tenant] = f
+	}
+	if len(tenants) > 1 {
+		r.Tenant = ""
+	}
+	count := func(n *int, counts bool) {
+		if counts {
+			*n++
+		}
+	}
+	return all, r.EachCertificate(ctx, "", func(c Certificate) error {
+		if f := all[c.Tenant]; f != nil {
+			f.Certificates++
+			count(&f.Unmanaged, c.Status == inventory.Unmanaged)
+			count(&f.Expired, c.State == expired)
+			count(&f.Expiring, c.State == expiring)
+			count(&f.Classical, c.Quantum == classical)
+		}
+		return nil
+	})
+}
+
+func (r Reader) measureCompliance(ctx context.Context) (*trend.DailyFigures, error) {
+	f := &trend.DailyFigures{Day: r.Now.UTC().Format(time.DateOnly), Findings: map[string]int{},
+		Profiles: map[string]compliance.Tally{}}
+	a, err := r.Assessment(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range a.Profiles {
+		f.Profiles[p.ID] = p.Tally
+	}
+	findings, err := r.findings(ctx)
+	for _, finding := range findings {
+		if finding.State == compliance.Accepted {
+			f.Accepted++
+		} else {
+			f.Findings[finding.Level]++
+		}
+	}
+	return f, err
+}
+
+func openFindings(f trend.DailyFigures) (n int) {
+	for _, count := range f.Findings {
+		n += count
+	}
+	return n
+}
+
+// Posture reports the current figures, their trend over so many days, and the worst findings.
+func (r Reader) Posture(ctx context.Context, days int) (*document.Document, error) {
+	measured, err := r.Measure(ctx, r.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	today := *measured[r.Tenant]
+	history, err := trend.Read(ctx, r.Store, r.Tenant, r.Now.UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
+	if err != nil {
+		return nil, err
+	}
+	history = append(slices.DeleteFunc(history, func(f trend.DailyFigures) bool { return f.Day >= today.Day }), today)
+	a, err := r.Assessment(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	findings, err := r.findings(ctx)
+	if err != nil {
+		return nil, err
+	}
+	findings = slices.DeleteFunc(findings, func(f compliance.RiskFinding) bool { return f.State != compliance.Open })
+	risks := document.ReportSection{Title: "Highest risks", Table: tableOf(findingFields, 5)}
+	risks.Table.Empty = "There are no open findings."
+	for _, f := range findings[:min(len(findings), worstFindings)] {
+		risks.Table.Add(findingRow(f)...)
+	}
+	if len(findings) > worstFindings {
+		risks.Text = []string{fmt.Sprintf("These are %d of %d open findings.", worstFindings, len(findings))}
+	}
+	sections := []document.ReportSection{{Figures: []document.ReportFigure{figure("Certificates", today.Certificates, ""),
+		figure("Unmanaged", today.Unmanaged, document.Warning), figure("Expired and in use", today.Expired, document.Bad),
+		figure("Open findings", len(findings), document.Warning), figure("Critical findings", today.Findings["critical"], document.Bad)}},
+		trendSection(history)}
+	if a.Time.IsZero() {
+		sections = append(sections, document.ReportSection{Title: "Compliance", Text: []string{notAssessed}})
+	} else {
+		sections = append(sections, document.ReportSection{Title: "Compliance", Chart: profileChart(a),
+			Text: []string{compliance.Disclaimer}}, risks)
+	}
+	return &document.Document{Title: "Security posture", Subtitle: fmt.Sprintf("Today and the trend of %d days", days),
+		Sections: sections}, nil
+}
+
+func trendSection(history []trend.DailyFigures) document.ReportSection {
+	s := document.ReportSection{Title: "Trend", Table: tableOf(dailyFields, 0)}
+	s.Table.Main, s.Table.DataOnly = true, true
+	chart := &document.ReportChart{Kind: document.Line, Series: []document.ReportSeries{{Name: "Open findings"},
+		{Name: "Unmanaged certificates", Tone: document.Warning}, {Name: "Expired and in use", Tone: document.Bad}}}
+	for _, f := range history {
+		s.Table.Add(dailyRow(f)...)
+		chart.Labels = append(chart.Labels, f.Day)
+		for i, n := range []int{openFindings(f), f.Unmanaged, f.Expired} {
+			chart.Series[i].Values = append(chart.Series[i].Values, float64(n))
+		}
+	}
+	if len(history) > 1 {
+		s.Chart = chart
+	} else {
+		s.Text = []string{"There are no figures of earlier days yet."}
+	}
+	return s
+}

@@ -1,0 +1,87 @@
+package content
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/document"
+)
+
+// The last years of classical public keys in NIST IR 8547: 112 bits are deprecated after the first, and every size is
+// disallowed after the second.
+const (
+	deprecatedAfter = 2030
+	disallowedAfter = 2035
+)
+
+// PostQuantum reports which certificates and scanned ports a quantum computer could break.
+func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Document, error) {
+	table := certificateTable("The inventory holds no certificate that is only classical.",
+		"subject", "notAfter", "management", "key", "signature", "owners")
+	classes, keys, exchangeAt := map[string]int{}, map[string]int{}, map[string]string{}
+	late := 0
+	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
+		classes[c.Quantum]++
+		keys[c.Key]++
+		for _, u := range c.Uses {
+			if u.Endpoint != nil {
+				exchangeAt[u.Location] = cmp.Or(u.Endpoint.KeyExchange, "unknown")
+			}
+		}
+		if c.Quantum != classical {
+			return nil
+		}
+		if c.Certificate.NotAfter.Year() > deprecatedAfter {
+			late++
+		}
+		return addBounded(table, c.row(r.Now))
+	})
+	slices.Reverse(table.Rows)
+	exchanges := map[string]int{}
+	for _, name := range exchangeAt {
+		exchanges[name]++
+	}
+	ports := &document.ReportTable{Empty: "No scan has seen a TLS port.", Columns: []document.ReportColumn{
+		column("keyExchange", "Key exchange", document.Text), column("quantum", "Quantum", document.Status),
+		column("ports", "Ports", document.Number)}}
+	for _, name := range largestFirst(exchanges) {
+		ports.Add(name, exchangeClass(name), exchanges[name])
+	}
+	summary := document.ReportSection{
+		Figures: []document.ReportFigure{figure("Classical certificates", classes[classical], ""),
+			figure("Of these, valid after 2030", late, document.Warning), figure("Hybrid", classes[hybrid], ""),
+			figure("Post-quantum", classes[postQuantum], document.Good)},
+		Text: []string{"NIST IR 8547 deprecates RSA and elliptic curves of 112 bits, such as RSA-2048, after " +
+			document.Format(deprecatedAfter, "") + ". It disallows every size after " + document.Format(disallowedAfter, "") + ".",
+			"A hybrid certificate also carries a post-quantum signature. Cassandra verifies only the classical one, " +
+				"so a hybrid certificate does not protect a ring yet."},
+	}
+	sections := []document.ReportSection{summary}
+	if len(keys) > 0 {
+		sections = append(sections, document.ReportSection{Title: "Keys", Chart: oneSeries(document.Bar, "Certificates",
+			largestFirst(keys), func(key string) float64 { return float64(keys[key]) })})
+	}
+	return &document.Document{Title: "Post-quantum readiness", Subtitle: filterNote(filter), Sections: append(sections,
+		document.ReportSection{Title: "Key exchange", Table: ports, Text: []string{"Traffic that is recorded today can be " +
+			"decrypted later unless its key exchange resists quantum computers. This is what scanned ports chose."}},
+		document.ReportSection{Title: "Classical certificates, longest-lived first", Table: table})}, err
+}
+
+func exchangeClass(name string) string {
+	switch {
+	case name == "unknown":
+		return name
+	case strings.HasPrefix(name, "MLKEM"):
+		return postQuantum
+	case strings.Contains(name, "MLKEM"):
+		return hybrid
+	}
+	return classical
+}
+
+func largestFirst(counts map[string]int) []string {
+	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], strings.Compare(a, b)) })
+}

@@ -1,0 +1,195 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/tenant"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+const (
+	defaultTimeOfDay = "06:00"
+	maxProblem       = 1000
+)
+
+// ReportScheduleSpec says which report runs when.
+type ReportScheduleSpec struct {
+	Report string `json:"report" maxLength:"63" example:"expiry" doc:"the ID of a built-in or saved report"`
+	Every  string `json:"every" maxLength:"16" example:"monday" doc:"day, month (on the first), or a day of the week"`
+	At     string `json:"at,omitempty" maxLength:"16" example:"06:00" doc:"time of day in UTC; default 06:00"`
+	ReportOptions
+}
+
+// ReportSchedule is a stored schedule.
+type ReportSchedule struct {
+	Name string `json:"name" example:"tenants/default/reportSchedules/weekly-expiry"`
+	ReportScheduleSpec
+	Actor    string    `json:"actor" doc:"who saved the schedule; it runs with their current rights"`
+	NextTime time.Time `json:"nextTime,omitzero"`
+	Job      string    `json:"job,omitempty" doc:"the job of the last run"`
+	Problem  string    `json:"problem,omitempty" doc:"why the last run did not start, or failed"`
+
+	principal []byte
+}
+
+var periods = []string{"day", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday", "month"}
+
+// next returns the first run after a time.
+func (p ReportScheduleSpec) next(after time.Time) (time.Time, error) {
+	if err := content.CheckChoice("period", p.Every, periods); err != nil {
+		return after, err
+	}
+	clock, err := time.Parse("15:04", p.At)
+	if err != nil {
+		return after, fault.New(fault.Invalid, "bad-report", "%q is not a time of day", p.At).Do("write it like 18:30, in UTC")
+	}
+	year, month, day := after.UTC().Date()
+	for t := time.Date(year, month, day, clock.Hour(), clock.Minute(), 0, 0, time.UTC); ; t = t.AddDate(0, 0, 1) {
+		if t.After(after) && (p.Every == "day" || p.Every == "month" && t.Day() == 1 || strings.EqualFold(p.Every, t.Weekday().String())) {
+			return t, nil
+		}
+	}
+}
+
+func errNoSchedule(name string) error {
+	return fault.New(fault.NotFound, "no-report-schedule", "there is no schedule %.80q", resource.Last(name)).
+		Do("see `csm report schedule list`")
+}
+
+// SaveSchedule creates or replaces a schedule, which then runs with the rights of the caller.
+func (s *Reports) SaveSchedule(ctx context.Context, name string, spec ReportScheduleSpec) error {
+	spec.Every, spec.At = strings.ToLower(spec.Every), cmp.Or(spec.At, defaultTimeOfDay)
+	next, err := spec.next(s.Clock.Now())
+	report := Name(tenantOf(name), spec.Report)
+	if err = cmp.Or(resource.CheckID("report", spec.Report), err, rest.Authorize(ctx, PermissionRun, report)); err != nil {
+		return err
+	}
+	if _, err := s.prepare(ctx, report, &spec.ReportOptions); err != nil {
+		return err
+	}
+	command := &clusterv1.SaveReportSchedule{Name: name, NextMs: next.UnixMilli()}
+	if _, builtIn := builtIns[spec.Report]; !builtIn {
+		command.SavedReport = report
+	}
+	if command.Principal, err = jobs.EncodePrincipal(rest.PrincipalOf(ctx)); err != nil {
+		return err
+	}
+	if command.Body, err = json.Marshal(ReportSchedule{Name: name, ReportScheduleSpec: spec, Actor: rest.Actor(ctx)}); err != nil {
+		return err
+	}
+	return s.propose(ctx, name, command)
+}
+
+// DeleteSchedule deletes a schedule. A run that has started continues.
+func (s *Reports) DeleteSchedule(ctx context.Context, name string) error {
+	return s.propose(ctx, name, &clusterv1.DeleteReportSchedule{Name: name})
+}
+
+// Schedule returns a schedule by its full name.
+func (s *Reports) Schedule(ctx context.Context, name string) (ReportSchedule, error) {
+	found, err := s.schedules(ctx, `name = ?`, name)
+	if err != nil || len(found) == 0 {
+		return ReportSchedule{}, cmp.Or(err, errNoSchedule(name))
+	}
+	return found[0], nil
+}
+
+// Schedules returns the schedules of a tenant by name, or of all tenants if it is empty.
+func (s *Reports) Schedules(ctx context.Context, tenant string) ([]ReportSchedule, error) {
+	return s.schedules(ctx, `?1 IN (tenant, '')`, tenant)
+}
+
+func (s *Reports) schedules(ctx context.Context, where string, arg any) ([]ReportSchedule, error) {
+	scan := func(row state.Scanner) (c ReportSchedule, err error) {
+		var body []byte
+		var next int64
+		if err := row.Scan(&body, &c.principal, &next, &c.Job, &c.Problem); err != nil {
+			return c, err
+		}
+		err = json.Unmarshal(body, &c)
+		c.NextTime = state.Time(next)
+		return c, err
+	}
+	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]ReportSchedule, error) {
+		return state.Collect(ctx, q, scan,
+			`SELECT body, principal, next_ms, job, problem FROM report_schedules WHERE `+where+` ORDER BY name`, arg)
+	})
+	for i, c := range all {
+		if c.Job == "" {
+			continue
+		}
+		// The job is deleted after some days. Its failure remains in the audit log.
+		if job, err := s.Jobs.Get(ctx, c.Job); err == nil && job.Fault != nil {
+			all[i].Problem = job.Fault.Message
+		}
+	}
+	return all, err
+}
+
+// StartDue starts a job for each schedule that is due. Runs that were missed in an outage become one run.
+func (s *Reports) StartDue(ctx context.Context) error {
+	due, err := s.schedules(ctx, `next_ms <= ?`, s.Clock.Now().UnixMilli())
+	for _, c := range due {
+		err = errors.Join(err, s.advance(ctx, c))
+	}
+	return err
+}
+
+func (s *Reports) advance(ctx context.Context, c ReportSchedule) error {
+	next, err := c.next(s.Clock.Now())
+	if err != nil {
+		return err
+	}
+	job, err := s.startFor(ctx, c)
+	command := &clusterv1.AdvanceReportSchedule{Name: c.Name, DueMs: c.NextTime.UnixMilli(), NextMs: next.UnixMilli(), Job: job.Name}
+	if err != nil {
+		f := fault.From(err)
+		if ctx.Err() != nil || f.Code == fault.Unavailable || f.Code == fault.Unknown {
+			return err
+		}
+		command.Job, command.Problem = "", strings.ToValidUTF8(f.Message[:min(len(f.Message), maxProblem)], "")
+	}
+	return s.propose(ctx, c.Name, command)
+}
+
+func (s *Reports) startFor(ctx context.Context, c ReportSchedule) (jobs.Job, error) {
+	t, found, err := tenant.New(s.Store, s.Log, s.Clock).Find(ctx, tenantOf(c.Name))
+	if err != nil {
+		return jobs.Job{}, err
+	}
+	if found && t.State != tenant.Active {
+		return jobs.Job{}, t.Refusal()
+	}
+	who, err := jobs.DecodePrincipal(c.principal)
+	if err != nil {
+		return jobs.Job{}, err
+	}
+	ctx = s.API.OnBehalfOf(ctx, who, "", "schedule "+resource.Last(c.Name))
+	return s.Start(ctx, Name(tenantOf(c.Name), c.Report), c.ReportOptions)
+}
+
+// Conditions reports the schedules whose last run failed.
+func (s *Reports) Conditions(ctx context.Context) (out []health.Condition, err error) {
+	all, err := s.Schedules(ctx, "")
+	for _, c := range all {
+		if c.Problem != "" {
+			out = append(out, health.Condition{Type: "report-failing", Severity: health.Warning, Resource: c.Name,
+				Message: fmt.Sprintf("the last run of the report schedule %s failed: %s", resource.Last(c.Name), c.Problem),
+				Remedy:  "csm report schedule list -T " + tenantOf(c.Name)})
+		}
+	}
+	return out, err
+}

@@ -1,0 +1,303 @@
+package recovery
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/recovery/era"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/owner"
+)
+
+// RecoverPlan says what a recovery would do and what may be lost by it.
+type RecoverPlan struct {
+	SystemID   string `json:"systemId"`
+	Controller string `json:"controller"`
+	// Applied is the newest entry in this controller's state, and Last the newest in its log. The entries between them
+	// are not known here to be committed; recovery keeps them.
+	Applied uint64 `json:"applied"`
+	Last    uint64 `json:"last"`
+	// Newest is when the newest applied entry was written. Whatever the others acknowledged after Last is lost.
+	Newest time.Time `json:"newestTime"`
+	// Excluded lists the controllers that can never rejoin with their current keys.
+	Excluded []string `json:"shutOut"`
+	// Answering lists the controllers in Excluded that accept connections.
+	Answering []string `json:"answering"`
+	// RolledBack says that the state is older than what agents have seen.
+	RolledBack bool   `json:"rolledBack,omitempty"`
+	Hash       string `json:"plan"`
+}
+
+func (p RecoverPlan) hash() string {
+	p.Hash, p.Answering = "", nil
+	b, _ := json.Marshal(p) // only strings and numbers, so it cannot fail
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:8])
+}
+
+const recoverer = "recover"
+
+// survivor is a stopped controller, opened for a recovery.
+type survivor struct {
+	cfg  settings.Config
+	dir  datadir.Dir
+	in   datadir.Installation
+	ccfg consensus.Config
+	kek  *keyring.KEK
+	log  *slog.Logger
+}
+
+func openSurvivor(ctx context.Context, cfg settings.Config, log *slog.Logger) (*survivor, error) {
+	if err := owner.Check(cfg.DataDir); err != nil {
+		return nil, err
+	}
+	s := &survivor{cfg: cfg, dir: datadir.Dir(cfg.DataDir), log: log}
+	var err error
+	if s.in, err = s.dir.Installation(); err != nil {
+		return nil, err
+	}
+	if s.dir.Running() {
+		return nil, fault.New(fault.Refused, "still-running", "the controller of %s runs", s.dir).
+			Do("stop it first: systemctl stop csm-controller")
+	}
+	id, err := datadir.OpenIdentity(s.dir)
+	if err != nil {
+		return nil, err
+	}
+	if s.kek, err = settings.ReadKEK(s.dir, cfg); err != nil {
+		return nil, err
+	}
+	if s.ccfg, err = domain.ConsensusConfig(cfg, s.in, id, s.kek, nil, log); err != nil {
+		return nil, err
+	}
+	// The start-up rules decide whether this log and this state can be trusted at all.
+	_, err = consensus.Prepare(ctx, s.ccfg)
+	return s, err
+}
+
+// RecoverOptions say what to recover from.
+type RecoverOptions struct {
+	// RolledBack means that the data folder was reset to an earlier copy. It lets a system with a single controller
+	// recover too.
+	RolledBack bool
+	// Plan is the hash of the plan that the operator has read.
+	Plan string
+	// Shares are the custodians' shares, needed if no other seal opens this controller.
+	Shares []string
+}
+
+// PlanRecover says what Recover would do. It changes nothing that a start would not change.
+func PlanRecover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *slog.Logger) (RecoverPlan, error) {
+	s, err := openSurvivor(ctx, cfg, log)
+	if err != nil {
+		return RecoverPlan{}, err
+	}
+	_, plan, err := s.plan(ctx, o.RolledBack)
+	return plan, err
+}
+
+func (s *survivor) plan(ctx context.Context, rolledBack bool) (self *members.Member, p RecoverPlan, err error) {
+	p = RecoverPlan{SystemID: s.in.SystemID, Controller: s.in.Name, Excluded: []string{}, Answering: []string{}, RolledBack: rolledBack}
+	store, err := domain.OpenStore(ctx, s.cfg, s.in, server.Modules(), nil, s.log)
+	if err != nil {
+		return nil, p, err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	p.Applied, p.Newest = store.Applied(), store.Now()
+	if p.Last, err = stopped.Tail(string(s.dir), p.Applied, func(*raft.Log) error { return nil }); err != nil {
+		return nil, p, err
+	}
+	p.Last = max(p.Last, p.Applied)
+	var all []members.Member
+	err = store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
+		all, err = members.List(ctx, q)
+		return err
+	})
+	if err != nil {
+		return nil, p, err
+	}
+	voters := 0
+	var others []members.Member
+	for _, m := range all {
+		if m.State == members.Unsealed {
+			voters++
+		}
+		if m.ID == s.in.NodeID {
+			self = &m
+		} else {
+			others = append(others, m)
+			p.Excluded = append(p.Excluded, m.Name)
+		}
+	}
+	if self == nil || self.State != members.Unsealed {
+		return nil, p, fault.New(fault.Refused, "not-a-member", "%s does not hold the keys of the system", s.in.Name).
+			Do("recover on another controller, or restore a backup: csm-controller snapshot restore")
+	}
+	if len(others) == 0 && !rolledBack {
+		return nil, p, fault.New(fault.Refused, "nothing-to-recover",
+			"%s is the only controller, so there is nothing to recover", s.in.Name).
+			Do("start it: csm-controller run. If its disk was put back from a snapshot, add --rolled-back")
+	}
+	p.Answering = answering(ctx, others)
+	if rolledBack && len(p.Answering) > 0 {
+		return nil, p, fault.New(fault.Refused, "others-answer", "other controllers still run: %s", strings.Join(p.Answering, ", ")).
+			Do("stop all controllers first. If one of them has the later state, keep that one: see docs/runbooks/state-rolled-back.md")
+	}
+	if !rolledBack && 1+len(p.Answering) > voters/2 {
+		return nil, p, fault.New(fault.Refused, "majority-answers",
+			"%v take connections: with this one they are a majority, and nothing is lost", p.Answering).
+			Do("start this controller: csm-controller run. If they are really to be given up, stop them first")
+	}
+	p.Hash = p.hash()
+	return self, p, nil
+}
+
+// answering returns the members whose cluster port accepts a connection.
+func answering(ctx context.Context, others []members.Member) []string {
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	out := []string{}
+	for _, m := range others {
+		wg.Add(1)
+		go func() {
+			defer wg.Done()
+			conn, err := (&net.Dialer{Timeout: 2 * time.Second}).DialContext(ctx, "tcp", m.Address)
+			if err != nil {
+				return
+			}
+			conn.Close()
+			mu.Lock()
+			defer mu.Unlock()
+			out = append(out, m.Name)
+		}()
+	}
+	wg.Wait()
+	slices.Sort(out)
+	return out
+}
+
+// RecoverResult describes a completed recovery.
+type RecoverResult struct {
+	RecoverPlan
+	Era uint64 `json:"era"`
+}
+
+// Recover makes this controller the only member, with the state that it has. Use it when the majority is permanently
+// lost or the state was rolled back. Nothing changes before the last step, a single rename, so an interrupted recovery
+// can be run again.
+func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *slog.Logger) (res RecoverResult, err error) {
+	s, err := openSurvivor(ctx, cfg, log)
+	if err != nil {
+		return res, err
+	}
+	if s.kek, err = settings.LoadKEK(s.dir, cfg, o.Shares...); fault.HasReason(err, "needs-custodians") {
+		return res, fault.Wrap(err, fault.Refused, "needs-custodians", "only custodians open %s", s.in.Name).
+			Do("name enough of their shares: --share FILE, once for each")
+	} else if err != nil {
+		return res, err
+	}
+	self, plan, err := s.plan(ctx, o.RolledBack)
+	res.RecoverPlan = plan
+	if err != nil {
+		return res, err
+	}
+	if o.Plan != plan.Hash {
+		return res, fault.New(fault.Stale, "plan-hash", "the plan %.40q is not what would be done now (%s)", o.Plan, plan.Hash).
+			Do("check the plan again: run the same command with --dry-run")
+	}
+	scratch, err := s.copyState(ctx)
+	if err != nil {
+		return res, err
+	}
+	term, err := stopped.Term(string(s.dir))
+	if err != nil {
+		return res, err
+	}
+	r, err := era.Open(ctx, cfg, s.in, server.Modules(), scratch, s.kek, s.in.Name, term, log)
+	if err != nil {
+		return res, err
+	}
+	defer r.Store.Close()
+	if err := s.replay(r.Store); err != nil {
+		return res, err
+	}
+	p := self.Proto()
+	p.Address, p.Region, p.Zone = cfg.ClusterAddress(), cfg.Region, cfg.Zone
+	era, err := r.Begin(ctx, []*clusterv1.Member{p}, "recover", nil, recoverer)
+	if err != nil {
+		return res, err
+	}
+	res.Era = era.Era
+	if err := r.Install(ctx, s.dir, s.ccfg); err != nil {
+		return res, err
+	}
+	return res, os.RemoveAll(scratch)
+}
+
+// copyState copies the state of this controller into an empty folder.
+func (s *survivor) copyState(ctx context.Context) (scratch string, err error) {
+	if scratch, err = s.dir.Scratch(); err != nil {
+		return "", err
+	}
+	store, err := domain.OpenStore(ctx, s.cfg, s.in, server.Modules(), nil, s.log)
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	pinned, err := store.Pin()
+	if err != nil {
+		return "", err
+	}
+	defer pinned.Release()
+	in, out := io.Pipe()
+	go func() {
+		_, err := pinned.Write(out)
+		out.CloseWithError(err)
+	}()
+	_, err = state.RestoreFile(ctx, scratch, in)
+	in.CloseWithError(err)
+	return scratch, err
+}
+
+// replay applies the log entries that are not yet in the state, because a majority may have acknowledged some of them.
+func (s *survivor) replay(store *state.Store) error {
+	var batch []*raft.Log
+	flush := func() {
+		if len(batch) > 0 {
+			store.ApplyBatch(batch)
+			batch = nil
+		}
+	}
+	_, err := stopped.Tail(string(s.dir), store.Applied(), func(l *raft.Log) error {
+		e := *l
+		if batch = append(batch, &e); len(batch) == 512 {
+			flush()
+		}
+		return nil
+	})
+	flush()
+	return err
+}

@@ -1,0 +1,225 @@
+// Package recovery works while no controller runs: it restores a backup, recovers from a lost majority, and signs offline.
+package recovery
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"log/slog"
+	"os"
+	"time"
+
+	"filippo.io/age"
+	"github.com/google/uuid"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/domain"
+	"github.com/cassandra-security-manager/csm/controller/server/recovery/era"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/controller/server/setup"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+)
+
+// RestoreOptions names the backup to restore and the keys that open it.
+type RestoreOptions struct {
+	// File is the backup: a path or an s3:// location.
+	File string
+	// Share is the system's recovery share. It opens the data keys, and also the backup unless Identities do.
+	Share keyring.Secret
+	// Identities open a backup that was made for further recipients. Optional.
+	Identities []age.Identity
+	// Step is called with a description of each step before it starts. Optional.
+	Step func(string)
+}
+
+// RestoreResult describes a completed restore.
+type RestoreResult struct {
+	SystemID    string `json:"systemId"`
+	Pin         string `json:"pin"`
+	Controller  string `json:"controller"`
+	Fingerprint string `json:"fingerprint"`
+	// Backup is the backup's ID and Index its newest entry. Later writes are lost.
+	Backup  string    `json:"backup"`
+	Index   uint64    `json:"index"`
+	Created time.Time `json:"createTime"`
+	Era     uint64    `json:"era"`
+	// Removed lists the previous controllers, which can return only by joining again.
+	Removed    []string `json:"removed"`
+	APIAddress string   `json:"apiAddress"`
+	// MissingSegments counts the archive segments that were not restored. ArchiveProblem is set if their bucket failed.
+	MissingSegments int    `json:"missingSegments,omitempty"`
+	ArchiveProblem  string `json:"archiveProblem,omitempty"`
+}
+
+const restorer = "restore"
+
+// Restore restores a backup into an empty data folder and makes this controller the system's only member. It leaves a
+// complete installation or none. After an interruption, the same command starts over.
+func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *slog.Logger) (res RestoreResult, err error) {
+	if opt.Step == nil {
+		opt.Step = func(string) {}
+	}
+	recovery, err := keyring.OpenRecovery(opt.Share)
+	if err != nil {
+		return res, err
+	}
+	migrations, err := state.Numbers(server.Modules())
+	if err != nil {
+		return res, err
+	}
+	// Check the backup and its keys before touching the folder.
+	located, err := backup.Locate(ctx, cfg.S3, opt.File)
+	if err != nil {
+		return res, err
+	}
+	file, err := located.Open(ctx, append(opt.Identities, backup.Key(recovery))...)
+	if err != nil {
+		return res, wrongShare(err)
+	}
+	defer file.Close()
+	d := datadir.Dir(cfg.DataDir)
+	if err := d.ClaimForRestore(); err != nil {
+		return res, err
+	}
+	scratch, err := d.Scratch()
+	if err != nil {
+		return res, err
+	}
+	file.Archive = archive.FolderIn(cfg.DataDir)
+	opt.Step("restoring the state of " + file.Header.Created.Format(time.RFC3339))
+	if _, err := file.Restore(ctx, scratch, migrations); err != nil {
+		return res, errors.Join(err, d.Abandon())
+	}
+	// The CAs matter more than the archive, and a running controller fetches what is missing.
+	if err := file.FetchArchive(ctx); err != nil {
+		res.ArchiveProblem = err.Error()
+	}
+	res.MissingSegments = len(file.Lacks)
+	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name}
+	res.SystemID, res.Controller, res.APIAddress = in.SystemID, in.Name, cfg.APIAddress()
+	res.Backup, res.Index, res.Created = file.Header.ID, file.Header.Index, file.Header.Created
+	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res}
+	if err := w.run(ctx, scratch, backup.File{Header: file.Header, Path: opt.File, Size: file.Size}); err != nil {
+		return res, errors.Join(wrongShare(err), d.Abandon())
+	}
+	return res, errors.Join(d.Finish(in), os.Remove(d.Path(datadir.RestoringFile)), os.RemoveAll(scratch))
+}
+
+// wrongShare rewrites a wrong-key error as a wrong-recovery-share error.
+func wrongShare(err error) error {
+	if fault.HasReason(err, "wrong-kek") || fault.HasReason(err, "not-wrapped") {
+		return fault.Wrap(err, fault.Refused, "wrong-recovery-share", "the recovery share is not that of this system").
+			Do("take the share that `csm-controller init` wrote when this system was made; nothing was changed")
+	}
+	return err
+}
+
+// restoration makes a controller out of a restored state.
+type restoration struct {
+	cfg      settings.Config
+	dir      datadir.Dir
+	in       datadir.Installation
+	recovery *keyring.KEK
+	log      *slog.Logger
+	step     func(string)
+	res      *RestoreResult
+}
+
+func (w *restoration) run(ctx context.Context, scratch string, from backup.File) error {
+	r, err := era.Open(ctx, w.cfg, w.in, server.Modules(), scratch, w.recovery, keyring.RecoveryRecipient, 0, w.log)
+	if err != nil {
+		return err
+	}
+	defer r.Store.Close()
+	if err := r.Domain.Keyring.Unseal(ctx); err != nil {
+		return err
+	}
+	id, kek, err := setup.CreateKeys(w.dir, w.cfg)
+	if err != nil {
+		return err
+	}
+	key, err := datadir.KeyHash(id.Key.Public())
+	if err != nil {
+		return err
+	}
+	w.res.Fingerprint = hex.EncodeToString(key[:])
+	w.step("giving the keys to " + w.in.Name + " and taking them from the previous controllers")
+	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
+		Zone: w.cfg.Zone, Key: key[:],
+		KekPublic: kek.Public(), Version: cli.Version}
+	era, err := r.Begin(ctx, []*clusterv1.Member{self}, "restore", &from, restorer)
+	if err != nil {
+		return err
+	}
+	w.res.Era, w.res.Removed = era.Era, era.Removed
+	if w.res.Pin, err = w.identify(ctx, r, id); err != nil {
+		return err
+	}
+	w.step("making it the state of this controller")
+	ccfg, err := domain.ConsensusConfig(w.cfg, w.in, id, kek, nil, w.log)
+	if err != nil {
+		return err
+	}
+	return r.Install(ctx, w.dir, ccfg)
+}
+
+// identify gives the new controller a certificate of the system CA, which the state holds.
+func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Identity) (pin string, err error) {
+	csr, err := certificate.NewRequest(id.Key, certificate.Names{})
+	if err != nil {
+		return "", err
+	}
+	chain, bundle, err := r.Domain.Issuance.IssueIdentity(ctx, identity.ControllerID(w.in.TrustDomain(), w.in.Name), csr,
+		restorer, "restore-"+w.res.Fingerprint[:32])
+	if err != nil {
+		return "", err
+	}
+	roots, err := datadir.ParseCertificates(bundle)
+	if err != nil {
+		return "", err
+	}
+	own, err := datadir.ParseCertificates(chain)
+	if err != nil {
+		return "", err
+	}
+	return datadir.PinOf(own[0], roots), w.dir.WriteChain(chain, bundle)
+}
+
+// Inspection describes a backup file.
+type Inspection struct {
+	backup.Header
+	File string `json:"file"`
+	Size int64  `json:"size"`
+	// Whole means that the file's checksum is correct. Verified means that it was also decrypted and fully restored as
+	// a test.
+	Whole    bool `json:"whole"`
+	Verified bool `json:"verified"`
+	// MissingSegments counts the archive segments that a verification found neither in the backup nor in its bucket.
+	MissingSegments int `json:"missingSegments,omitempty"`
+}
+
+// InspectBackup reads a backup's header and checks its checksum, which needs no key. Given keys, it also verifies the
+// content.
+func InspectBackup(ctx context.Context, file backup.File, keys ...age.Identity) (Inspection, error) {
+	h, size, err := file.Inspect(ctx, true)
+	out := Inspection{Header: h, File: file.Path, Size: size, Whole: err == nil}
+	if err != nil || len(keys) == 0 {
+		return out, err
+	}
+	migrations, err := state.Numbers(server.Modules())
+	if err != nil {
+		return out, err
+	}
+	report, err := file.Verify(ctx, "", migrations, keys...)
+	out.Verified, out.MissingSegments = err == nil, len(report.Lacks)
+	return out, err
+}
