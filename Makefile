@@ -199,7 +199,7 @@ lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	@$(MAKE) analyse lint-deploy proto-fresh
 	cd protocol && ../build/tools/buf lint
 	cd deploy/grafana && $(GO) run . && git diff --exit-code --stat -- .
-	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api
+	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api controller/platform/api
 
 .PHONY: analyse proto-tools fill-caches
 analyse:
@@ -230,11 +230,11 @@ java: setup ## compile the agent's client of JMX (a test says when it is stale)
 
 openapi: ## write protocol/rest/openapi.yaml from the code (a test says when it is stale)
 	$(TEST) ./controller/server -run OpenAPI -update
+	$(GO) run ./deploy/sdk/generate
 
 generate: proto openapi web ## write all generated code and reference pages (tests say when they are outdated)
 	$(TEST) -count=1 ./test/checks/contract/reference -update
 	cd deploy/grafana && $(GO) run .
-	$(GO) run ./deploy/sdk/generate
 
 NODE_MODULES = controller/web/node_modules/.package-lock.json
 $(NODE_MODULES): controller/web/package-lock.json

@@ -1,7 +1,7 @@
 // Command generate derives the SDKs' sources from the OpenAPI document. Run it in the root of the repository.
 //
-// It writes the Go SDK's types and methods. With -simplified, it instead writes the document that the generators for
-// Python, Java and TypeScript read.
+// It writes the types and methods of the Go SDK, and the types and operations of csm. With -simplified, it instead writes
+// the document that the generators for Python, Java and TypeScript read.
 package main
 
 import (
@@ -39,5 +39,9 @@ func run(simplified string) error {
 		}
 		return os.WriteFile(simplified, text, 0o644)
 	}
-	return errors.Join(writeGo("deploy/sdk/go/api/types.gen.go", goTypes(doc)), writeGo("deploy/sdk/go/api/methods.gen.go", goMethods(doc)))
+	return errors.Join(
+		writeGo("deploy/sdk/go/api/types.gen.go", goTypes(doc, sdkFieldType)),
+		writeGo("deploy/sdk/go/api/methods.gen.go", goMethods(doc)),
+		writeGo("controller/platform/api/types.gen.go", goTypes(doc, cliFieldType)),
+		writeGo("controller/platform/api/op/operations.gen.go", cliOperations(doc)))
 }

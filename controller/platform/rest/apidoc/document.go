@@ -6,9 +6,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
+	"github.com/danielgtaylor/huma/v2"
 	"gopkg.in/yaml.v3"
 )
 
@@ -20,7 +22,7 @@ type Document struct{ JSON, YAML []byte }
 
 // Complete adds examples and descriptions of errors to a document, and moves what many operations repeat into its
 // components.
-func Complete(derived json.Marshaler) (Document, error) {
+func Complete(derived *huma.OpenAPI) (Document, error) {
 	text, err := derived.MarshalJSON()
 	if err != nil {
 		return Document{}, err
@@ -31,6 +33,7 @@ func Complete(derived json.Marshaler) (Document, error) {
 	}
 	doc["servers"] = []object{{"url": "/", "description": "the controller that serves this document"}}
 	markFiles(doc)
+	markPointers(doc, derived.Components.Schemas)
 	addExamples(doc)
 	shareErrors(doc)
 	shareParameters(doc)
@@ -84,6 +87,24 @@ func markFiles(doc object) {
 				if schema := child(content, mediaType, "schema"); !isJSON && mediaType != "text/event-stream" && schema["type"] == "string" {
 					schema["format"] = "binary"
 				}
+			}
+		}
+	}
+}
+
+// markPointers marks each field whose zero value means something else than its absence. The client of csm makes only
+// these fields pointers.
+func markPointers(doc object, types huma.Registry) {
+	schemas := child(doc, "components", "schemas")
+	for name := range schemas {
+		t := types.TypeFromRef("#/components/schemas/" + name)
+		if t == nil || t.Kind() != reflect.Struct {
+			continue
+		}
+		for _, f := range reflect.VisibleFields(t) {
+			field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			if p := child(schemas, name, "properties", field); p != nil && f.Type.Kind() == reflect.Pointer && p["$ref"] == nil {
+				p["x-csm-zero-differs"] = true
 			}
 		}
 	}

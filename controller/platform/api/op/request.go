@@ -1,0 +1,102 @@
+// Package op has one function for each operation of the REST API. Each returns a Request, which package cli sends.
+//
+// A function's name argument is the full name of the resource in the path. For a collection it is the name of the parent.
+package op
+
+import (
+	"fmt"
+	"maps"
+	"net/url"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Request is a call of an operation whose result has the type R.
+type Request[R any] struct{ Call }
+
+// Call is what a Request sends.
+type Call struct {
+	// Path is below /v1/.
+	Method, Path string
+	Query        url.Values
+	Body         any
+	// ETag is sent as If-Match, unless it is empty.
+	ETag string
+	// Err is set if the operation does not take the name that it was given.
+	Err error
+}
+
+// Page is the result of an operation that lists resources.
+type Page[T any] struct {
+	Items         []T      `json:"items"`
+	NextPageToken string   `json:"nextPageToken,omitempty"`
+	Revision      uint64   `json:"revision"`
+	Unreachable   []string `json:"unreachable,omitempty"`
+}
+
+// File is the result of an operation that returns something other than JSON.
+type File []byte
+
+// Empty is the result of an operation that returns nothing.
+type Empty struct{}
+
+// IfMatch makes the controller refuse the request if the resource no longer has this ETag.
+func (r Request[R]) IfMatch(etag string) Request[R] {
+	r.ETag = etag
+	return r
+}
+
+// Filter restricts a list. An empty filter changes nothing.
+func (r Request[R]) Filter(filter string) Request[R] { return r.with("filter", filter) }
+
+// OrderBy orders a list. An empty order changes nothing.
+func (r Request[R]) OrderBy(order string) Request[R] { return r.with("orderBy", order) }
+
+// Linearizable makes a read see all earlier writes, and fail on a controller without a quorum.
+func (r Request[R]) Linearizable() Request[R] { return r.with("consistency", "linearizable") }
+
+func (r Request[R]) with(name, value string) Request[R] {
+	if value != "" {
+		r.Query = maps.Clone(r.Query)
+		r.Query.Set(name, value)
+	}
+	return r
+}
+
+type target struct {
+	path string
+	err  error
+}
+
+func named(name, suffix string, patterns ...string) target {
+	if slices.ContainsFunc(patterns, func(pattern string) bool { return fitsPattern(name, pattern) }) {
+		return target{path: name + suffix}
+	}
+	return target{name + suffix, fault.New(fault.NotFound, "no-such-path", "%.200q is not a name of the form %s", name, patterns[0]).
+		Do("check the name")}
+}
+
+// fitsPattern refuses a question mark, which would begin the query.
+func fitsPattern(name, pattern string) bool {
+	return slices.EqualFunc(strings.Split(name, "/"), strings.Split(pattern, "/"), func(segment, want string) bool {
+		return segment == want || strings.HasPrefix(want, "{") && segment != "" && !strings.Contains(segment, "?")
+	})
+}
+
+// request builds a Request. query is nil or a struct, whose fields are sent unless they are zero.
+func request[R any](method string, t target, body, query any) Request[R] {
+	values := url.Values{}
+	if query != nil {
+		for field, value := range reflect.ValueOf(query).Fields() {
+			if list, ok := value.Interface().([]string); ok && len(list) > 0 {
+				values.Set(field.Tag.Get("query"), strings.Join(list, ","))
+			} else if !ok && !value.IsZero() {
+				values.Set(field.Tag.Get("query"), fmt.Sprint(value))
+			}
+		}
+	}
+	return Request[R]{Call{Method: method, Path: t.path, Query: values, Body: body, Err: t.err}}
+}
