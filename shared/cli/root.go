@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -51,7 +52,7 @@ func Root(use, short, long, example string) *cobra.Command {
 	root.SetContext(context.WithValue(context.Background(), globalKey{}, g))
 	f := root.PersistentFlags()
 	f.StringVarP(&g.Output, "output", "o", "", "output: "+strings.Join(Formats, "|")+" (default table, or CSM_OUTPUT)")
-	f.DurationVar(&g.Timeout, "timeout", DefaultTimeout, "time limit")
+	f.Var(duration.Flag(&g.Timeout, DefaultTimeout), "timeout", "time limit")
 	f.BoolVarP(&g.Quiet, "quiet", "q", false, "do not print progress")
 	f.BoolVarP(&g.Verbose, "verbose", "v", false, "print details")
 	f.BoolVar(&g.NoColor, "no-color", false, "do not use colours (also NO_COLOR, or when piped)")

@@ -90,7 +90,7 @@ func setEmpty(v reflect.Value) *mistake {
 }
 
 func (d *decoder) scalar(n *yaml.Node, v reflect.Value, path string) *mistake {
-	number := (v.CanInt() || v.CanUint()) && v.Type() != duration
+	number := (v.CanInt() || v.CanUint()) && v.Type() != durationType
 	switch {
 	case d.problems.stored:
 		if (number || v.Kind() == reflect.String) && n.Decode(v.Addr().Interface()) == nil {

@@ -125,12 +125,12 @@ func indirect(t reflect.Type) reflect.Type {
 
 var (
 	textUnmarshaler = reflect.TypeFor[encoding.TextUnmarshaler]()
-	duration        = reflect.TypeFor[time.Duration]()
+	durationType    = reflect.TypeFor[time.Duration]()
 	reference       = reflect.TypeFor[Reference]()
 )
 
 func isScalar(t reflect.Type) bool {
-	if t == duration || reflect.PointerTo(t).Implements(textUnmarshaler) {
+	if t == durationType || reflect.PointerTo(t).Implements(textUnmarshaler) {
 		return true
 	}
 	switch t.Kind() {

@@ -10,8 +10,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -27,8 +27,8 @@ func setScalar(v reflect.Value, text string) *mistake {
 		return nil
 	}
 	switch {
-	case v.Type() == duration:
-		d, err := parseDuration(text)
+	case v.Type() == durationType:
+		d, err := duration.Parse(text)
 		if err != nil {
 			return &mistake{fmt.Sprintf("%.60q is not a time span", text),
 				"correct the value: write a number and a unit, like 30s, 5m, 6h or 30d"}
@@ -92,40 +92,4 @@ func setNumber(v reflect.Value, text string) bool {
 	n, err := strconv.ParseInt(text, base, v.Type().Bits())
 	v.SetInt(n)
 	return err == nil
-}
-
-const day = 24 * time.Hour
-
-// units leaves out months, which differ in length, and the capital M, which may mean months or minutes.
-var units = map[string]time.Duration{
-	"ms": time.Millisecond,
-	"s":  time.Second, "sec": time.Second, "second": time.Second, "seconds": time.Second,
-	"m": time.Minute, "min": time.Minute, "minute": time.Minute, "minutes": time.Minute,
-	"h": time.Hour, "hour": time.Hour, "hours": time.Hour,
-	"d": day, "day": day, "days": day,
-	"w": 7 * day, "week": 7 * day, "weeks": 7 * day,
-	"y": 365 * day, "year": 365 * day, "years": 365 * day,
-}
-
-var spanPart = regexp.MustCompile(`^\+?(\d+(?:\.\d\d?)?) ?([a-zA-Z]+) ?`)
-
-// parseDuration reads what time.ParseDuration reads, and also 30d, 1d12h and "2 weeks".
-func parseDuration(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if err == nil || text == "" {
-		return d, err
-	}
-	var sum float64
-	for text != "" {
-		m := spanPart.FindStringSubmatch(text)
-		if m == nil || m[2] == "M" || units[strings.ToLower(m[2])] == 0 {
-			return 0, err
-		}
-		n, _ := strconv.ParseFloat(m[1], 64) // digits; too many give +Inf, which is refused below
-		sum, text = sum+n*float64(units[strings.ToLower(m[2])]), text[len(m[0]):]
-	}
-	if sum >= math.MaxInt64 {
-		return 0, err
-	}
-	return time.Duration(sum), nil
 }

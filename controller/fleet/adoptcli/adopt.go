@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -39,7 +40,7 @@ func Cluster(a *cli.App) *cobra.Command {
 			"Exit codes: 0 managed, 1 a node failed, 3 blocked or not confirmed, 6 the plan is outdated, 9 --timeout ended first.",
 		Example: "  csm cluster adopt prod-eu\n  csm cluster adopt prod-eu --dry-run\n" +
 			"  csm cluster adopt prod-eu --plan HASH --reason 'change 4711' --timeout 2h"}
-	c.Flags().DurationVar(&bake, "bake", time.Minute, "pause between the waves of a take-over")
+	c.Flags().Var(duration.Flag(&bake, time.Minute), "bake", "pause between the waves of a take-over")
 	noun := fleetcli.Cluster(a)
 	noun.AddCommand(a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := s.ClusterName(cli.First(args))

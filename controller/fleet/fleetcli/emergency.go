@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -31,7 +32,7 @@ func emergencyReissue(a *cli.App) *cobra.Command {
 			"fails; the other nodes keep their certificates. Run it again to continue with the remaining nodes. It restarts no node.\n" +
 			"Exit code 0 when all nodes are done, 8 when nodes were skipped or one failed.",
 		Example: "  csm emergency reissue -c prod-eu --reason 'INC-4711' --dry-run\n  csm emergency reissue -c prod-eu --reason 'INC-4711' --plan HASH"}
-	c.Flags().DurationVar(&each, "each", 10*time.Minute, "time limit for one node")
+	c.Flags().Var(duration.Flag(&each, 10*time.Minute), "each", "time limit for one node")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		cluster, err := s.ClusterName("")
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -27,7 +28,7 @@ func (p *paste) flags(c *cobra.Command) {
 	f := c.Flags()
 	f.StringSliceVar(&p.controllers, "controllers", nil,
 		"controllers under addresses that the node can reach, host:9641 (default: all controllers)")
-	f.DurationVar(&p.ttl, "ttl", time.Hour, "token lifetime")
+	f.Var(duration.Flag(&p.ttl, time.Hour), "ttl", "token lifetime")
 	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
 	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
 	f.BoolVar(&p.script, "script", false,

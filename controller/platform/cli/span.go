@@ -2,22 +2,17 @@ package cli
 
 import (
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/duration"
 )
 
-// Span is a duration flag that also accepts days, as filters do: 720h or 30d.
+// Span is a flag for an optional, positive duration. A flag with a default uses duration.Flag.
 type Span time.Duration
 
-// ParseSpan reads a length of time like 30d or 720h.
+// ParseSpan reads a positive duration.
 func ParseSpan(s string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(s, "d"); ok {
-		if n, err := strconv.Atoi(days); err == nil && n > 0 && n < 36500 {
-			return time.Duration(n) * 24 * time.Hour, nil
-		}
-	}
-	d, err := time.ParseDuration(s)
+	d, err := duration.Parse(s)
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("%.40q is not a time span: write it like 30d or 720h", s)
 	}
@@ -46,4 +41,4 @@ func (v *Span) String() string {
 }
 
 // Type names the value in the help.
-func (v *Span) Type() string { return "span" }
+func (v *Span) Type() string { return "duration" }

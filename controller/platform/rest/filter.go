@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -145,12 +146,7 @@ func TimeOf(now time.Time, s string) (time.Time, error) {
 			return t, nil
 		}
 	}
-	if days, ok := strings.CutSuffix(s, "d"); ok {
-		if n, err := strconv.Atoi(days); err == nil && n > -36500 && n < 36500 {
-			return now.AddDate(0, 0, n), nil
-		}
-	}
-	if d, err := time.ParseDuration(s); err == nil {
+	if d, err := duration.Parse(s); err == nil {
 		return now.Add(d), nil
 	}
 	return time.Time{}, fault.New(fault.Invalid, "bad-filter", "%.40q is not a time", s).

@@ -2,11 +2,13 @@ package rest
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -44,16 +46,16 @@ func PlainList(l List, what string) error {
 	return nil
 }
 
-// Span parses a duration in a request. The empty string gives 0.
+const maxSpan = 36500 * duration.Day
+
+// Span parses a positive duration in a request. The empty string gives 0, and more than 100 years count as 100.
 func Span(field, v string) (time.Duration, error) {
 	if v == "" {
 		return 0, nil
 	}
-	d, err := time.ParseDuration(v)
-	if days, ok := strings.CutSuffix(v, "d"); ok { // days, as in filters
-		var n int
-		n, err = strconv.Atoi(days)
-		d = time.Duration(min(n, 36500)) * 24 * time.Hour
+	d, err := duration.Parse(v)
+	if d > maxSpan || errors.Is(err, duration.ErrTooLong) && v[0] != '-' {
+		return maxSpan, nil
 	}
 	if err != nil || d <= 0 {
 		return 0, fault.New(fault.Invalid, "bad-"+field, "%s: %.40q is not a time span", field, v).Do("write it like 30m, 1h, 720h or 30d")

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -58,20 +58,11 @@ func (c *Conn) Settings(ctx context.Context) (s Settings, err error) {
 	s.Authenticator, s.Authorizer = class("authenticator", "AllowAllAuthenticator"), class("authorizer", "AllowAllAuthorizer")
 	s.ReadLevel = values["auth_read_consistency_level"]
 	for _, key := range []string{"roles_validity", "permissions_validity"} {
-		d, err := parseDuration(values[key])
+		d, err := duration.Parse(values[key])
 		if err != nil {
 			return s, fault.Wrap(err, fault.Conflict, "unknown-setting", "cannot read %s of %s", key, c.Node.Address)
 		}
 		s.CacheTime += d
 	}
 	return s, nil
-}
-
-// parseDuration reads Cassandra's notation, which is Go's with days.
-func parseDuration(text string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		n, err := strconv.Atoi(days)
-		return time.Duration(n) * 24 * time.Hour, err
-	}
-	return time.ParseDuration(text)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -49,7 +50,7 @@ type MigrationBody struct {
 }
 
 func (b MigrationBody) spec(cluster string) (migration.Spec, error) {
-	quiet, err := time.ParseDuration(cmp.Or(b.Quiet, "24h"))
+	quiet, err := duration.Parse(cmp.Or(b.Quiet, "24h"))
 	if err != nil {
 		return migration.Spec{}, fault.New(fault.Invalid, "bad-quiet", "quiet: %q is not a time span", b.Quiet).Do("write it like 24h")
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -70,7 +71,7 @@ func (b RolloutBody) spec(cluster string) (rollout.Spec, error) {
 		s.Canary = *b.Canary
 	}
 	if b.Bake != "" {
-		d, err := time.ParseDuration(b.Bake)
+		d, err := duration.Parse(b.Bake)
 		if err != nil {
 			return s, fault.New(fault.Invalid, "bad-bake", "bake: %.40q is not a time span", b.Bake).Do("write it like 0s, 10m or 1h")
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -159,7 +160,7 @@ func (s *api) startRotation(ctx context.Context, p fleetapi.TrustDomainPath, b R
 		bake = 0
 	}
 	if b.Bake != "" {
-		d, err := time.ParseDuration(b.Bake)
+		d, err := duration.Parse(b.Bake)
 		if err != nil || d < 0 {
 			return nil, fault.New(fault.Invalid, "bad-bake", "bake: %.40q is not a time span", b.Bake).Do("write it like 0s, 10m or 1h")
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -52,7 +53,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 	f.StringVar(&q.bake, "bake", "", "pause between waves (default 1m)")
 	f.IntVar(&q.rate, "rate", 50, "queries per second in each data centre")
 	f.IntVar(&q.replicas, "replicas", 3, "replication factor in each data centre, at most its number of nodes")
-	f.DurationVar(&q.rest, "rest", 30*time.Second, "how long the load runs before the rotation starts")
+	f.Var(duration.Flag(&q.rest, 30*time.Second), "rest", "how long the load runs before the rotation starts")
 	f.StringVar(&q.keyspace, "keyspace", "csm_drill", "prefix of the names of the test keyspaces")
 	f.StringVar(&q.user, "cql-user", "", "Cassandra user, if logins are required")
 	f.StringVar(&q.passwordFile, "cql-password-file", "", "file with the password of the Cassandra user; - for stdin")

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -36,7 +37,7 @@ func (in *diagnosisRequest) limits() (l doctor.Limits, err error) {
 
 // parseLimit also accepts zero, with which only expired certificates count.
 func parseLimit(field, text string, standard time.Duration) (time.Duration, error) {
-	if d, err := time.ParseDuration(cmp.Or(text, standard.String())); err == nil {
+	if d, err := duration.Parse(cmp.Or(text, standard.String())); err == nil {
 		return d, nil
 	}
 	return rest.Span(field, text)

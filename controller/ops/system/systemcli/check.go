@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -34,9 +35,9 @@ func Check(a *cli.App) *cobra.Command {
 			"  csm check -c prod-eu\n" +
 			"  csm check quorum controllers\n" +
 			"  csm check expiry --warning 504h --critical 168h"}
-	c.Flags().DurationVarP(&l.Warning, "warning", "w", l.Warning,
+	c.Flags().VarP(duration.Flag(&l.Warning, l.Warning), "warning", "w",
 		"expiry: WARNING when a certificate expires within this time")
-	c.Flags().DurationVar(&l.Critical, "critical", l.Critical,
+	c.Flags().Var(duration.Flag(&l.Critical, l.Critical), "critical",
 		"expiry: CRITICAL when a certificate expires within this time")
 	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(ui.Of(cmd), err) })
 	c.RunE = func(cmd *cobra.Command, args []string) error {

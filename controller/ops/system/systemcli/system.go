@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -52,7 +53,7 @@ func systemToken(a *cli.App) *cobra.Command {
 		Short: "Create a join token for a controller, and print the commands that use it",
 		Args:  cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"create"},
 		Example: "  csm system join-token --controller csm4\n  csm system join-token -o json | jq -r .token"}
-	c.Flags().DurationVar(&ttl, "ttl", time.Hour, "token lifetime")
+	c.Flags().Var(duration.Flag(&ttl, time.Hour), "ttl", "token lifetime")
 	c.Flags().IntVar(&uses, "uses", 1, "how often the token can be used")
 	c.Flags().StringVar(&name, "controller", "", "controller that may use the token")
 	return a.Run(c, func(s *cli.Session, _ []string) error {

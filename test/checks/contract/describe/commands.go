@@ -66,7 +66,8 @@ func flag(f *pflag.Flag, persistent bool) contract.Member {
 // takes tries values of each kind. A flag that takes them all is without a limit.
 func takes(v pflag.Value) string {
 	var out []string
-	samples := []struct{ kind, value string }{{"word", "some-word"}, {"number", "7"}, {"duration", "90m"}, {"bool", "true"}, {"zero", "0"}}
+	samples := []struct{ kind, value string }{{"word", "some-word"}, {"number", "7"}, {"duration", "90m"}, {"bool", "true"}, {"zero", "0"},
+		{"days", "1d12h"}}
 	for _, s := range samples {
 		if v.Set(s.value) == nil {
 			out = append(out, s.kind)
