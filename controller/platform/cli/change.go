@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -160,6 +161,9 @@ func (s *Session) confirmWithoutPlan(q Call) error {
 	case "revoke":
 		if b, _ := q.Body.(map[string]any); b["issuer"] != nil {
 			c.Name, c.Grave = fmt.Sprint(b["issuer"]), true
+		}
+		if b, _ := q.Body.(api.RevokeManyBody); b.Issuer != "" {
+			c.Name, c.Grave = b.Issuer, true
 		}
 	}
 	v, _, err := Read[struct{ ETag string }](s, name, nil)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -100,6 +101,9 @@ func (s *Session) revision() (uint64, error) {
 	v, _, err := Read[struct{ Revision uint64 }](s, "events", url.Values{"pageSize": {"1"}})
 	return v.Revision, err
 }
+
+// FollowEvents prints all changes until it is interrupted.
+func (s *Session) FollowEvents() error { return s.Follow(op.WatchEvents().Path, s.PrintEvent) }
 
 // Follow shows events until it is interrupted.
 func (s *Session) Follow(collection string, show func(Event) error) error {

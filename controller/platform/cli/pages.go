@@ -4,20 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// page is one page of a list as REST gives it.
-type page struct {
-	Items         []json.RawMessage `json:"items"`
-	NextPageToken string            `json:"nextPageToken,omitempty"`
-	Revision      uint64            `json:"revision"`
-	Unreachable   []string          `json:"unreachable,omitempty"`
-}
+type page = op.Page[json.RawMessage]
 
 // pages calls take for each page of a list, up to limit items (all if 0). An explicit --timeout covers the whole list.
 // The default timeout applies to each page, so that a long list can finish.
@@ -116,4 +112,28 @@ func (s *Session) Stream(path string, query url.Values, limit int) error {
 		}
 		return nil
 	})
+}
+
+// ListAll reads up to limit items of a list (all if 0). raws holds them for jsonl output, and doc the list as one document.
+func ListAll[T any](s *Session, r op.Request[op.Page[T]], limit int) (items []T, raws []any, doc json.RawMessage, err error) {
+	if r.Err != nil {
+		return nil, nil, nil, r.Err
+	}
+	return List[T](s, r.Path, maps.Clone(r.Query), limit)
+}
+
+// Pages calls take with each page of a list as it arrives, up to limit items (all if 0).
+func Pages[T any](s *Session, r op.Request[op.Page[T]], limit int, take func([]T) error) error {
+	if r.Err != nil {
+		return r.Err
+	}
+	return EachPage(s, r.Path, maps.Clone(r.Query), limit, take)
+}
+
+// Stream prints each item of a list as it arrives, up to limit items (all if 0). Use it if s.Streams().
+func Stream[T any](s *Session, r op.Request[op.Page[T]], limit int) error {
+	if r.Err != nil {
+		return r.Err
+	}
+	return s.Stream(r.Path, maps.Clone(r.Query), limit)
 }

@@ -1,18 +1,33 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 )
 
-// Get sends a request that changes nothing. It returns the result, and the response's body for -o json.
+// Get sends a request on which --dry-run has no effect: a read, a plan, an export or a login. It returns the result,
+// and the response's body for -o json.
 func Get[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
+	return getWithin(s.Cmd.Context(), s, r)
+}
+
+func getWithin[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json.RawMessage, error) {
+	ctx, cancel := s.Global.Context(ctx)
+	defer cancel()
 	if s.consistent && r.Method == http.MethodGet {
 		r = r.Linearizable()
 	}
-	return sendBy(r, s.do)
+	return Do(ctx, s, r)
+}
+
+// Do sends a request as it is. Only ctx limits the time, and no flag applies.
+func Do[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json.RawMessage, error) {
+	return sendBy(r, func(q Call) (*Answer, error) { return s.Client.Do(ctx, q) })
 }
 
 // Send requests a change. With --dry-run it only validates the change, and the result can be zero. With --wait it
@@ -24,23 +39,43 @@ func SendConfirmed[R any](s *Session, r op.Request[R]) (R, json.RawMessage, erro
 	return sendBy(r, s.SendConfirmed)
 }
 
-// ListAll reads up to limit items of a list (all if 0). raws holds them for jsonl output, and doc the list as one document.
-func ListAll[T any](s *Session, r op.Request[op.Page[T]], limit int) (items []T, raws []any, doc json.RawMessage, err error) {
+// ConfirmRequest is the first half of SendConfirmed, for a command that has work to do before it calls Send.
+func ConfirmRequest[R any](s *Session, r op.Request[R]) error {
 	if r.Err != nil {
-		return nil, nil, nil, r.Err
+		return r.Err
 	}
-	return List[T](s, r.Path, r.Query, limit)
+	return s.confirmCall(callOf(r.Call))
+}
+
+// SendApproved is Send for the request that an approval holds. It returns the response's body.
+func (s *Session) SendApproved(a api.Approval) (json.RawMessage, error) {
+	q := Call{Method: a.Request.Method, Path: a.Request.Path, Header: http.Header{}}
+	if a.Request.Body != nil {
+		q.Body = a.Request.Body
+	}
+	q.Header.Set(plan.ApprovalHeader, a.Name)
+	q.Header.Set(plan.Header, a.Plan.Hash)
+	s.Client.Reason = Pick(s.Reason, a.Reason)
+	answer, err := s.Send(q)
+	if err != nil {
+		return nil, err
+	}
+	return answer.Body, nil
+}
+
+func callOf(c op.Call) Call {
+	q := Call{Method: c.Method, Path: "/v1/" + c.Path, Query: c.Query, Body: c.Body}
+	if c.ETag != "" {
+		q.Header = http.Header{"If-Match": {c.ETag}}
+	}
+	return q
 }
 
 func sendBy[R any](r op.Request[R], send func(Call) (*Answer, error)) (result R, raw json.RawMessage, err error) {
 	if r.Err != nil {
 		return result, nil, r.Err
 	}
-	q := Call{Method: r.Method, Path: "/v1/" + r.Path, Query: r.Query, Body: r.Body}
-	if r.ETag != "" {
-		q.Header = http.Header{"If-Match": {r.ETag}}
-	}
-	a, err := send(q)
+	a, err := send(callOf(r.Call))
 	if err != nil {
 		return result, nil, err
 	}
@@ -51,3 +86,6 @@ func sendBy[R any](r op.Request[R], send func(Call) (*Answer, error)) (result R,
 	}
 	return result, a.Body, err
 }
+
+// withResult returns r with another result type.
+func withResult[T, R any](r op.Request[R]) op.Request[T] { return op.Request[T]{Call: r.Call} }

@@ -4,6 +4,7 @@
 package op
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/url"
@@ -58,6 +59,14 @@ func (r Request[R]) OrderBy(order string) Request[R] { return r.with("orderBy", 
 // Linearizable makes a read see all earlier writes, and fail on a controller without a quorum.
 func (r Request[R]) Linearizable() Request[R] { return r.with("consistency", "linearizable") }
 
+// ValidateOnly makes the controller check a change without applying it.
+func (r Request[R]) ValidateOnly() Request[R] { return r.with("validateOnly", "true") }
+
+// Page asks for at most size items of a list, after the page that returned token.
+func (r Request[R]) Page(size int, token string) Request[R] {
+	return r.with("pageSize", fmt.Sprint(size)).with("pageToken", token)
+}
+
 func (r Request[R]) with(name, value string) Request[R] {
 	if value != "" {
 		r.Query = maps.Clone(r.Query)
@@ -98,5 +107,24 @@ func request[R any](method string, t target, body, query any) Request[R] {
 			}
 		}
 	}
-	return Request[R]{Call{Method: method, Path: t.path, Query: values, Body: body, Err: t.err}}
+	return Request[R]{Call{Method: method, Path: t.path, Query: values, Body: withoutNulls(body), Err: t.err}}
+}
+
+// withoutNulls returns a copy of body whose required lists and maps are empty in place of nil. The API refuses null.
+func withoutNulls(body any) any {
+	if reflect.ValueOf(body).Kind() != reflect.Struct {
+		return body
+	}
+	filled := reflect.New(reflect.TypeOf(body)).Elem()
+	filled.Set(reflect.ValueOf(body))
+	for field, value := range filled.Fields() {
+		switch {
+		case !value.IsZero() || strings.HasSuffix(field.Tag.Get("json"), ",omitzero"):
+		case value.Kind() == reflect.Slice && field.Type != reflect.TypeFor[json.RawMessage]():
+			value.Set(reflect.MakeSlice(field.Type, 0, 0))
+		case value.Kind() == reflect.Map:
+			value.Set(reflect.MakeMap(field.Type))
+		}
+	}
+	return filled.Interface()
 }

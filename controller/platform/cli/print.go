@@ -1,0 +1,82 @@
+package cli
+
+import (
+	"encoding/json"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+// A Viewer gives the human-readable form of a result. It leaves Object unset: -o json prints the response unchanged.
+type Viewer[R any] = func(*Session, R) ui.View
+
+// PrintGet is Get, and prints the result.
+func PrintGet[R any](s *Session, r op.Request[R], view Viewer[R]) error {
+	result, raw, err := Get(s, r)
+	if err != nil {
+		return err
+	}
+	return s.PrintRaw(raw, view(s, result))
+}
+
+// PrintSend is Send, and prints the result unless the change was a dry run.
+func PrintSend[R any](s *Session, r op.Request[R], view Viewer[R]) error {
+	result, raw, err := Send(s, r)
+	if err != nil || s.DryRun {
+		return err
+	}
+	return s.PrintRaw(raw, view(s, result))
+}
+
+// PrintConfirmed is PrintSend for a change that the user must confirm.
+func PrintConfirmed[R any](s *Session, r op.Request[R], view Viewer[R]) error {
+	if err := ConfirmRequest(s, r); err != nil {
+		return err
+	}
+	return PrintSend(s, r, view)
+}
+
+// SaySend is Send for a change that has no result to print. It says the message on stderr unless the change was a dry run.
+func SaySend[R any](s *Session, r op.Request[R], format string, args ...any) error {
+	_, _, err := Send(s, r)
+	if err == nil && !s.DryRun {
+		s.Say(format, args...)
+	}
+	return err
+}
+
+// SayConfirmed is SaySend for a change that the user must confirm, such as a deletion.
+func SayConfirmed[R any](s *Session, r op.Request[R], format string, args ...any) error {
+	if err := ConfirmRequest(s, r); err != nil {
+		return err
+	}
+	return SaySend(s, r, format, args...)
+}
+
+// PrintList reads a whole list and prints it as a table, with one row for each item.
+func PrintList[T any](s *Session, r op.Request[op.Page[T]], columns []ui.Column, row func(T) []string) error {
+	return PrintItems(s, r, 0, func(_ *Session, items []T) ui.View {
+		t := &ui.Table{Columns: columns}
+		for _, item := range items {
+			t.Add(row(item)...)
+		}
+		return ui.View{Table: t}
+	})
+}
+
+// PrintItems reads up to limit items of a list (all if 0), and prints their view.
+func PrintItems[T any](s *Session, r op.Request[op.Page[T]], limit int, view Viewer[[]T]) error {
+	items, raws, doc, err := ListAll(s, r, limit)
+	if err != nil {
+		return err
+	}
+	v := view(s, items)
+	v.Items = raws
+	return s.PrintRaw(doc, v)
+}
+
+// PrintRaw prints a response: raw in the formats for programs, and v in those for people.
+func (s *Session) PrintRaw(raw json.RawMessage, v ui.View) error {
+	v.Object = raw
+	return s.Print(v)
+}
