@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -80,7 +79,7 @@ func (c *custodian) certificatesOf(ctx context.Context, l ledger.Ledger, name st
 			return nil, err
 		}
 		return []ledger.Certificate{*certificate}, nil
-	case name == serverkeys.Name(c.tenant, resource.Last(name)):
+	case name == ledger.KeyName(c.tenant, resource.Last(name)):
 		all, next, err := l.List(ctx, ledger.Filter{Tenant: c.tenant, Key: resource.Last(name)},
 			ledger.Page{Size: maxCustodyCertificates})
 		c.Truncated = next != ""
@@ -90,7 +89,7 @@ func (c *custodian) certificatesOf(ctx context.Context, l ledger.Ledger, name st
 }
 
 func (c *custodian) addCertificate(ctx context.Context, certificate ledger.Certificate) {
-	c.add(ctx, events.Filter{Resource: serverkeys.Name(certificate.Tenant, certificate.KeySHA256)}, maxCustody)
+	c.add(ctx, events.Filter{Resource: ledger.KeyName(certificate.Tenant, certificate.KeySHA256)}, maxCustody)
 	for _, issue := range c.add(ctx, events.Filter{Resource: certificate.Name}, maxCustody) {
 		if issue.Type != "certificate.issue" {
 			continue

@@ -194,3 +194,8 @@ func Name(tenant string, sha256 []byte) string {
 	}
 	return resource.Certificate(tenant, h)
 }
+
+// KeyName returns the resource name of a certificate's key that the controller generated.
+func KeyName(tenant, keySHA256 string) string {
+	return resource.Tenant(tenant) + "/certificateKeys/" + keySHA256
+}

@@ -15,14 +15,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/loginapi"
-	"github.com/cassandra-security-manager/csm/controller/access/residency/residencyapi"
-	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
-	"github.com/cassandra-security-manager/csm/controller/access/tenant/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule/trustruleapi"
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundleapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
@@ -34,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditapi"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
@@ -48,8 +45,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/complianceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/expiryapi"
@@ -83,9 +82,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/reportapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
+	"github.com/cassandra-security-manager/csm/controller/ops/residencyapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/tenantapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/acmeapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/endpoint"
@@ -293,7 +294,7 @@ func (s Services) authority() feature.Feature {
 
 func (s Services) issuance() feature.Feature {
 	d := issuanceapi.Deps{Region: s.Region, Store: s.Store, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
-		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Fleet: s.Fleet, Logger: s.Logger,
+		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Logger: s.Logger,
 		Approvals: approval.New(s.Store, s.Env.Log, s.Env.Clock)}
 	if s.Vault != nil {
 		d.Delivery = s.Vault
@@ -303,7 +304,7 @@ func (s Services) issuance() feature.Feature {
 
 func (s Services) acme() feature.Feature {
 	return acmeapi.Feature(endpoint.Deps{Env: s.Env, Issuance: s.Issuance, Authorities: s.Authorities, Ledger: s.Ledger,
-		Keyring: s.Keyring}, s.Rules)
+		Keyring: s.Keyring, ClusterAuthority: trust.ClusterAuthority}, s.Rules)
 }
 
 func (s Services) rules() feature.Feature {
@@ -311,7 +312,7 @@ func (s Services) rules() feature.Feature {
 }
 
 func (s Services) fleet() feature.Feature {
-	return fleetapi.Feature(fleetapi.Deps{Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
+	return fleetapi.Feature(fleetapi.Deps{Env: s.Env, Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
 		Readiness: s.readiness()})
 }
 
@@ -333,7 +334,8 @@ func (s Services) readiness() readiness.Sources {
 }
 
 func (s Services) people() feature.Feature {
-	return accessapi.Feature(accessapi.Deps{Env: s.Env, Authorities: s.Authorities, People: s.People, Issuance: s.Issuance})
+	return accessapi.Feature(accessapi.Deps{Env: s.Env, People: s.People, IssueIdentity: s.Issuance.IssueIdentity,
+		CheckAuthority: s.Authorities.CheckExists})
 }
 
 func (s Services) audit() feature.Feature {
@@ -382,7 +384,7 @@ func (s Services) compliance() feature.Feature {
 }
 
 func (s Services) approvals() feature.Feature {
-	return approvalapi.Feature(s.Env, approvalapi.Deps{Templates: s.Rules, RequirePlan: s.Config.RequirePlan})
+	return approvalapi.Feature(s.Env, approvalapi.Deps{CheckTemplate: s.Rules.CheckTemplate, RequirePlan: s.Config.RequirePlan})
 }
 
 // Forecaster returns the forecasts of this controller.

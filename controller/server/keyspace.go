@@ -5,9 +5,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivering"
 	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
-	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgerapi"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/ops/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 

@@ -15,10 +15,10 @@ import (
 	"github.com/jonboulle/clockwork"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
-	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -286,7 +286,7 @@ func (s *Server) restDeps() rest.Deps {
 	return rest.Deps{
 		Tracer: s.traces.Tracer(),
 		Name:   s.in.Name, TrustDomain: s.in.TrustDomain(), Roots: s.id.Roots,
-		Guard:  accessapi.Guard{People: s.dom.People, SystemCA: s.dom.SystemCA, Clock: clockwork.NewRealClock()},
+		Guard:  systemcaapi.Guard{People: s.dom.People, SystemCA: s.dom.SystemCA, Clock: clockwork.NewRealClock()},
 		Quorum: s.dom.Node, State: s.dom.Store, Limits: domain.APILimits, Clock: clockwork.NewRealClock(),
 		JudgeClock: s.dom.JudgeClock, Logger: s.log,
 	}

@@ -11,21 +11,22 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Env         feature.Env
-	People      *access.People
-	Issuance    *issuance.Issuance
-	Authorities *authority.Authorities
+	Env    feature.Env
+	People *access.People
+	// IssueIdentity signs a request with the system CA. It returns the chain and the trusted roots.
+	IssueIdentity func(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, roots [][]byte, err error)
+	// CheckAuthority returns an error if the named authority does not exist.
+	CheckAuthority func(ctx context.Context, name string) error
 }
 
 type api struct {

@@ -193,8 +193,7 @@ func (s *api) authorityOf(ctx context.Context, tenant, ref string) (string, erro
 		return "", fault.New(fault.Refused, "wrong-tenant", "%.200s is not an authority of tenant %s", name, tenant).
 			Do("use an authority of the same tenant")
 	}
-	_, err := s.Authorities.Get(ctx, name)
-	return name, err
+	return name, s.CheckAuthority(ctx, name)
 }
 
 // ownersWithoutRole warns of owners whose own bindings do not let them issue. Ownership alone gives no right.

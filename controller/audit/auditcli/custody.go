@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -57,7 +56,7 @@ func custodyCommand(a *cli.App) *cobra.Command {
 func custodyName(s *cli.Session, arg string) (string, error) {
 	switch parts := strings.Split(arg, "/"); {
 	case len(parts) == 1:
-		return issuancecli.CertificateName(s, arg)
+		return s.CertificateName(arg)
 	case len(parts) == 2 && parts[0] != "certificates" && parts[0] != "certificateKeys":
 		return s.AuthorityName(parts[0]) + "/issuers/" + parts[1], nil
 	}

@@ -18,6 +18,7 @@ import (
 
 // Deps are the packages behind the routes.
 type Deps struct {
+	Env       feature.Env
 	Fleet     *fleet.Fleet
 	Joining   *joining.Joining
 	Rollouts  *rollout.Rollouts
@@ -35,7 +36,8 @@ func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions,
 		Events:      []events.Type{record.AlarmRaised, agentapi.Denied},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
-		Loops: []feature.Loop{{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
+		Loops: []feature.Loop{d.compromised(),
+			{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
 }
 
 func (d Deps) routes(a *rest.API) {

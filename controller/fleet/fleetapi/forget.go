@@ -19,7 +19,7 @@ func (s *api) forgetting() {
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
-			Body ReasonBody
+			Body rest.ReasonBody
 		}) (*struct{}, error) {
 			return nil, s.Fleet.Forget(ctx, in.name(), in.Body.Reason, rest.Actor(ctx))
 		})
@@ -29,7 +29,7 @@ func (s *api) forgetting() {
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Created
-			Body ReasonBody
+			Body rest.ReasonBody
 		}) (*struct{}, error) {
 			return nil, s.Fleet.Forget(ctx, in.Name(), in.Body.Reason, rest.Actor(ctx))
 		})

@@ -62,11 +62,6 @@ type NamesBody struct {
 	IPs []string `json:"ips,omitempty" maxItems:"64"`
 }
 
-// ReasonBody holds the reason for a request.
-type ReasonBody struct {
-	Reason string `json:"reason,omitempty" maxLength:"1024" doc:"for the audit entry"`
-}
-
 func (s *api) nodes() {
 	s.Kind("nodes", func(ctx context.Context, name string) (any, error) {
 		n, err := s.Fleet.GetNode(ctx, name)
@@ -194,7 +189,7 @@ func (s *api) nodeVerb(id, verb, summary string, do func(ctx context.Context, no
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
-			Body ReasonBody
+			Body rest.ReasonBody
 		}) (*rest.One[Node], error) {
 			if err := rest.Effect(do(ctx, in.name(), in.Body.Reason, rest.Actor(ctx))); err != nil {
 				return nil, err

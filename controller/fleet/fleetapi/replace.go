@@ -15,7 +15,7 @@ import (
 
 // ResumeBody lets a suspended agent work again.
 type ResumeBody struct {
-	ReasonBody
+	rest.ReasonBody
 	Keep string `json:"keep,omitempty" maxLength:"64" pattern:"^[0-9a-fA-F]*$" doc:"when two machines came with one identity: the one that stays, by the beginning of its hash"`
 }
 

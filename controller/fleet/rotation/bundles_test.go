@@ -3,7 +3,7 @@ package rotation
 import (
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 

@@ -244,6 +244,12 @@ func TrustOf(ctx context.Context, q state.Querier, cluster string) (t Trust, err
 	return t, err
 }
 
+// ClusterAuthority returns the default authority of a cluster's stores.
+func ClusterAuthority(ctx context.Context, q state.Querier, cluster string) (string, error) {
+	t, err := TrustOf(ctx, q, cluster)
+	return t.Authority, err
+}
+
 // SetClusterAuthority sets the default authority of a cluster's stores. It moves no store.
 func SetClusterAuthority(a *state.Apply, cluster, authority string) error {
 	_, err := a.Exec(`UPDATE clusters SET authority = ?, updated_ms = ?, revision = ? WHERE name = ?`, authority,

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -37,6 +36,8 @@ type Reader struct {
 	Store state.Viewer
 	// Open decrypts the names and failures in the orders of a tenant that is bound to regions. It may be nil.
 	Open func(ctx context.Context, text string) (string, error)
+	// ClusterAuthority returns the authority that a cluster uses now.
+	ClusterAuthority func(ctx context.Context, q state.Querier, cluster string) (string, error)
 }
 
 func collect[T any](ctx context.Context, r Reader, scan func(state.Scanner) (T, error), query string, args ...any) ([]T, error) {
@@ -75,8 +76,7 @@ func (r Reader) Authority(ctx context.Context, s Spec) (string, error) {
 		return s.Authority, nil
 	}
 	return state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (string, error) {
-		t, err := trust.TrustOf(ctx, q, s.Cluster)
-		return t.Authority, err
+		return r.ClusterAuthority(ctx, q, s.Cluster)
 	})
 }
 

@@ -76,6 +76,15 @@ func (r *Rulebooks) Get(ctx context.Context, tenant string, k Kind, name string,
 	return list[0], nil
 }
 
+// CheckTemplate returns a NotFound error unless the template is built in or one of the tenant's.
+func (r *Rulebooks) CheckTemplate(ctx context.Context, tenant, name string) error {
+	if _, builtIn := r.bases(name); builtIn {
+		return nil
+	}
+	_, err := r.Get(ctx, tenant, Templates, name, 0)
+	return err
+}
+
 // maxVersions bounds a history that is shown.
 const maxVersions = 1000
 

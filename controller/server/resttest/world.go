@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
-	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
@@ -29,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
+	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -129,7 +129,7 @@ func New(t testing.TB, change func(*rest.Deps, *server.Services)) *World {
 	w.SystemCA = systemca.New(w.Log.Store, log, w.Log.Clock, authorities)
 	w.Quorum = &Quorum{world: w, tokens: map[string]consensus.Token{}}
 	d := rest.Deps{Name: "csm1", TrustDomain: TrustDomain, Roots: func() []*x509.Certificate { return w.roots },
-		Guard:  accessapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
+		Guard:  systemcaapi.Guard{People: w.People, SystemCA: w.SystemCA, Clock: w.Log.Clock},
 		Quorum: w.Quorum, State: w.Log.Store, Clock: w.Log.Clock}
 	tokens, err := hsm.New(hsm.Config{}, slog.New(slog.DiscardHandler))
 	w.must(err)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace/keyspaceapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/keyspaceapi"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"

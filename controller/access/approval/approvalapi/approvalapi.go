@@ -2,18 +2,18 @@
 package approvalapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
-	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Deps is what the routes need besides the environment.
 type Deps struct {
-	// Templates tells which templates exist.
-	Templates *rules.Rulebooks
+	// CheckTemplate returns an error if the tenant has no such template.
+	CheckTemplate func(ctx context.Context, tenant, name string) error
 	// RequirePlan refuses grave requests without the hash of their plan.
 	RequirePlan bool
 }

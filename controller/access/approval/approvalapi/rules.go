@@ -11,8 +11,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -94,10 +92,10 @@ func (s *api) checkNames(ctx context.Context, tenant string, next approval.Rules
 		return err
 	}
 	for _, name := range next.Templates {
-		if _, builtIn := issuance.Bases(name); builtIn || name == approval.AllTemplates {
+		if name == approval.AllTemplates {
 			continue
 		}
-		if _, err := s.Templates.Get(ctx, tenant, rules.Templates, name, 0); err != nil {
+		if err := s.CheckTemplate(ctx, tenant, name); err != nil {
 			return err
 		}
 	}

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundleapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"

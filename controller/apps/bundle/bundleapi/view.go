@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"

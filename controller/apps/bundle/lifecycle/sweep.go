@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/bundle"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"

@@ -13,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -28,9 +27,17 @@ type Local struct {
 	SealKey     string
 	KEK         *keyring.KEK
 	Keyring     *keyring.Keyring
-	Authorities *authority.Authorities
+	Authorities Authorities
 	Uses        *hsmlog.Recorder
 	Logger      *slog.Logger
+}
+
+// Authorities tells which keys the CAs need. *authority.Authorities implements it.
+type Authorities interface {
+	// Requiring returns the names of the authorities whose keys have that protection.
+	Requiring(ctx context.Context, p keyring.Protection) ([]string, error)
+	// IsActiveKey reports whether a key signs for an active issuer.
+	IsActiveKey(ctx context.Context, key string) (bool, error)
 }
 
 func noVault(controller string) error {
@@ -90,21 +97,20 @@ func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clust
 		return nil, err
 	}
 	for _, key := range keys {
-		name, _, _ := strings.Cut(key.Name, "/keys/")
-		issuer, err := l.Authorities.Issuer(ctx, name)
+		issuer, _, _ := strings.Cut(key.Name, "/keys/")
+		active, err := l.Authorities.IsActiveKey(ctx, key.Name)
 		switch {
-		case fault.Is(err, fault.NotFound):
 		case err != nil:
 			return nil, err
-		case issuer.State != authority.Active || !strings.HasPrefix(key.Name, issuer.Key):
+		case !active:
 		case len(key.Ciphertext) == 0:
-			report("sign", issuer.Name, l.testSignature(ctx, key.Name, r.GetActor()))
+			report("sign", issuer, l.testSignature(ctx, key.Name, r.GetActor()))
 		default:
 			record := l.Uses.StartVault()
 			plain, err := l.Client.KeySealer().Open(key.Ciphertext, key.SPKI)
 			plain.Zero()
 			record(transitUse("test", r.GetActor(), key.Name, key.SPKI), err)
-			report("decrypt", issuer.Name, err)
+			report("decrypt", issuer, err)
 		}
 	}
 	return out, nil

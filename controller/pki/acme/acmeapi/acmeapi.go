@@ -45,7 +45,8 @@ type api struct {
 // Feature returns the ACME server with its routes, its loop and its metrics. It sets d.Admit.
 func Feature(d endpoint.Deps, rulebooks *rules.Rulebooks) feature.Feature {
 	env := d.Env
-	s := &api{read: acme.Reader{Store: env.Store}, rules: rulebooks, tenants: tenant.New(env.Store, env.Log, env.Clock),
+	s := &api{read: acme.Reader{Store: env.Store, ClusterAuthority: d.ClusterAuthority}, rules: rulebooks,
+		tenants:   tenant.New(env.Store, env.Log, env.Clock),
 		approvals: approval.New(env.Store, env.Log, env.Clock)}
 	d.Admit = s.admit
 	server := endpoint.New(d)

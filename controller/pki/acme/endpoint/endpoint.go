@@ -43,6 +43,8 @@ type Deps struct {
 	Keyring     *keyring.Keyring
 	// Admit refuses new work of a tenant with a template, for example while the tenant is suspended.
 	Admit func(ctx context.Context, tenant, template string) error
+	// ClusterAuthority returns the authority that a cluster uses now.
+	ClusterAuthority func(ctx context.Context, q state.Querier, cluster string) (string, error)
 }
 
 // Counters count what one controller has done since it started.
@@ -65,7 +67,8 @@ type Endpoint struct {
 
 // New returns an Endpoint.
 func New(d Deps) *Endpoint {
-	read := acme.Reader{Store: d.Env.Store, Open: sealing.Reader{Store: d.Env.Store, Keyring: d.Keyring}.OpenText}
+	read := acme.Reader{Store: d.Env.Store, ClusterAuthority: d.ClusterAuthority,
+		Open: sealing.Reader{Store: d.Env.Store, Keyring: d.Keyring}.OpenText}
 	return &Endpoint{Deps: d, Nonces: nonce.New(d.Env.Controller, d.Env.Quorum), read: read,
 		validations: make(chan struct{}, maxValidations)}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -374,7 +373,7 @@ func (s *api) issuers(base string, tags []string) {
 			AuthorityPath
 			Issuer string `path:"issuer" maxLength:"63"`
 			rest.Created
-			Body fleetapi.ReasonBody
+			Body rest.ReasonBody
 		}) (*rest.One[Issuer], error) {
 			name := resource.Issuer(in.name(), in.Issuer)
 			if err := rest.Effect(s.Authorities.SetState(ctx, name, authority.Retired, rest.Actor(ctx), in.Body.Reason)); err != nil {

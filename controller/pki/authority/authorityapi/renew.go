@@ -8,7 +8,6 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -18,7 +17,7 @@ import (
 
 // RenewIssuer asks for the renewal or the replacement of an issuing CA.
 type RenewIssuer struct {
-	fleetapi.ReasonBody
+	rest.ReasonBody
 	Parent string `json:"parent,omitempty" maxLength:"256" doc:"vault:MOUNT or vault:MOUNT/issuer/NAME signs it; default the one that signed it last"`
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -22,7 +21,6 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Store       *state.Store
-	Fleet       *fleet.Fleet
 	Logger      *slog.Logger
 	Region      string
 	Issuance    *issuance.Issuance
@@ -52,7 +50,7 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: append(d.keyLoops(), d.compromised())}
+		Loops: d.keyLoops()}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -118,7 +118,7 @@ func (b *IssueBody) requestFor(key crypto.Signer) error {
 
 func (s *api) waitingKey(tenant string, c Certificate, alg string) *CertificateKey {
 	now := s.Clock.Now().UTC()
-	return &CertificateKey{Name: serverkeys.Name(tenant, c.KeySHA256), State: string(serverkeys.Waiting),
+	return &CertificateKey{Name: ledger.KeyName(tenant, c.KeySHA256), State: string(serverkeys.Waiting),
 		Certificate: c.Name, Algorithm: alg, Actor: c.Actor, CreateTime: now, ExpireTime: now.Add(serverkeys.KeepFor)}
 }
 
@@ -186,7 +186,7 @@ func (s *api) serverKeys() {
 			Key string `path:"key" pattern:"^[0-9a-f]{64}$" doc:"SHA-256 of the public key in hex: keySha256 of the certificate"`
 			rest.Read
 		}) (*rest.Body[CertificateKey], error) {
-			if err := rest.Authorize(ctx, "certificateKey:get", serverkeys.Name(in.Tenant, in.Key)); err != nil {
+			if err := rest.Authorize(ctx, "certificateKey:get", ledger.KeyName(in.Tenant, in.Key)); err != nil {
 				return nil, err
 			}
 			return s.certificateKey(ctx, in.Tenant, in.Key)

@@ -47,7 +47,7 @@ func certificateExport(a *cli.App) *cobra.Command {
 		if err := file.Prepare(s, key != ""); err != nil {
 			return err
 		}
-		name, err := certificateName(s, args[0])
+		name, err := s.CertificateName(args[0])
 		if err != nil {
 			return err
 		}

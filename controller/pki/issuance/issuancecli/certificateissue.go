@@ -93,7 +93,7 @@ func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
 			der, err = RequestFile(s, csr)
 		}
 		if renews = cli.Pick(renews, cli.First(args)); err == nil && renews != "" {
-			renews, err = certificateName(s, renews)
+			renews, err = s.CertificateName(renews)
 		}
 		if err == nil && app != "" {
 			defaults, err = ofApplication(s, app)

@@ -114,7 +114,7 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		name, err := certificateName(s, args[0])
+		name, err := s.CertificateName(args[0])
 		if err != nil {
 			return err
 		}

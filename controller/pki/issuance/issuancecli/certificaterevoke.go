@@ -48,7 +48,7 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 }
 
 func revokeOne(s *cli.Session, arg, why string) error {
-	name, err := certificateName(s, arg)
+	name, err := s.CertificateName(arg)
 	if err != nil {
 		return err
 	}

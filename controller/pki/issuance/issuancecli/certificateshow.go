@@ -30,7 +30,7 @@ func certificateShow(a *cli.App) *cobra.Command {
 			"  csm certificate show keystore.p12 --password-file password.txt\n  csm certificate show ca.crl -o json | jq '.items[].findings'"}
 	c.Flags().StringVar(&passwordFile, "password-file", "", "file with the password of a keystore")
 	issued := a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := certificateName(s, args[0])
+		name, err := s.CertificateName(args[0])
 		if err != nil {
 			return err
 		}

@@ -45,11 +45,6 @@ type Key struct {
 	Revision   uint64
 }
 
-// Name of a key.
-func Name(tenant, keySHA256 string) string {
-	return resource.Tenant(tenant) + "/certificateKeys/" + keySHA256
-}
-
 // State at a time.
 func (k Key) State(now time.Time) State {
 	switch {

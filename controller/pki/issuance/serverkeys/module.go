@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -65,7 +66,7 @@ func scan(s state.Scanner) (r row, err error) {
 	var created, expires, taken, deleted int64
 	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, &created, &expires, &r.TakenBy, &taken, &r.DeletedBy, &deleted,
 		&r.Revision, &r.sealed)
-	r.Name = Name(tenant, hex.EncodeToString(r.sum))
+	r.Name = ledger.KeyName(tenant, hex.EncodeToString(r.sum))
 	r.CreateTime, r.ExpireTime, r.TakeTime, r.DeleteTime = state.Time(created), state.Time(expires), state.Time(taken), state.Time(deleted)
 	return r, err
 }
@@ -106,7 +107,7 @@ func offer(a *state.Apply, c *clusterv1.OfferKey) (*clusterv1.OfferedKey, error)
 	if err != nil {
 		return nil, err
 	}
-	a.Touch(state.Created, Name(c.Tenant, hex.EncodeToString(c.KeySha256)))
+	a.Touch(state.Created, ledger.KeyName(c.Tenant, hex.EncodeToString(c.KeySha256)))
 	a.Touch(state.Signalled, Offered)
 	return &clusterv1.OfferedKey{KeySha256: c.KeySha256}, nil
 }

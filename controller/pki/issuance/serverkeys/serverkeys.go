@@ -20,6 +20,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -71,7 +72,7 @@ func (h *Handout) Offer(ctx context.Context, tenant string, alg algorithm.Key, r
 		return nil, fmt.Errorf("handout: encode public key: %w", err)
 	}
 	sum := sha256.Sum256(spki)
-	name := Name(tenant, hex.EncodeToString(sum[:]))
+	name := ledger.KeyName(tenant, hex.EncodeToString(sum[:]))
 	sealed, err := h.ring.SealFor(ctx, name, sealedAs(name), secret)
 	if err != nil {
 		return nil, err

@@ -1,4 +1,4 @@
-package issuanceapi
+package fleetapi
 
 import (
 	"context"
@@ -16,8 +16,8 @@ func (d Deps) compromised() feature.Loop {
 	return feature.Loop{Name: "replace certificates with compromised keys", Leader: true, Every: 5 * time.Second,
 		Run: func(ctx context.Context) error {
 			var leaves []fleet.Leaf
-			err := d.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
-				found, err := lookup.CompromisedLeaves(ctx, q, time.Now())
+			err := d.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+				found, err := lookup.CompromisedLeaves(ctx, q, d.Env.Clock.Now())
 				for _, c := range found {
 					leaves = append(leaves, fleet.Leaf{Node: c.Node, Store: c.Store, SHA256: c.SHA256})
 				}
@@ -28,7 +28,7 @@ func (d Deps) compromised() feature.Loop {
 			}
 			asked, err := d.Fleet.ReplaceLeaves(ctx, leaves, "the key of its certificate was revoked as compromised", "system")
 			if len(asked) > 0 {
-				d.Logger.Warn("nodes replace certificates with compromised keys", "nodes", asked)
+				d.Env.Logger.Warn("nodes replace certificates with compromised keys", "nodes", asked)
 			}
 			return err
 		}}

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"github.com/cassandra-security-manager/csm/controller/access/residency/routing"
+	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/keyringtest"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
