@@ -191,9 +191,9 @@ func ForgetSubject(a *state.Apply, subject string) error {
 	})
 }
 
-// DeleteTenant removes the bindings, roles and applications of a tenant, so that a later one of the same name inherits
+// deleteTenant deletes the bindings, roles and applications of a tenant, so that a later one of the same name inherits
 // nothing. It runs in the command that deletes the tenant.
-func DeleteTenant(a *state.Apply, tenant string) error {
+func deleteTenant(a *state.Apply, tenant string) error {
 	scope := resource.Tenant(tenant)
 	from, to := scope+"/", scope+"0" // '0' follows '/'
 	if err := unbind(a, `scope = ? OR scope >= ? AND scope < ?`, scope, from, to); err != nil {

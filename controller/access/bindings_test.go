@@ -27,7 +27,7 @@ type fixture struct {
 var forgetting = state.Module{Name: "forgetting", Commands: func(r *state.Registry) {
 	state.Handle(r, func(a *state.Apply, c *clusterv1.TermStart) (*clusterv1.Empty, error) {
 		if c.Term == 1 {
-			return &clusterv1.Empty{}, access.DeleteTenant(a, c.Leader)
+			return &clusterv1.Empty{}, a.DeleteTenant(c.Leader)
 		}
 		return &clusterv1.Empty{}, access.ForgetSubject(a, c.Leader)
 	})

@@ -101,6 +101,13 @@ CREATE TABLE person_roles (
 			handle(r, applicationSet, applySetApplication)
 			handle(r, applicationDeleted, applyDeleteApplication)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "applications role_bindings custom_roles",
+				Readable: "Applications with the names that they may use, roles and role bindings"},
+			{Tables: "group_members admins admin_closed_certificates person_roles", Readable: "Groups and administrators",
+				Kept: "they belong to the system"},
+		},
+		DeleteTenant: deleteTenant, DeleteOrder: 5,
 	}
 }
 

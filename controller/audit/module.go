@@ -68,6 +68,9 @@ func Module() state.Module {
 			state.HandleSince(r, Tree, cosign)
 			auditCommands(r)
 		},
+		TenantData: []state.TenantData{{Tables: "audit_hashes", Readable: "Hashes of audit events",
+			Kept: "proofs of other events need them"}},
+		SystemTables: "audit_checkpoints audit_keys",
 	}
 }
 

@@ -112,3 +112,20 @@ func drop(a *state.Apply, table, name string) error {
 	a.Touch(state.Deleted, name)
 	return record.ForgetPush(a, name)
 }
+
+// tenantData classifies the fleet's tables. A tenant can be deleted only after its clusters are forgotten, which empties most of them.
+var tenantData = []state.TenantData{
+	{Readable: "Clusters and nodes: names, addresses, stores, trusted CAs, health, and the clients that nodes see",
+		Tables: `cluster_lives.cluster nodes.name stores.node removals.node shared_names.cluster trust_anchors.trust_domain
+			external_anchors.cluster withdrawn_anchors.trust_domain ring_views.cluster ring_seen.node ring_health.node ring_looks.cluster
+			clients_seen.node clients_looked.node`, Since: state.ThoroughDeletion},
+	{Readable: "How nodes join: join requests, hashes of tokens, and pod rules",
+		Tables: "node_tokens.cluster join_requests.cluster pod_rules.cluster pod_joins.node", Since: state.ThoroughDeletion},
+	{Readable: "Proofs, requests to close connections, and freezes, with their reasons",
+		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope", Since: state.ThoroughDeletion},
+	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},
+	{Readable: "Agents: identities, addresses, and the keys with which they joined",
+		Tables: "agents agent_copies possessions node_token_uses join_challenges", Kept: "a revoked identity must stay revoked"},
+	{Readable: "Changes on nodes with their reasons, and alarms",
+		Tables: "moves proof_tasks fleet_alarms pruned_alarms", Kept: "they explain the certificates that stay"},
+}

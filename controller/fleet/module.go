@@ -40,6 +40,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: schemaForget, Opens: "removal of nodes and clusters"},
 			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 		},
+		TenantData: tenantData,
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyCreateCluster)
 			state.Handle(r, g.applyGrowTrust)

@@ -188,6 +188,21 @@ func ForgetFound(a *state.Apply, node string) error {
 	return err
 }
 
+// forgetFoundOfTenant deletes a tenant's imports, and what agents found on its nodes.
+func forgetFoundOfTenant(a *state.Apply, tenant string) error {
+	if !a.InForce(state.ThoroughDeletion) {
+		return nil
+	}
+	nodes, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT node FROM found_scans WHERE `+state.Below("node")+`
+		UNION SELECT node FROM found_certificates WHERE `+state.Below("node")+` ORDER BY node`, resource.Tenant(tenant))
+	for _, node := range nodes {
+		if err := ForgetFound(a, node); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
 // upsertFound handles UpsertFound.
 func upsertFound(a *state.Apply, c *clusterv1.UpsertFound) (*clusterv1.Empty, error) {
 	now := a.Now.UnixMilli()

@@ -30,6 +30,22 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			state.HandleSince(r, Inheritance, inherit)
 			state.Handle(r, upsertFound)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "certificates revocations compromised_keys issue_counts",
+				Readable: "Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, requester",
+				Kept:     "certificates stay until retention removes them"},
+			{Tables: "sealed_certificates issue_counts", Readable: "Which application certificates have the same common name",
+				Kept: "certificates stay until retention removes them"},
+			{Tables: "sealed_certificates",
+				Protected: "Application certificates that are issued after the binding, with their subjects and names",
+				Kept:      "the shredding of the tenant's keys makes them unreadable"},
+			{Tables: "certificates certificate_names certificate_name_uses certificate_name_tail",
+				Readable: "Whole certificates of nodes, and of applications if issued before the binding, with their names",
+				Kept:     "certificates stay until retention removes them"},
+			{Tables: "found_certificates found_bodies found_scans found_since",
+				Readable: "Whole certificates that agents find or users import, even if CSM issued them"},
+		},
+		DeleteTenant: forgetFoundOfTenant,
 	}
 }
 

@@ -228,16 +228,7 @@ var features = []struct {
 	{forecast.Module(), func(s Services) feature.Feature { return forecastapi.Feature(s.Forecaster()) }},
 	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger) }},
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
-	{tenant.Module(archive.RefuseHeld, authority.RetireTenant, rules.DeleteTenant, notify.DeleteTenant, access.DeleteTenant,
-		push.DeleteTenant,
-		report.DeleteTenant, trend.DeleteTenant,
-		trustrule.DeleteTenant, acme.DeleteTenant,
-		forecast.DeleteTenant,
-		bundle.DeleteTenant,
-		database.DeleteTenant, jit.DeleteTenant, review.DeleteTenant,
-		migration.DeleteTenant,
-		servicelevel.DeleteTenant, compliance.DeleteTenant, scan.DeleteTenant),
-		Services.tenants},
+	{tenant.Module(), Services.tenants},
 	{keyring.BindModule(outbox.CheckNoBodiesOutside), func(s Services) feature.Feature {
 		return residencyapi.Feature(s.Env, s.Keyring, s.Router)
 	}},

@@ -85,6 +85,11 @@ func Module() state.Module {
 			r.Audit(&clusterv1.FinishApproval{}, eventUse)
 			r.Routine(&clusterv1.ExpireApprovals{})
 		},
+		TenantData: []state.TenantData{
+			{Tables: "approval_rules.tenant", Since: state.ThoroughDeletion, Readable: "Which actions need an approval"},
+			{Tables: "approvals", Readable: "Approvals, with the request that waits, its names and the reasons",
+				Kept: "the deletion itself may run under one, and old ones are pruned"},
+		},
 	}
 }
 

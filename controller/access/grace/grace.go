@@ -126,7 +126,8 @@ CREATE TABLE renewal_grace (
 	since_ms INTEGER NOT NULL,
 	until_ms INTEGER NOT NULL
 ) STRICT;`}},
-		Commands: func(r *state.Registry) { state.Handle(r, apply) },
+		Commands:     func(r *state.Registry) { state.Handle(r, apply) },
+		SystemTables: "renewal_grace",
 	}
 }
 

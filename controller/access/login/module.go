@@ -154,6 +154,9 @@ func Module(hooks Hooks) state.Module {
 				r.Audit(command, event)
 			}
 		},
+		TenantData: []state.TenantData{{Tables: "login_users login_groups login_factors login_links login_sessions login_api_keys",
+			Readable: "Users with their groups and sessions, and the scopes of their API keys", Kept: "they belong to the system"}},
+		SystemTables: "login_token_keys",
 	}
 }
 

@@ -54,26 +54,31 @@ const implied = `SELECT id, coalesce(min(at), 0) AS create_ms FROM (
   UNION ALL SELECT tenant, create_time FROM rules WHERE version = 1
 ) GROUP BY id`
 
-// Cleanup removes or retires what another package keeps for a tenant. It runs in the command that deletes the tenant.
-type Cleanup func(a *state.Apply, tenant string) error
-
 // Module returns the tables and commands. It needs the tables of authorities, clusters and rules in the same state.
-func Module(cleanups ...Cleanup) state.Module {
+func Module() state.Module {
 	return state.Module{
 		Name:       "tenant",
 		Migrations: []state.Migration{{Number: schemaTables, SQL: tables}},
-		Alterations: []state.Alteration{{Number: schemaTenants, SQL: `INSERT INTO tenants (id, create_ms) ` + implied,
-			Opens: "creating, suspending and deleting tenants, and their quotas"}},
+		Alterations: []state.Alteration{
+			{Number: schemaTenants, SQL: `INSERT INTO tenants (id, create_ms) ` + implied,
+				Opens: "creating, suspending and deleting tenants, and their quotas"},
+			{Number: state.ThoroughDeletion, Opens: "deleting a tenant also deletes its imports, rollouts, rotations, freezes and approval rules"},
+		},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaTenants, applyCreate)
 			state.HandleSince(r, schemaTenants, applyQuota)
 			state.HandleSince(r, schemaTenants, func(a *state.Apply, c *clusterv1.SetTenantState) (*clusterv1.Empty, error) {
-				return &clusterv1.Empty{}, applyState(a, c, cleanups)
+				return &clusterv1.Empty{}, applyState(a, c)
 			})
 			r.Audit(&clusterv1.CreateTenant{}, eventCreate)
 			r.Audit(&clusterv1.SetTenantQuota{}, eventQuota)
 			r.Audit(&clusterv1.SetTenantState{}, eventState)
 			r.OnCreate(checkCreation)
+		},
+		TenantData: []state.TenantData{
+			{Tables: "tenants", Readable: "The tenant: name, display name, state with its reason, and quota",
+				Kept: "the name is never used again"},
+			{Tables: "tenant_issue_counts.tenant", Since: state.ThoroughDeletion, Readable: "Daily counts of certificates"},
 		},
 	}
 }
@@ -173,7 +178,7 @@ func insert(a *state.Apply, id, displayName string, q Quota) error {
 	return writeQuota(a, id, q)
 }
 
-func applyState(a *state.Apply, c *clusterv1.SetTenantState, cleanups []Cleanup) error {
+func applyState(a *state.Apply, c *clusterv1.SetTenantState) error {
 	t, err := readLive(a, c.Tenant)
 	if err != nil {
 		return err
@@ -185,7 +190,7 @@ func applyState(a *state.Apply, c *clusterv1.SetTenantState, cleanups []Cleanup)
 	case Active, Suspended:
 	case Deleted:
 		verb = state.Deleted
-		if err := applyDelete(a, t, cleanups); err != nil {
+		if err := applyDelete(a, t); err != nil {
 			return err
 		}
 	default:
@@ -198,7 +203,7 @@ func applyState(a *state.Apply, c *clusterv1.SetTenantState, cleanups []Cleanup)
 	return err
 }
 
-func applyDelete(a *state.Apply, t Tenant, cleanups []Cleanup) error {
+func applyDelete(a *state.Apply, t Tenant) error {
 	if t.ID == resource.DefaultTenant {
 		return fault.New(fault.Refused, "default-tenant", "the tenant default cannot be deleted").Do("suspend it instead")
 	}
@@ -217,12 +222,7 @@ func applyDelete(a *state.Apply, t Tenant, cleanups []Cleanup) error {
 		return fault.New(fault.Refused, "tenant-not-suspended", "tenant %s is active", t.ID).
 			Do("suspend it first, and see whether anything still needs it: `csm tenant suspend %s`", t.ID)
 	}
-	for _, clean := range cleanups {
-		if err := clean(a, t.ID); err != nil {
-			return err
-		}
-	}
-	return nil
+	return a.DeleteTenant(t.ID)
 }
 
 // below returns the bounds between which the names of a tenant's resources sort.

@@ -54,6 +54,8 @@ func Module() state.Module {
 			r.Audit(&clusterv1.SetTrustRule{}, ruleSet)
 			r.Audit(&clusterv1.DeleteTrustRule{}, ruleDeleted)
 		},
+		TenantData:   []state.TenantData{{Tables: "trust_rules", Readable: "Trust rules"}},
+		DeleteTenant: deleteTenant, DeleteOrder: 6,
 	}
 }
 
@@ -106,8 +108,8 @@ func deleteRule(a *state.Apply, name string) error {
 	return access.ForgetSubject(a, Subject(name))
 }
 
-// DeleteTenant deletes a tenant's rules, with the roles that they have in other scopes. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
+// deleteTenant deletes a tenant's rules, with the roles that they have in other scopes. It runs in Apply.
+func deleteTenant(a *state.Apply, tenant string) error {
 	names, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT name FROM trust_rules WHERE tenant = ? ORDER BY name`, tenant)
 	for _, name := range names {
 		if err == nil {

@@ -106,6 +106,12 @@ func Module() state.Module {
 			r.Audit(&clusterv1.SetDatabaseRoles{}, eventSet)
 			r.Routine(&clusterv1.ReportDatabase{}, &clusterv1.ReportDatabaseRoles{})
 		},
+		TenantData: []state.TenantData{
+			{Tables: "databases.cluster database_roles.cluster database_uses.cluster",
+				Readable: "Database roles with their holders and grants"},
+			{Tables: "databases", Protected: "Database passwords"},
+		},
+		DeleteTenant: refuseLiveRoles, DeleteOrder: 8,
 	}
 }
 
@@ -150,32 +156,25 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 	}
 	a.Touch(state.Deleted, Name(c.Cluster))
 	a.Record(eventDisconnect.On(Name(c.Cluster)))
-	return &clusterv1.Empty{}, deleteWhere(a, `cluster = ?`, c.Cluster)
-}
-
-func deleteWhere(a *state.Apply, condition, value string) error {
 	for _, table := range []string{"databases", "database_roles", "database_uses"} {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE `+condition, value); err != nil {
-			return err
+		if _, err := a.Exec(`DELETE FROM `+table+` WHERE cluster = ?`, c.Cluster); err != nil {
+			return nil, err
 		}
 	}
-	return nil
+	return &clusterv1.Empty{}, nil
 }
 
-// DeleteTenant deletes the records of a tenant's rings. It refuses while a role could still log in. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
+// refuseLiveRoles refuses the deletion of a tenant while one of its roles could still log in.
+func refuseLiveRoles(a *state.Apply, tenant string) error {
 	var cluster string
 	prefix := "tenants/" + tenant + "/"
 	live, err := state.Found(a.QueryRow(`SELECT cluster FROM database_roles WHERE instr(cluster, ?) = 1 AND state <> 'ended'
 		ORDER BY cluster LIMIT 1`, prefix).Scan(&cluster))
-	if err != nil {
-		return err
-	}
 	if live {
 		return fault.New(fault.Conflict, "database-in-use", "CSM still owns Cassandra roles in %s", cluster).
 			Do("end them, or leave them on the ring with `csm db disconnect`")
 	}
-	return deleteWhere(a, `instr(cluster, ?) = 1`, prefix)
+	return err
 }
 
 func applySurvey(a *state.Apply, c *clusterv1.ReportDatabase) (*clusterv1.Empty, error) {

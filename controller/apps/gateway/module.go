@@ -52,6 +52,7 @@ func Module() state.Module {
 			r.Audit(&clusterv1.CreateGateway{}, created)
 			r.Audit(&clusterv1.DeleteGateway{}, deleted)
 		},
+		TenantData: []state.TenantData{{Tables: "gateways.name", Since: state.ThoroughDeletion, Readable: "Gateways"}},
 	}
 }
 

@@ -47,6 +47,7 @@ func Module() state.Module {
 			state.HandleSince(r, schemaAccessRequests, applyRecord)
 			r.Audit(&clusterv1.RecordAccessRequest{}, eventGrant)
 		},
+		TenantData: []state.TenantData{{Tables: "access_requests.cluster", Readable: "Requests for temporary access"}},
 	}
 }
 
@@ -67,12 +68,6 @@ func applyRecord(a *state.Apply, c *clusterv1.RecordAccessRequest) (*clusterv1.E
 	a.Record(event)
 	_, err = a.Exec(`DELETE FROM access_requests WHERE cluster = ? AND create_ms < ?`, cluster, a.Now.Add(-keepFor).UnixMilli())
 	return &clusterv1.Empty{}, err
-}
-
-// DeleteTenant deletes the requests of a tenant. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	_, err := a.Exec(`DELETE FROM access_requests WHERE instr(cluster, ?) = 1`, resource.Tenant(tenant)+"/")
-	return err
 }
 
 // AccessRequest is temporary access that was approved and granted.

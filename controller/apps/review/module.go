@@ -80,6 +80,7 @@ func Module() state.Module {
 			r.Audit(&clusterv1.DecideAccessReview{}, eventDecide)
 			r.Audit(&clusterv1.CloseAccessReview{}, eventClose)
 		},
+		TenantData: []state.TenantData{{Tables: "access_reviews.cluster access_review_items.review", Readable: "Access reviews"}},
 	}
 }
 
@@ -154,11 +155,6 @@ func remove(a *state.Apply, condition string, args ...any) error {
 	}
 	_, err := a.Exec(`DELETE `+reviews, args...)
 	return err
-}
-
-// DeleteTenant deletes the reviews of a tenant. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	return remove(a, `instr(cluster, ?) = 1`, resource.Tenant(tenant)+"/")
 }
 
 func notOpen(r AccessReview) error {

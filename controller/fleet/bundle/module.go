@@ -92,17 +92,9 @@ func Module(endRole EndRole) state.Module {
 			state.HandleSince(r, Schema, e.expire)
 			state.HandleSince(r, Schema, finish)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "bundles.tenant bundle_versions.bundle", Readable: "The settings of connection bundles"},
+			{Tables: "bundle_versions", Protected: "Connection bundles"},
+		},
 	}
-}
-
-// DeleteTenant deletes the bundles of a tenant. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	if !a.InForce(Schema) {
-		return nil
-	}
-	if _, err := a.Exec(`DELETE FROM bundle_versions WHERE bundle IN (SELECT name FROM bundles WHERE tenant = ?)`, tenant); err != nil {
-		return err
-	}
-	_, err := a.Exec(`DELETE FROM bundles WHERE tenant = ?`, tenant)
-	return err
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // "run" and "member" are JSON. The table named migrations is the state's own, for its schema.
@@ -44,6 +43,8 @@ func Module() state.Module {
 			state.HandleSince(r, nodetarget.Since, applyAdvance)
 			state.HandleSince(r, nodetarget.Since, applySet)
 		},
+		TenantData: []state.TenantData{{Tables: "ring_migrations.name migration_members.node migration_targets.node",
+			Readable: "Migrations to mutual TLS, with their reasons"}},
 	}
 }
 
@@ -141,17 +142,4 @@ func prune(a *state.Apply, cluster string) error {
 		a.Touch(state.Deleted, name)
 	}
 	return err
-}
-
-// DeleteTenant deletes the migrations of a tenant's clusters. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	if !a.InForce(nodetarget.Since) {
-		return nil
-	}
-	for _, rows := range []string{"ring_migrations WHERE instr(name", "migration_members WHERE instr(node", "migration_targets WHERE instr(node"} {
-		if _, err := a.Exec(`DELETE FROM `+rows+`, ?) = 1`, resource.Tenant(tenant)+"/"); err != nil {
-			return err
-		}
-	}
-	return nil
 }

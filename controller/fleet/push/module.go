@@ -82,20 +82,11 @@ func Module() state.Module {
 			r.Audit(&clusterv1.RequestPush{}, requested)
 			r.Audit(&clusterv1.RecordPush{}, ran)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "push_settings.cluster push_targets.cluster", Readable: "SSH targets and their settings"},
+			{Tables: "push_settings", Protected: "SSH keys"},
+		},
 	}
-}
-
-// DeleteTenant deletes a tenant's settings and targets. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	if !a.InForce(record.PushSchema) {
-		return nil
-	}
-	for _, table := range []string{"push_targets", "push_settings"} {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE instr(cluster, ?) = 1`, resource.Tenant(tenant)+"/"); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func setSettings(a *state.Apply, c *clusterv1.SetPushSettings) (*clusterv1.Empty, error) {

@@ -12,6 +12,8 @@ func Module() state.Module {
 			state.Handle(r, applyAdvance)
 			state.Handle(r, applySet)
 		},
+		TenantData: []state.TenantData{{Tables: "rollouts.name rollout_waves.rollout rollout_stores.rollout",
+			Since: state.ThoroughDeletion, Readable: "Rollouts, with their reasons"}},
 	}
 }
 

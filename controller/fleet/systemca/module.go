@@ -21,6 +21,9 @@ func (m machine) module() state.Module {
 			state.Handle(r, m.applyRetire)
 			state.Handle(r, applySaw)
 		},
+		TenantData: []state.TenantData{{Tables: "identity_sightings system_rotation_exceptions",
+			Readable: "Which system CA each agent uses", Kept: "they belong to a rotation of the system's CA"}},
+		SystemTables: "system_rotations system_rotation_events",
 	}
 }
 

@@ -68,15 +68,8 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, updateRemediation)
 			state.HandleSince(r, Schema, resumeRemediation)
 		},
+		TenantData: []state.TenantData{{Tables: `compliance_profiles.tenant compliance_settings.tenant compliance_runs.tenant compliance_results.tenant
+				compliance_findings.tenant compliance_remediations.tenant`,
+			Readable: "Compliance profiles, results, findings and remediations"}},
 	}
-}
-
-// DeleteTenant deletes all that this package holds about a tenant. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	for _, table := range []string{"profiles", "settings", "runs", "results", "findings", "remediations"} {
-		if _, err := a.Exec(`DELETE FROM compliance_`+table+` WHERE tenant = ?`, tenant); err != nil {
-			return err
-		}
-	}
-	return nil
 }

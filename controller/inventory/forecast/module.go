@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Forecaster computes forecasts from the state of one controller.
@@ -82,6 +81,9 @@ func Module() state.Module {
 			state.HandleSince(r, schemaForecasts, applyRates)
 			state.HandleSince(r, schemaForecasts, applyForecasts)
 		},
+		TenantData: []state.TenantData{{Tables: "forecast_samples.resource forecast_renewals.store",
+			Readable: "Forecasts and their samples"}},
+		SystemTables: "forecast_intervals",
 	}
 }
 
@@ -113,15 +115,6 @@ func applyRates(a *state.Apply, c *clusterv1.RecordRates) (*clusterv1.Empty, err
 		}
 	}
 	return &clusterv1.Empty{}, nil
-}
-
-// DeleteTenant deletes a tenant's samples and scored forecasts. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	if _, err := a.Exec(`DELETE FROM forecast_samples WHERE resource = ?`, resource.Tenant(tenant)); err != nil {
-		return err
-	}
-	_, err := a.Exec(`DELETE FROM forecast_renewals WHERE instr(store, ?) = 1`, resource.Tenant(tenant)+"/")
-	return err
 }
 
 // Scope reports whether a forecast includes a resource.

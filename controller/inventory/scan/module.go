@@ -110,6 +110,12 @@ func Module() state.Module {
 			r.Audit(&clusterv1.DeleteScan{}, scanDeleted)
 			r.Routine(&clusterv1.RecordScan{})
 		},
+		TenantData: []state.TenantData{
+			{Tables: "scan_ranges.tenant scans.tenant scan_runs.scan scan_endpoints.scan",
+				Readable: "Network scans: ranges, hosts and results"},
+			{Tables: "served_certificates served_bodies", Readable: "Whole certificates that scans find, even if CSM issued them"},
+		},
+		DeleteTenant: deleteServedOfTenant,
 	}
 }
 
@@ -172,14 +178,8 @@ func deleteScan(a *state.Apply, c *clusterv1.DeleteScan) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, deleteResults(a, `scan = ?`, c.Name)
 }
 
-// DeleteTenant deletes a tenant's ranges, scans and results. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	for _, table := range []string{"scan_ranges", "scans"} {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE tenant = ?`, tenant); err != nil {
-			return err
-		}
-	}
-	return deleteResults(a, `instr(scan, ?) = 1`, resource.Tenant(tenant)+"/")
+func deleteServedOfTenant(a *state.Apply, tenant string) error {
+	return deleteServed(a, state.Below("scan"), resource.Tenant(tenant))
 }
 
 func deleteResults(a *state.Apply, where string, arg any) error {

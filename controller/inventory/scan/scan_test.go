@@ -216,7 +216,7 @@ func TestScheduledRunsKeepTheInventoryAndItsAlertsCurrent(t *testing.T) {
 	if all := f.items(); len(all) != 1 || !slices.Equal(all[0].Certificate.Raw, f.served.Certificate[0]) {
 		t.Errorf("after a renewal: %+v", all)
 	}
-	f.inApply(func(a *state.Apply) error { return scan.DeleteTenant(a, "default") })
+	f.inApply(func(a *state.Apply) error { return a.DeleteTenant("default") })
 	if all := f.items(); len(all) != 0 {
 		t.Errorf("after the tenant's deletion: %+v", all)
 	}

@@ -45,6 +45,13 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, Residency, shareDEKs)
 			state.HandleSince(r, Residency, retireDEK)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "keys key_protections deks dek_wraps tenant_bindings",
+				Readable: "Public keys, where the private keys are, and the tenant's regions", Kept: "a second command shreds the keys"},
+			{Tables: "keys", Protected: "Private keys of CAs, unless an HSM or Vault holds them",
+				Kept: "the shredding of the tenant's keys makes them unreadable"},
+		},
+		SystemTables: "keks custodians",
 	}
 }
 

@@ -20,7 +20,8 @@ CREATE TABLE ticket_keys (
 	sealed BLOB NOT NULL,
 	create_ms INTEGER NOT NULL
 ) STRICT;`}},
-		Commands: func(r *state.Registry) { state.Handle(r, apply) },
+		Commands:     func(r *state.Registry) { state.Handle(r, apply) },
+		SystemTables: "ticket_keys",
 	}
 }
 

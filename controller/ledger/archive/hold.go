@@ -77,8 +77,8 @@ func CheckNoHold(ctx context.Context, q state.Querier, tenant string) error {
 		Do("when it is no longer needed, run `csm retention hold release %s`", holds[0].Name())
 }
 
-// RefuseHeld is CheckNoHold for the command that deletes a tenant.
-func RefuseHeld(a *state.Apply, tenant string) error {
+// refuseHeld is CheckNoHold for the command that deletes a tenant.
+func refuseHeld(a *state.Apply, tenant string) error {
 	return CheckNoHold(a.Context(), a.Querier(), tenant)
 }
 

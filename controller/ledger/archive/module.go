@@ -105,6 +105,14 @@ func Module(sources []Source, pruners ...Pruner) state.Module {
 			r.Audit(&clusterv1.PlaceLegalHold{}, holdPlaced)
 			r.Audit(&clusterv1.ReleaseLegalHold{}, holdReleased)
 		},
+		TenantData: []state.TenantData{
+			{Tables: "archive_segments archive_problems retention_periods legal_holds",
+				Readable: "The archive's index, retention periods and legal holds",
+				Kept:     "retention still applies to the certificates and events that stay"},
+			{Tables: "archive_segments", Protected: "Archived certificates and audit events",
+				Kept: "the shredding of the tenant's keys makes them unreadable"},
+		},
+		DeleteTenant: refuseHeld, DeleteOrder: 1,
 	}
 }
 

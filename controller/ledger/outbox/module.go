@@ -101,6 +101,9 @@ func Module() state.Module {
 			r.Routine(&clusterv1.AcknowledgeCertificates{}, &clusterv1.AcknowledgeRevocations{},
 				&clusterv1.RestoreCertificateBodies{}, &clusterv1.ReportLedgerAccess{})
 		},
+		TenantData: []state.TenantData{{Tables: "outbox_tenants", Readable: "Whether the tenant has certificates on Cassandra",
+			Kept: "its certificates stay there"}},
+		SystemTables: "outbox ledger_access",
 	}
 }
 

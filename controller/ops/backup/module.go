@@ -50,6 +50,7 @@ func Module() state.Module {
 			state.Handle(r, record)
 			state.Handle(r, forget)
 		},
+		SystemTables: "backups",
 	}
 }
 

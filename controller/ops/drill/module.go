@@ -58,7 +58,9 @@ func Module(gates ...Gate) state.Module {
 			state.HandleSince(r, Runs, finish)
 			state.HandleSince(r, Runs, mark)
 			state.HandleSince(r, Schedules, schedule)
-		}}
+		},
+		SystemTables: "drill_runs drill_marks drill_schedules",
+	}
 }
 
 // ask refuses if a drill is running, and then checks each gate.

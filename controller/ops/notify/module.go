@@ -87,6 +87,10 @@ CREATE TABLE notification_settings (
 			r.Audit(&clusterv1.SetNotificationSettings{}, settingsUpdated)
 			r.Routine(&clusterv1.RecordDelivery{}) // an event would have to be delivered, and so on for ever
 		},
+		TenantData: []state.TenantData{{Tables: "channels", Readable: "Notification channels without their secrets",
+			Protected: "The secrets of notification channels"}},
+		SystemTables: "notification_settings",
+		DeleteTenant: deleteTenant, DeleteOrder: 4,
 	}
 }
 
@@ -208,8 +212,8 @@ func deleteChannel(a *state.Apply, name string) error {
 	return err
 }
 
-// DeleteTenant deletes the channels of a tenant that is being deleted.
-func DeleteTenant(a *state.Apply, tenant string) error {
+// deleteTenant deletes the channels of a tenant that is being deleted.
+func deleteTenant(a *state.Apply, tenant string) error {
 	all, err := readChannels(a.Context(), a.Querier(), resource.Tenant(tenant)+"/")
 	for _, c := range all {
 		if err := deleteChannel(a, c.Name); err != nil {

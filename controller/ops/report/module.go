@@ -73,17 +73,9 @@ func Module() state.Module {
 			r.Audit(&clusterv1.DeleteReportSchedule{}, scheduleDeleted)
 			r.Audit(&clusterv1.RecordReportFile{}, fileCreated)
 		},
+		TenantData: []state.TenantData{{Tables: "saved_reports.tenant report_schedules.tenant report_files.tenant",
+			Readable: "Report definitions and schedules"}},
 	}
-}
-
-// DeleteTenant deletes a tenant's reports, schedules and records of files. It runs in Apply. Sweep then deletes the files.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	for _, table := range []string{"saved_reports", "report_schedules", "report_files"} {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE tenant = ?`, tenant); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 func tenantOf(name string) string { return resource.Segment(name, "tenants") }

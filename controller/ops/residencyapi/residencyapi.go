@@ -153,7 +153,8 @@ func (s *api) get(ctx context.Context, tenant string) (*rest.Body[Residency], er
 		return nil, fault.New(fault.Invalid, "bad-name", "residency is shown for one tenant").Do("name the tenant")
 	}
 	out := Residency{Name: resource.Tenant(tenant) + "/residency", Regions: []string{}, Holders: []Holder{}, Pending: []string{},
-		ExposedIssuers: []residency.ExposedIssuer{}, Protected: residency.Protected, Readable: residency.Readable}
+		ExposedIssuers: []residency.ExposedIssuer{}}
+	out.Protected, out.Readable = residency.Catalog(s.env.Store.Modules())
 	err := s.env.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		if out.ReadableCertificates, err = ledger.CountReadable(ctx, q, tenant); err != nil {
 			return err

@@ -45,9 +45,11 @@ const (
 // Module returns the tables and commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name:       "servicelevel",
-		Migrations: []state.Migration{{Number: schemaServiceLevels, SQL: schema, Opens: "monthly service levels (csm service-level)"}},
-		Commands:   func(r *state.Registry) { state.HandleSince(r, schemaServiceLevels, measure) },
+		Name:         "servicelevel",
+		Migrations:   []state.Migration{{Number: schemaServiceLevels, SQL: schema, Opens: "monthly service levels (csm service-level)"}},
+		Commands:     func(r *state.Registry) { state.HandleSince(r, schemaServiceLevels, measure) },
+		TenantData:   []state.TenantData{{Tables: "service_levels.cluster", Readable: "Service levels of clusters"}},
+		SystemTables: "service_level_cursor",
 	}
 }
 
@@ -98,12 +100,6 @@ func addPeriod(a *state.Apply, from, to, outageFrom time.Time) error {
 		int(agentv1.InstallState_INSTALL_STATE_FAILED), int(agentv1.MoveKind_MOVE_KIND_RENEW),
 		int(agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN), int(agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK),
 		int(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED), int(agentv1.InstallState_INSTALL_STATE_FOREIGN))
-	return err
-}
-
-// DeleteTenant deletes the figures of a tenant's clusters. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	_, err := a.Exec(`DELETE FROM service_levels WHERE instr(cluster, ?) = 1`, "tenants/"+tenant+"/")
 	return err
 }
 

@@ -137,8 +137,8 @@ func removeDirectory(a *state.Apply, name string) error {
 	return err
 }
 
-// DeleteTenant deletes a tenant's directories. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
+// deleteTenant deletes a tenant's directories. It runs in Apply.
+func deleteTenant(a *state.Apply, tenant string) error {
 	names, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT name FROM acme_directories WHERE tenant = ? ORDER BY name`, tenant)
 	for _, name := range names {
 		if err == nil {

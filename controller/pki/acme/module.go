@@ -126,6 +126,14 @@ func Module() state.Module {
 			r.Routine(&clusterv1.DecideAcmeAuthorization{})
 			r.Routine(&clusterv1.PruneAcme{})
 		},
+		TenantData: []state.TenantData{
+			{Tables: "acme_directories acme_keys acme_accounts", Readable: "ACME directories, and accounts with their contacts"},
+			{Tables: "acme_keys", Protected: "ACME binding keys"},
+			{Tables: "acme_orders acme_authorizations", Readable: "The states of ACME orders",
+				Protected: "Names in ACME orders after the binding, and why their challenges failed",
+				Kept:      "the next pruning deletes them"},
+		},
+		DeleteTenant: deleteTenant, DeleteOrder: 7,
 	}
 }
 

@@ -2,9 +2,9 @@ package authority
 
 import "github.com/cassandra-security-manager/csm/controller/platform/state"
 
-// RetireTenant retires the authorities and issuers of a tenant that is being deleted. Their rows stay, because another
+// retireTenant retires the authorities and issuers of a tenant that is being deleted. Their rows stay, because another
 // tenant may hold the same CA, and its revocation lists must keep the entries of these issuers.
-func RetireTenant(a *state.Apply, tenant string) error {
+func retireTenant(a *state.Apply, tenant string) error {
 	names, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT name FROM authorities WHERE tenant = ? ORDER BY name`, tenant)
 	if err != nil {
 		return err

@@ -48,6 +48,9 @@ func Module() state.Module {
 			state.HandleSince(r, CrossCertificates, removeCross)
 			state.HandleSince(r, schemaCRLFloors, raiseCRLNumber)
 		},
+		TenantData: []state.TenantData{{Tables: "authorities issuers cross_certificates crl_floors vault_parents named_responders",
+			Readable: "CAs: names, certificates and public keys", Kept: "another tenant may hold the same CA; see retireTenant"}},
+		DeleteTenant: retireTenant, DeleteOrder: 2,
 	}
 }
 

@@ -54,7 +54,10 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: regional, Opens: "templates and policies that differ by region"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Known, set)
-		}}
+		},
+		TenantData:   []state.TenantData{{Tables: "rulebooks.tenant rules.tenant", Readable: "Templates and policies, with all versions"}},
+		DeleteTenant: announceDeletion, DeleteOrder: 3,
+	}
 }
 
 func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {

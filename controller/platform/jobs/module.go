@@ -101,6 +101,8 @@ func Module() state.Module {
 			r.Audit(&clusterv1.CancelJob{}, jobCancelled)
 			r.Audit(&clusterv1.RetryJob{}, jobRetried)
 		},
+		TenantData: []state.TenantData{{Tables: "jobs", Readable: "Jobs, with their parameters, reasons and results",
+			Kept: "ended jobs are pruned"}},
 	}
 }
 

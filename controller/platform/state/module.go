@@ -23,6 +23,16 @@ type Module struct {
 	Alterations []Alteration
 	// Commands registers the handlers with Handle.
 	Commands func(*Registry)
+
+	// TenantData and SystemTables classify every table of the module. SystemTables hold nothing of a tenant, and are separated by spaces.
+	TenantData   []TenantData
+	SystemTables string
+	// DeleteTenant runs in the command that deletes a tenant. It does what TenantData cannot declare: it refuses, records events, or
+	// deletes rows that do not name the tenant.
+	DeleteTenant func(a *Apply, tenant string) error
+	// DeleteOrder sorts these functions; the module's name breaks ties. The order decides which refusal wins and how events follow each
+	// other, so a released number never changes.
+	DeleteOrder int
 }
 
 // Migration may only create tables and indexes. Each controller runs it when its binary first opens the file. The
@@ -48,6 +58,8 @@ type Registry struct {
 	grouped map[string]int
 
 	creationChecks []CreationCheck
+	// modules are in the order in which they delete a tenant's data.
+	modules []Module
 }
 
 type handler func(a *Apply, command []byte) (proto.Message, error)

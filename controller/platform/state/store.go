@@ -156,6 +156,7 @@ func (s *Store) register() error {
 	if s.schema, err = plan(s.opts.Modules); err != nil {
 		return err
 	}
+	s.registry.modules = inDeletionOrder(append([]Module{own}, s.opts.Modules...))
 	for _, m := range s.opts.Modules {
 		if m.Commands != nil {
 			m.Commands(&s.registry)

@@ -30,6 +30,9 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, addBlindingKey)
 			r.Routine(&clusterv1.AddBlindingKey{})
 		},
+		TenantData: []state.TenantData{{Tables: "blinding_keys",
+			Protected: "The key that hides the common names of application certificates",
+			Kept:      "the shredding of the tenant's keys makes them unreadable"}},
 	}
 }
 

@@ -64,6 +64,8 @@ func Module() state.Module {
 			{Number: purposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
 		},
 		Commands: func(r *state.Registry) { state.HandleSince(r, Records, record) },
+		TenantData: []state.TenantData{{Tables: "hsm_uses", Readable: "Uses of keys in HSMs and Vault: key, operation and actor",
+			Kept: "old records are pruned"}},
 	}
 }
 

@@ -94,7 +94,8 @@ CREATE TABLE alerts (
 	revision INTEGER NOT NULL,
 	warned BLOB
 ) STRICT;`}},
-		Commands: func(r *state.Registry) { state.HandleSince(r, Schema, applyChange) },
+		Commands:   func(r *state.Registry) { state.HandleSince(r, Schema, applyChange) },
+		TenantData: []state.TenantData{{Tables: "alerts", Readable: "Open alerts", Kept: "an alert is deleted when it resolves"}},
 	}
 }
 

@@ -40,6 +40,7 @@ func Module() state.Module {
 		Name:       "trend",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "daily figures for trends (csm report run posture)"}},
 		Commands:   func(r *state.Registry) { state.HandleSince(r, Schema, applyRecord) },
+		TenantData: []state.TenantData{{Tables: "daily_figures.tenant", Readable: "Daily figures for trends"}},
 	}
 }
 
@@ -55,12 +56,6 @@ func applyRecord(a *state.Apply, c *clusterv1.RecordDailyFigures) (*clusterv1.Em
 	_, err = a.Exec(`DELETE FROM daily_figures WHERE tenant = ?1
 		AND day <= (SELECT day FROM daily_figures WHERE tenant = ?1 ORDER BY day DESC LIMIT 1 OFFSET ?2)`, c.Tenant, DaysKept)
 	return &clusterv1.Empty{}, err
-}
-
-// DeleteTenant deletes the figures of a tenant. It runs in Apply.
-func DeleteTenant(a *state.Apply, tenant string) error {
-	_, err := a.Exec(`DELETE FROM daily_figures WHERE tenant = ?`, tenant)
-	return err
 }
 
 // Read returns a tenant's figures from a day on, oldest first. Days on which no leader ran are missing.

@@ -50,7 +50,10 @@ func Module() state.Module {
 			state.HandleSince(r, Offers, take)
 			state.HandleSince(r, Offers, discard)
 			state.HandleSince(r, Offers, expire)
-		}}
+		},
+		TenantData: []state.TenantData{{Tables: "offered_keys", Readable: "Who requested a private key, and its hash",
+			Protected: "Private keys that wait for download", Kept: "they expire"}},
+	}
 }
 
 const selectKey = `SELECT key_sha256, tenant, algorithm, actor, create_time, expire_time, taken_by, take_time, deleted_by, delete_time, revision, sealed FROM offered_keys `

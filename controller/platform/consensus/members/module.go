@@ -64,6 +64,7 @@ func Module() state.Module {
 			state.Handle(r, revokeToken)
 			state.Handle(r, beginEra)
 		},
+		SystemTables: "members removed_members controller_join_tokens eras",
 	}
 }
 
