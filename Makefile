@@ -100,7 +100,7 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
 TIMES = build/test-times.log
-QUICK = ./agent/... ./controller/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
+QUICK = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
 	./test/model/placement ./test/interop/conformance $$($(GO) list ./test/checks/... | grep -v /alerts)
 # Left to test-full: fleet and install repeat what the demonstration proves, drills waits for minutes, and fips, packages
 # and tracing first build large programs of their own.

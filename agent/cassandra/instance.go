@@ -9,6 +9,7 @@ package cassandra
 import (
 	"net/netip"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -51,8 +52,8 @@ type Finding struct {
 
 // Proto converts the finding to its protocol message.
 func (f Finding) Proto() *agentv1.Finding {
-	return &agentv1.Finding{Code: f.Code, Severity: string(f.Severity), Message: clip(f.Message, 1000),
-		Remedy: clip(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
+	return &agentv1.Finding{Code: f.Code, Severity: string(f.Severity), Message: clip.Bytes(f.Message, 1000),
+		Remedy: clip.Bytes(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
 }
 
 // Instance is one Cassandra as its configuration describes it.
@@ -238,7 +239,7 @@ func (i *Instance) Facts(running bool) *agentv1.InstanceFacts {
 		ClusterName: i.ClusterName, ConfigPath: i.ConfigPath, ListenAddress: text(i.Listen), BroadcastAddress: text(i.Broadcast),
 		RpcAddress: text(i.RPC), StoragePort: uint32(i.StoragePort), NativePort: uint32(i.NativePort),
 		Datacenter: i.Datacenter, Rack: i.Rack, Running: running, CassandraVersion: i.Process.Version,
-		Internode: i.Internode.proto(), Client: i.Client.proto(), Jmx: i.JMX.proto(), Authenticator: clip(i.Authenticator, 128),
+		Internode: i.Internode.proto(), Client: i.Client.proto(), Jmx: i.JMX.proto(), Authenticator: clip.Bytes(i.Authenticator, 128),
 		BroadcastRpcAddress: text(i.BroadcastRPC),
 	}
 	for _, a := range i.LinkSources {
@@ -266,16 +267,6 @@ func (s *Section) proto() *agentv1.TLSSection {
 		return nil
 	}
 	return &agentv1.TLSSection{Enabled: s.Enabled, Optional: s.Optional, Mode: s.Mode, ClientAuth: s.ClientAuth,
-		EndpointVerification: s.EndpointVerification, Factory: clip(s.Factory, 256),
+		EndpointVerification: s.EndpointVerification, Factory: clip.Bytes(s.Factory, 256),
 		RsaOnly: s.rsaOnly}
-}
-
-func clip(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && s[n]&0xC0 == 0x80 {
-		n--
-	}
-	return s[:n]
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // publicBySnitch names the class that sets the broadcast address to the host's public one, whatever cassandra.yaml says; empty when
@@ -57,7 +58,7 @@ func (r *reader) snitch(top *snakeyaml.Mapping) {
 	data, err := readBounded(path)
 	if err != nil {
 		r.add(Finding{Code: "no-rackdc", Severity: Info, Line: top.LineOf("endpoint_snitch"),
-			Message: "datacenter and rack are not known: " + clip(err.Error(), 1000),
+			Message: "datacenter and rack are not known: " + clip.Bytes(err.Error(), 1000),
 			Remedy:  "put cassandra-rackdc.properties beside cassandra.yaml, readable by the agent"})
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -33,7 +34,7 @@ func ParseNetstats(out string) ([]*agentv1.Work, error) {
 			if kind := modes[strings.TrimSpace(mode)]; kind != "" {
 				works = append(works, &agentv1.Work{Kind: kind, Detail: "mode " + strings.TrimSpace(mode)})
 			} else if strings.TrimSpace(mode) != "NORMAL" {
-				works = append(works, &agentv1.Work{Kind: "stream", Detail: clip("mode "+strings.TrimSpace(mode), 512)})
+				works = append(works, &agentv1.Work{Kind: "stream", Detail: clip.Bytes("mode "+strings.TrimSpace(mode), 512)})
 			}
 			continue
 		}
@@ -48,7 +49,7 @@ func ParseNetstats(out string) ([]*agentv1.Work, error) {
 		if kind == "" {
 			kind = "stream"
 		}
-		works = append(works, &agentv1.Work{Kind: kind, Detail: clip("streams of "+line, 512)})
+		works = append(works, &agentv1.Work{Kind: kind, Detail: clip.Bytes("streams of "+line, 512)})
 	}
 	if !known {
 		return nil, fault.New(fault.Unavailable, "streams-unknown", "nodetool netstats tells no mode: %.200q", out).

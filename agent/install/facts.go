@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -64,11 +65,11 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	f.State, f.Generation, f.Detail = stateOf(r, j, disk)
 	switch {
 	case err != nil || jerr != nil:
-		f.State, f.Detail = agentv1.InstallState_INSTALL_STATE_FAILED, clip(firstError(err, jerr).Error())
+		f.State, f.Detail = agentv1.InstallState_INSTALL_STATE_FAILED, clip.Bytes(firstError(err, jerr).Error(), maxDetail)
 	case j == nil && t.isReencoded(r, disk) && !r.Contested:
 		f.State, f.Detail = r.State, DetailReencoded
 	case openErr != nil && f.Detail == "":
-		f.Detail = clip(openErr.Error())
+		f.Detail = clip.Bytes(openErr.Error(), maxDetail)
 	}
 	return f
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -104,7 +105,7 @@ func (t *transaction) doReload(ctx context.Context, p pair) error {
 	if t.i.o.Poll {
 		err := t.awaitPoll(ctx, p)
 		if err != nil {
-			t.note = clip("reload: " + err.Error())
+			t.note = clip.Bytes("reload: "+err.Error(), maxDetail)
 		}
 		return err
 	}
@@ -114,17 +115,10 @@ func (t *transaction) doReload(ctx context.Context, p pair) error {
 		err = reloadFailed(out)
 	}
 	if t.reloadErr = err; err != nil {
-		t.note = clip("reload: " + err.Error())
+		t.note = clip.Bytes("reload: "+err.Error(), maxDetail)
 		t.i.o.Logger.Warn("the reload command failed; verifying anyway", "store", t.site.Store.Name, "error", err)
 	}
 	return err
-}
-
-func clip(s string) string {
-	if len(s) > 1000 {
-		return s[:1000]
-	}
-	return s
 }
 
 // askNeighbour has other nodes verify this one. An error causes a rollback.
@@ -161,3 +155,6 @@ func unproved(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "neighbour-unknown", "no neighbour has proved this node").
 		Do("`csm node moves` shows the verifying nodes")
 }
+
+// maxDetail bounds the texts that the agent records and reports, in bytes.
+const maxDetail = 1000

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -189,7 +190,7 @@ func (t *transaction) adopt(disk pair, cause error) (Outcome, error) {
 		return t.failed(unwritable(err, filepath.Join(t.f.dir, "generations")), false)
 	}
 	r := t.recordFor(agentv1.InstallState_INSTALL_STATE_FOREIGN, t.i.o.Clock.Now())
-	r.Generation, r.Detail, r.Theirs = 0, clip(cause.Error()), true
+	r.Generation, r.Detail, r.Theirs = 0, clip.Bytes(cause.Error(), maxDetail), true
 	r.succeed(s, false)
 	o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, cause)
 	o.State, o.After = r.State, disk.leaf()

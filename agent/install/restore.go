@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -169,7 +170,7 @@ func (t *transaction) rewrite(ctx context.Context, disk pair) (Outcome, error) {
 func (t *transaction) failedRestore(err error) (Outcome, error) {
 	o := t.outcome(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED, err)
 	o.State = agentv1.InstallState_INSTALL_STATE_FAILED
-	t.rec.State, t.rec.Detail, t.rec.Last = o.State, clip(err.Error()), &o
+	t.rec.State, t.rec.Detail, t.rec.Last = o.State, clip.Bytes(err.Error(), maxDetail), &o
 	t.f.saveRecord(t.rec)
 	return o, err
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -118,7 +119,7 @@ func (t *transaction) putBack(path string, old, new storefs.File, force bool) er
 func (t *transaction) settleBack(cause error, result agentv1.MoveOutcome, state agentv1.InstallState) (Outcome, error) {
 	now := t.i.o.Clock.Now()
 	r := t.recordFor(state, now)
-	r.Detail = clip(fault.From(cause).Error())
+	r.Detail = clip.Bytes(fault.From(cause).Error(), maxDetail)
 	if t.rec == nil || len(t.rec.History) == 0 {
 		r.Theirs = true
 	}
@@ -167,8 +168,8 @@ func (t *transaction) failed(err error, settled bool) (Outcome, error) {
 	}
 	if settled {
 		r := t.recordFor(o.State, t.i.o.Clock.Now())
-		r.Generation, r.Claim, r.Ours, r.Withdrawn, r.Detail, r.Theirs = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn, clip(err.Error()), t.theirs() ||
-			t.j.GiveBack
+		r.Generation, r.Claim, r.Ours, r.Withdrawn = t.j.Generation, t.j.Claim, t.j.Ours, t.j.Withdrawn
+		r.Detail, r.Theirs = clip.Bytes(err.Error(), maxDetail), t.theirs() || t.j.GiveBack
 		r.succeed(t.j.New, false)
 		r.Last = &o
 		if t.f.saveRecord(r) == nil {

@@ -1,10 +1,12 @@
 package install
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -70,13 +72,7 @@ func Held(path string) (reason string, held bool) {
 		return "the HOLD file cannot be read: " + err.Error(), true
 	}
 	line, _, _ := strings.Cut(strings.TrimSpace(string(data)), "\n")
-	if len(line) > 200 {
-		line = line[:200]
-	}
-	if line == "" {
-		line = "no reason given"
-	}
-	return line, true
+	return cmp.Or(clip.Bytes(line, 200), "no reason given"), true
 }
 
 func (i *Installer) held() error {

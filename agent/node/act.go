@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -438,13 +439,6 @@ func (n *Node) reportRefused(ctx context.Context, s *cassandra.Store, claim stri
 	return cause
 }
 
-func clip(s string, max int) string {
-	if len(s) > max {
-		return s[:max]
-	}
-	return s
-}
-
 func (n *Node) message(s *cassandra.Store, claim string, o *install.Outcome) *agentv1.ReportMoveRequest {
 	n.outcomes++
 	r := &agentv1.ReportMoveRequest{Claim: claim, Outcome: o.Result, Store: n.facts(s), Proofs: o.Proofs, Took: durationpb.New(o.Took)}
@@ -459,7 +453,7 @@ func (n *Node) message(s *cassandra.Store, claim string, o *install.Outcome) *ag
 		r.AfterSha256 = o.After[:]
 	}
 	if o.Reason != "" {
-		r.Detail = clip(o.Reason+": "+o.Detail, 2048)
+		r.Detail = clip.Bytes(o.Reason+": "+o.Detail, 2048)
 	}
 	return r
 }
@@ -492,7 +486,8 @@ func (n *Node) send(ctx context.Context, r *agentv1.ReportMoveRequest, total tim
 		// The controllers need more proof. Report the move as unproven and prove it later under a new claim.
 		n.log.Warn("the controllers have not confirmed the verification yet", "claim", r.Claim, "error", err)
 		lacking = err
-		r.Outcome, r.Detail = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN, clip(fault.From(err).Reason+": "+fault.From(err).Error(), 2048)
+		r.Outcome = agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN
+		r.Detail = clip.Bytes(fault.From(err).Reason+": "+fault.From(err).Error(), 2048)
 		if kerr := n.folder.KeepReport(r); kerr != nil {
 			return kerr
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -76,7 +77,7 @@ func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.Cl
 	n.mu.Unlock()
 	if m := book.Memory(); changed && n.o.Clock.Since(m.Recorded) > swapWithin {
 		if err := book.Record(p); err != nil { // the time of the swap is unknown, so all open connections count as old
-			c.FreshUnseen = clip(fault.From(err).Error(), 500)
+			c.FreshUnseen = clip.Bytes(fault.From(err).Error(), 500)
 			return nil
 		}
 	}
@@ -84,10 +85,10 @@ func (n *Node) freshClients(inst *cassandra.Instance, leaf []byte, c *agentv1.Cl
 	m := book.Memory()
 	switch {
 	case err != nil:
-		c.FreshUnseen = clip(fault.From(err).Error(), 500)
+		c.FreshUnseen = clip.Bytes(fault.From(err).Error(), 500)
 		return nil
 	case m.Unseen != "":
-		c.FreshUnseen = clip(m.Unseen, 500)
+		c.FreshUnseen = clip.Bytes(m.Unseen, 500)
 		return nil
 	}
 	old := map[netip.AddrPort]bool{}

@@ -6,6 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -32,7 +33,7 @@ func PasswordFindings(installer *install.Installer, i *cassandra.Instance) (out 
 		if err := installer.PasswordFault(install.Site{Instance: i, Store: s}); err != nil && s.Manageable {
 			f := fault.From(err)
 			out = append(out, &agentv1.Finding{Code: f.Reason, Severity: string(cassandra.Error), Store: s.Name, Blocks: true,
-				Message: clip(f.Message, 1000), Remedy: f.Remedy})
+				Message: clip.Bytes(f.Message, 1000), Remedy: f.Remedy})
 		}
 	}
 	return out

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/survey"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -204,12 +205,12 @@ func (n *Node) survey(ctx context.Context, inst *cassandra.Instance,
 	}
 	if err != nil {
 		e := fault.From(err)
-		why := clip(e.Error(), 1000)
+		why := clip.Bytes(e.Error(), 1000)
 		if h.Reason == "" && len(h.Probes) == 0 {
-			h.Reason, h.Unprobed = clip(e.Reason, 64), why
+			h.Reason, h.Unprobed = clip.Bytes(e.Reason, 64), why
 		}
 		if c.Reason == "" && len(c.Seen) == 0 && c.Encrypted+c.Plaintext == 0 {
-			c.Reason, c.Unseen = clip(e.Reason, 64), why
+			c.Reason, c.Unseen = clip.Bytes(e.Reason, 64), why
 		}
 		n.log.Debug("failed to read Cassandra over CQL", "error", err)
 	}
@@ -233,18 +234,18 @@ func (n *Node) surveyCQL(ctx context.Context, inst *cassandra.Instance, h *agent
 		c.Encrypted, c.Plaintext, c.PlaintextClients, c.Seen, c.Truncated = seen.Encrypted, seen.Plaintext, seen.PlaintextClients, seen.Seen, seen.Truncated
 	} else {
 		e := fault.From(err)
-		c.Reason, c.Unseen = clip(e.Reason, 64), clip(e.Error(), 1000)
+		c.Reason, c.Unseen = clip.Bytes(e.Reason, 64), clip.Bytes(e.Error(), 1000)
 		first = err
 	}
 	if works, err := survey.Works(ctx, conn); err == nil {
 		h.Works, h.Source = works, "cql"
 	} else {
-		h.WorksUnseen = clip(fault.From(err).Error(), 1000)
+		h.WorksUnseen = clip.Bytes(fault.From(err).Error(), 1000)
 	}
 	ring, err := survey.Ring(ctx, conn, n.o.Instance.CQL.Table)
 	if err != nil {
 		e := fault.From(err)
-		h.Reason, h.Unprobed = clip(e.Reason, 64), clip(e.Error(), 1000)
+		h.Reason, h.Unprobed = clip.Bytes(e.Reason, 64), clip.Bytes(e.Error(), 1000)
 		return cmp.Or(first, err)
 	}
 	h.Probes, h.SingleReplica, h.Placement, h.Reason, h.Unprobed = ring.Probes, ring.SingleReplica, ring.Placement, ring.Reason, ring.Unprobed
@@ -267,7 +268,7 @@ func (n *Node) askNetstats(ctx context.Context, h *agentv1.HealthFacts) {
 		works, err = cassandra.ParseNetstats(out)
 	}
 	if err != nil {
-		h.WorksUnseen = clip(fault.From(err).Error(), 1000)
+		h.WorksUnseen = clip.Bytes(fault.From(err).Error(), 1000)
 		return
 	}
 	h.Works, h.WorksUnseen, h.Source = works, "", "nodetool"

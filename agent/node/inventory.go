@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/scan"
 )
@@ -101,8 +102,8 @@ func (n *Node) Scan(ctx context.Context) ([]*agentv1.FoundCertificate, error) {
 		n.log.Warn(f.Message)
 	}
 	for _, f := range told {
-		out = append(out, &agentv1.FoundCertificate{Der: f.DER, Path: clip(f.Path, 1024), Entry: clip(f.Entry, 256), Format: f.Format,
-			HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode), Owner: clip(f.Owner, 128)})
+		out = append(out, &agentv1.FoundCertificate{Der: f.DER, Path: clip.Bytes(f.Path, 1024), Entry: clip.Bytes(f.Entry, 256),
+			Format: f.Format, HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode), Owner: clip.Bytes(f.Owner, 128)})
 	}
 	for _, u := range r.Unread {
 		n.log.Debug("scan skipped a file", "path", u.Path, "reason", u.Reason)

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -173,7 +174,7 @@ func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error
 	cut, err := n.o.Cutter.CloseLinks(ctx, n.o.Instance.Config, a.Peer, a.Links)
 	if err != nil {
 		f := fault.From(err)
-		return n.links.book.Finish(v.Request, f.Reason, clip(f.Error()+": "+f.Remedy, 500))
+		return n.links.book.Finish(v.Request, f.Reason, clip.Bytes(f.Error()+": "+f.Remedy, 500))
 	}
 	n.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links))
 	return nil
@@ -192,7 +193,7 @@ func (n *Node) streaming(ctx context.Context) links.Reason {
 	}
 	if err != nil {
 		f := fault.From(err)
-		return links.Reason{Code: f.Reason, Message: clip(f.Error(), 400)}
+		return links.Reason{Code: f.Reason, Message: clip.Bytes(f.Error(), 400)}
 	}
 	return busy
 }
@@ -203,8 +204,8 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 		return nil
 	}
 	m := n.links.book.Memory()
-	f := &agentv1.LinkFacts{Unseen: clip(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
-		Detail: clip(m.Detail, 500)}
+	f := &agentv1.LinkFacts{Unseen: clip.Bytes(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
+		Detail: clip.Bytes(m.Detail, 500)}
 	for _, p := range links.Peers(m.Old) {
 		if len(f.Peers) < 1000 {
 			f.Peers = append(f.Peers, p.AsSlice())
@@ -219,10 +220,10 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 		f.Recorded = timestamppb.New(m.Recorded)
 	}
 	if n.links.uncuttable != nil {
-		f.Uncuttable = clip(fault.From(n.links.uncuttable).Error(), 500)
+		f.Uncuttable = clip.Bytes(fault.From(n.links.uncuttable).Error(), 500)
 	}
 	if a := n.links.action; a.Step == links.Wait {
-		f.Waits, f.WaitsFor = a.Code, clip(a.Message, 500)
+		f.Waits, f.WaitsFor = a.Code, clip.Bytes(a.Message, 500)
 	}
 	return f
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -175,7 +176,7 @@ func wouldRefuse(own *tls.Certificate, anchors []*x509.Certificate, now time.Tim
 		return "it is not for clients"
 	default:
 		if err := verify(append([]*x509.Certificate{l}, rest(own)...), anchors, "", now, x509.ExtKeyUsageClientAuth); err != nil {
-			return clip(err.Error(), 300)
+			return clip.Bytes(err.Error(), 300)
 		}
 	}
 	return ""
@@ -224,8 +225,8 @@ func loginFinding(err error) *agentv1.Finding {
 	e := fault.From(err)
 	switch e.Reason {
 	case "cql-login-refused", "cql-not-granted", "cql-no-table", "cql-plaintext-remote", "no-secret", lease.Missing:
-		return &agentv1.Finding{Code: e.Reason, Severity: "warning", Message: clip(e.Error(), 1000),
-			Remedy: clip(cmp.Or(e.Remedy, "see `cql` in docs/guides/agent.md"), 1000)}
+		return &agentv1.Finding{Code: e.Reason, Severity: "warning", Message: clip.Bytes(e.Error(), 1000),
+			Remedy: clip.Bytes(cmp.Or(e.Remedy, "see `cql` in docs/guides/agent.md"), 1000)}
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -96,11 +97,11 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 	}
 	c, err := n.judgeLinks(inst)
 	if err != nil {
-		c = &agentv1.LinkCheck{Unseen: clip(err.Error(), 500)}
+		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
 	c.Look = look
 	if peer := successor(inst.Broadcast, n.memberAddresses()); t.Handshake && peer.IsValid() {
-		c.HandshakePeer, c.HandshakeError = peer.String(), clip(n.handshake(ctx, inst, peer), 500)
+		c.HandshakePeer, c.HandshakeError = peer.String(), clip.Bytes(n.handshake(ctx, inst, peer), 500)
 	}
 	return c
 }

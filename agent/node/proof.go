@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -127,7 +128,7 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	}
 	cert, err := n.offered(ctx, inst, t)
 	if err != nil {
-		p.Detail = clip(err.Error(), 1024)
+		p.Detail = clip.Bytes(err.Error(), 1024)
 		return p
 	}
 	p.Authority = t.Authority
@@ -144,14 +145,14 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 		q.Local = netip.Addr{}
 		r = n.o.Probe(ctx, q)
 	}
-	p.Verdict, p.Detail, p.Took = r.Verdict, clip(r.Detail, 1024), durationpb.New(r.Took)
+	p.Verdict, p.Detail, p.Took = r.Verdict, clip.Bytes(r.Detail, 1024), durationpb.New(r.Took)
 	if r.Served != ([32]byte{}) {
 		p.ServedSha256 = r.Served[:]
 	}
 	r.Tell(p)
 	switch {
 	case r.Untrusted != "":
-		p.Verdict, p.Detail = agentv1.Verdict_VERDICT_UNKNOWN, clip("untrusted chain: "+r.Untrusted, 1024)
+		p.Verdict, p.Detail = agentv1.Verdict_VERDICT_UNKNOWN, clip.Bytes("untrusted chain: "+r.Untrusted, 1024)
 	case t.Authority != "" && r.Verdict == agentv1.Verdict_VERDICT_ACCEPTED && !r.Asked:
 		p.Verdict, p.Detail = agentv1.Verdict_VERDICT_UNKNOWN, "the port asked for no certificate, so it says nothing of whom it trusts"
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -106,7 +107,7 @@ func (n *Node) listRing(ctx context.Context) {
 			return
 		}
 		n.log.Warn("failed to list the ring", "error", err)
-		v = &agentv1.RingView{Source: "nodetool", Error: clip(fault.From(err).Error(), 512)}
+		v = &agentv1.RingView{Source: "nodetool", Error: clip.Bytes(fault.From(err).Error(), 512)}
 	}
 	n.mu.Lock()
 	same := proto.Equal(n.ring.view, v)

@@ -17,9 +17,9 @@ import (
 	"net"
 	"net/netip"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -202,7 +202,7 @@ func (q Request) leads(chain []*x509.Certificate) (anchor *x509.Certificate, unt
 	}
 	found, err := chain[0].Verify(o)
 	if err != nil {
-		return nil, clip(err.Error())
+		return nil, short(err)
 	}
 	return found[0][len(found[0])-1], ""
 }
@@ -245,12 +245,4 @@ func isTimeout(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) || errors.As(err, &n) && n.Timeout()
 }
 
-func short(err error) string { return clip(err.Error()) }
-
-func clip(s string) string {
-	s = strings.ToValidUTF8(s, "?")
-	if len(s) > 300 {
-		return s[:300]
-	}
-	return s
-}
+func short(err error) string { return clip.Bytes(err.Error(), 300) }

@@ -15,10 +15,10 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -165,15 +165,13 @@ func describe(err error) string {
 // Facts returns the node's part of its report.
 func (r *Runner) Facts() *agentv1.MigrationFacts {
 	f := &agentv1.MigrationFacts{Running: r.running().Proto(), ManageYaml: r.Site.ManageYAML, Hook: r.Site.Hook != "",
-		StoreFolder: r.Site.StoreFolder, Problem: clip(r.problem), Step: r.Step.ID, Phase: r.Step.Phase, Detail: clip(r.Step.Detail)}
+		StoreFolder: r.Site.StoreFolder, Problem: clip.Bytes(r.problem, 1000), Step: r.Step.ID, Phase: r.Step.Phase,
+		Detail: clip.Bytes(r.Step.Detail, 1000)}
 	if r.inst != nil {
 		f.File, f.ClientTruststore = r.inst.Settings().Proto(), r.Site.paths(r.inst).ClientTruststore
 	}
 	return f
 }
-
-// clip keeps a text within the protocol's bound.
-func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), 1000)], "") }
 
 // storePassword returns the password for new stores. It is kept, because the stores outlive a restored cassandra.yaml.
 func (r *Runner) storePassword() (string, error) {

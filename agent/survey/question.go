@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // questions chooses the reads for a keyspace. It includes only reads that a healthy ring can answer.
@@ -108,7 +109,7 @@ func (q questions) silent() string {
 	case c == localStrategy:
 		return "each node holds data of its own there (LocalStrategy)"
 	case q.spread.wanted == 0:
-		return "nothing is known of its replication (" + clip(c, 64) + ")"
+		return "nothing is known of its replication (" + clip.Bytes(c, 64) + ")"
 	case len(q.spread.levels(true)) == 0:
 		return "no quorum can be reached while all are up: " + q.spread.String()
 	}

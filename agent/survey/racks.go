@@ -3,9 +3,9 @@ package survey
 import (
 	"slices"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // own lists keyspaces that applications do not read. Cassandra ships both with SimpleStrategy, keeps its repair history
@@ -32,10 +32,10 @@ func placementOf(keyspaces []cql.Row) *agentv1.Placement {
 			p.Replicas = max(p.Replicas, uint32(most))
 		case simpleStrategy:
 			if most > 1 {
-				p.Scattered = append(p.Scattered, clip(name, 64))
+				p.Scattered = append(p.Scattered, clip.Bytes(name, 64))
 			}
 		default:
-			p.Scattered = append(p.Scattered, clip(name, 64))
+			p.Scattered = append(p.Scattered, clip.Bytes(name, 64))
 		}
 	}
 	slices.Sort(p.Scattered)

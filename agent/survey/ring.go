@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -84,7 +84,7 @@ func Ring(ctx context.Context, r Reader, tableName string) (*agentv1.HealthFacts
 		f.Probes = nil
 		f.Reason, f.Unprobed = "cql-not-granted", fmt.Sprintf("the role may not read %s: GRANT SELECT ON %s TO it", t, t)
 	case why != "" && len(f.Probes) > 0 && !slices.ContainsFunc(f.Probes, func(p *agentv1.RangeProbe) bool { return len(p.Answers) > 0 }):
-		f.Reason, f.Unprobed = "not-answerable", clip(fmt.Sprintf("ranges of %s are not read: %s", t, why), 1000)
+		f.Reason, f.Unprobed = "not-answerable", clip.Bytes(fmt.Sprintf("ranges of %s are not read: %s", t, why), 1000)
 	}
 	return f, nil
 }
@@ -98,7 +98,7 @@ func singleReplica(rows []cql.Row) (out []string) {
 		}
 		for _, n := range how.factors {
 			if n == 1 {
-				out = append(out, clip(r.Text("keyspace_name"), 64))
+				out = append(out, clip.Bytes(r.Text("keyspace_name"), 64))
 				break
 			}
 		}
@@ -171,7 +171,7 @@ func answerOf(level cql.Consistency, err error) *agentv1.ProbeAnswer {
 	case cql.NotGranted(err):
 		a.Error = notGrantedText
 	default:
-		a.Error = clip(err.Error(), 512)
+		a.Error = clip.Bytes(err.Error(), 512)
 	}
 	return a
 }

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -71,10 +71,10 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 		if !a.IsValid() {
 			continue
 		}
-		w := who{address: string(a.AsSlice()), user: clip(r.Text("username"), 128), driver: clip(r.Text("driver_name"), 128),
-			version: clip(r.Text("driver_version"), 64), protocol: r.Int("protocol_version")}
+		w := who{address: string(a.AsSlice()), user: clip.Bytes(r.Text("username"), 128), driver: clip.Bytes(r.Text("driver_name"), 128),
+			version: clip.Bytes(r.Text("driver_version"), 64), protocol: r.Int("protocol_version")}
 		if r.Bool("ssl_enabled") {
-			w.tls = cmp.Or(clip(r.Text("ssl_protocol"), 16), "TLS")
+			w.tls = cmp.Or(clip.Bytes(r.Text("ssl_protocol"), 16), "TLS")
 			f.Encrypted++
 		} else {
 			f.Plaintext++
@@ -106,7 +106,7 @@ func clientFacts(rows []cql.Row, fresh func(netip.AddrPort) bool) *agentv1.Clien
 func plaintext(seen []*agentv1.SeenClient) (out []*agentv1.PlaintextClient) {
 	for _, s := range seen {
 		p := &agentv1.PlaintextClient{Address: addressText(s.Address), User: s.User,
-			Driver: clip(strings.TrimSpace(s.Driver+" "+s.DriverVersion), 128)}
+			Driver: clip.Bytes(strings.TrimSpace(s.Driver+" "+s.DriverVersion), 128)}
 		if s.Tls != "" || len(out) == maxPlaintext {
 			break
 		}
@@ -116,12 +116,4 @@ func plaintext(seen []*agentv1.SeenClient) (out []*agentv1.PlaintextClient) {
 		out = append(out, p)
 	}
 	return out
-}
-
-func clip(s string, n int) string {
-	s = strings.ToValidUTF8(s, "?")
-	for len(s) > n {
-		s = strings.ToValidUTF8(s[:n], "")
-	}
-	return s
 }

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -51,7 +51,7 @@ func streamWork(r cql.Row) *agentv1.Work {
 		return nil
 	default:
 		return &agentv1.Work{Kind: "stream",
-			Detail: clip(fmt.Sprintf("%s with %v: %s", r.Text("operation"), r.Texts("peers"), status), 512)}
+			Detail: clip.Bytes(fmt.Sprintf("%s with %v: %s", r.Text("operation"), r.Texts("peers"), status), 512)}
 	}
 }
 
@@ -60,5 +60,5 @@ func repairWork(r cql.Row) *agentv1.Work {
 	if r.Bool("completed") {
 		return nil
 	}
-	return &agentv1.Work{Kind: "repair", Detail: clip(fmt.Sprintf("of %s: %s", r.Text("keyspace_name"), r.Text("status")), 512)}
+	return &agentv1.Work{Kind: "repair", Detail: clip.Bytes(fmt.Sprintf("of %s: %s", r.Text("keyspace_name"), r.Text("status")), 512)}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -103,12 +104,12 @@ func foundRecords(seen []Seen) []*clusterv1.FoundRecord {
 		if err != nil || len(s.DER) > maxPart/2 || len(s.Path) > 1024 || len(s.Entry) > 256 {
 			continue
 		}
-		out = append(out, &clusterv1.FoundRecord{Der: s.DER, Path: s.Path, Entry: s.Entry, Format: clip(s.Format, 16),
-			Owner:         clip(s.Owner, 128),
-			HasPrivateKey: s.HasPrivateKey, Mode: s.Mode, Subject: clip(c.Subject.String(), 1024),
-			IssuerSubject: clip(c.Issuer.String(), 1024),
+		out = append(out, &clusterv1.FoundRecord{Der: s.DER, Path: s.Path, Entry: s.Entry, Format: clip.Bytes(s.Format, 16),
+			Owner:         clip.Bytes(s.Owner, 128),
+			HasPrivateKey: s.HasPrivateKey, Mode: s.Mode, Subject: clip.Bytes(c.Subject.String(), 1024),
+			IssuerSubject: clip.Bytes(c.Issuer.String(), 1024),
 			Serial:        clipBytes(c.SerialNumber.Bytes(), 64), NotAfterMs: c.NotAfter.UnixMilli(),
-			Algorithm: clip(algorithm.Name(certificate.KeyOf(c)), 32)})
+			Algorithm: clip.Bytes(algorithm.Name(certificate.KeyOf(c)), 32)})
 	}
 	sort.SliceStable(out, func(i, j int) bool {
 		if out[i].Path != out[j].Path {
@@ -117,18 +118,6 @@ func foundRecords(seen []Seen) []*clusterv1.FoundRecord {
 		return out[i].Entry < out[j].Entry
 	})
 	return out[:min(len(out), maxFound)]
-}
-
-// clip returns s as valid UTF-8 of at most n bytes, cut at a rune boundary.
-func clip(s string, n int) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && s[n]&0xC0 == 0x80 {
-		n--
-	}
-	return s[:n]
 }
 
 func clipBytes(b []byte, n int) []byte { return b[:min(len(b), n)] }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"unicode/utf8"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // Progress shows one changing line on a terminal, and a plain line per change elsewhere.
@@ -30,10 +32,7 @@ func (p *Progress) Show(format string, args ...any) {
 		return
 	}
 	if p.live {
-		if r := []rune(s); len(r) > 200 {
-			s = string(r[:200])
-		}
-		fmt.Fprintf(p.w, "\r\x1b[K%s", s)
+		fmt.Fprintf(p.w, "\r\x1b[K%s", clip.Runes(s, 200))
 	} else {
 		fmt.Fprintln(p.w, s)
 	}

@@ -7,12 +7,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/big"
-	"strings"
 	"time"
 
 	"golang.org/x/crypto/cryptobyte"
 	cbasn1 "golang.org/x/crypto/cryptobyte/asn1"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -286,7 +286,7 @@ func (c *Certificate) String() string {
 	}
 	const most = 200
 	if len(name) > most {
-		name = strings.ToValidUTF8(name[:most], "") + "…"
+		name = clip.Bytes(name, most) + "…"
 	}
 	return name
 }

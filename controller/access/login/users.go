@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -206,8 +207,7 @@ func (s *Service) syncUser(ctx context.Context, who Identity) (User, error) {
 
 // oneLine makes free text safe to store: valid UTF-8, no control characters, at most 256 characters.
 func oneLine(text string) string {
-	runes := []rune(strings.Join(strings.FieldsFunc(strings.TrimSpace(text), unicode.IsControl), " "))
-	return string(runes[:min(len(runes), 256)])
+	return clip.Runes(strings.Join(strings.FieldsFunc(strings.TrimSpace(text), unicode.IsControl), " "), 256)
 }
 
 // digest hashes a random secret. Such a secret cannot be guessed, so it needs no salt and no slow hash.

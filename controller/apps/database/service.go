@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -98,17 +99,10 @@ func (l *reports) add(r Role, phase string, p Progress) {
 	if len(p.Drift) > maxDrift {
 		p.Drift = append(slices.Clone(p.Drift[:maxDrift]), "and more; see `csm db plan`")
 	}
-	p.Problem = shorten(p.Problem)
+	p.Problem = clip.Ellipsis(p.Problem, maxProblem)
 	if status := encode(p); phase != r.phase || string(status) != r.progress {
 		*l = append(*l, &clusterv1.DatabaseRoleReport{Role: r.Name, Generation: r.generation, State: phase, Status: status})
 	}
-}
-
-func shorten(text string) string {
-	if runes := []rune(text); len(runes) > maxProblem {
-		return string(runes[:maxProblem]) + "..."
-	}
-	return text
 }
 
 func (s *Service) report(ctx context.Context, cluster, actor string, all reports) error {

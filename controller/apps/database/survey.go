@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -27,7 +28,7 @@ func (s *Service) Survey(ctx context.Context, cluster string) error {
 	if err := s.inspect(ctx, cluster, &status, used); ctx.Err() != nil {
 		return ctx.Err()
 	} else if err != nil {
-		status.Problem = shorten(describe(err))
+		status.Problem = clip.Ellipsis(describe(err), maxProblem)
 	}
 	uses, err := s.LastUses(ctx, cluster)
 	if err != nil {

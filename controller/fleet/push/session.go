@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -126,7 +127,7 @@ func (s *session) run(ctx context.Context) {
 
 // printable makes text from a host safe for terminals and for the log.
 func printable(text string, limit int) string {
-	text = strings.ToValidUTF8(text[:min(len(text), limit)], "")
+	text = clip.Bytes(text, limit)
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return ' '

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -80,7 +81,7 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 	}
 	go func() {
 		for lines := bufio.NewScanner(said); lines.Scan(); {
-			log.Warn("the PKCS#11 module says", "text", lines.Text()[:min(len(lines.Text()), 500)])
+			log.Warn("the PKCS#11 module says", "text", clip.Bytes(lines.Text(), 500))
 		}
 		err := h.cmd.Wait()
 		h.end(fault.New(fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended: %v", err).Do("its log may say more; it is started again"))

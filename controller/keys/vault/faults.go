@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -118,8 +119,7 @@ func words(messages []string) string {
 			}
 		}
 	}
-	s := strings.Join(out, "; ")
-	return strings.ToValidUTF8(s[:min(len(s), 500)], "")
+	return clip.Bytes(strings.Join(out, "; "), 500)
 }
 
 // down reports whether a fault means that Vault serves nothing now.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -132,7 +132,7 @@ func (c *Checker) repair(ctx context.Context, problems []*clusterv1.SegmentProbl
 			if cause := errors.Unwrap(err); cause != nil {
 				err = cause
 			}
-			p.Detail = strings.ToValidUTF8(err.Error()[:min(len(err.Error()), 512)], "")
+			p.Detail = clip.Bytes(err.Error(), 512)
 			return false
 		}
 		c.Logger.Info("archive segment repaired", "segment", p.Id, "was", p.Problem)

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -88,9 +88,9 @@ func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 		err = b.dest.publish(ctx, w)
 	}
 	if err != nil {
-		p.record.State, p.record.Problem = Failed, clip(err.Error())
+		p.record.State, p.record.Problem = Failed, clip.Bytes(err.Error(), maxProblem)
 		if cause := context.Cause(ctx); cause != nil {
-			p.record.Problem = clip("stopped: " + cause.Error())
+			p.record.Problem = clip.Bytes("stopped: "+cause.Error(), maxProblem)
 		}
 		b.logger.Error("the backup failed", "backup", p.record.Id, "error", err)
 	} else {
@@ -171,7 +171,7 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 		report, err = file.Verify(ctx, b.Scratch, b.Migrations, Key(b.kek))
 	}
 	if err != nil {
-		record.Problem = clip("not verified: " + err.Error())
+		record.Problem = clip.Bytes("not verified: "+err.Error(), maxProblem)
 		b.logger.Error("failed to verify a backup", "backup", id, "error", err)
 	} else {
 		record.Verified = true
@@ -199,4 +199,5 @@ func (b *Backups) recordResult(cmd *clusterv1.RecordBackup, actor string) error 
 	return err
 }
 
-func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), 900)], "") }
+// maxProblem bounds the problem in the record of a backup, in bytes.
+const maxProblem = 900

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -43,7 +44,7 @@ func (j *job) tell(what string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if len(j.told) < 100 {
-		j.told = append(j.told, what[:min(len(what), 512)])
+		j.told = append(j.told, clip.Bytes(what, 512))
 	}
 }
 
@@ -52,7 +53,6 @@ func (j *job) look(out *clusterv1.DrillLookResponse) {
 	defer j.mu.Unlock()
 	out.Working, out.Told = !j.over, append([]string(nil), j.told...)
 	if j.err != nil {
-		text := fault.From(j.err).Error()
-		out.Problem = text[:min(len(text), 1024)]
+		out.Problem = clip.Bytes(fault.From(j.err).Error(), 1024)
 	}
 }

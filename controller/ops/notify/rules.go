@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -91,7 +92,7 @@ func CheckEventType(word string, declared []events.Type) error {
 		return nil
 	}
 	unknown := badRule("there are no events of type %.80q", word)
-	if near := config.Nearest(word[:min(len(word), 80)], known); near != "" {
+	if near := config.Nearest(clip.Bytes(word, 80), known); near != "" {
 		unknown.Message += "; did you mean " + near + "?"
 	}
 	return unknown.Do("write " + typeForms + "; `csm audit actions` lists the types")

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -104,7 +104,7 @@ func (w *worker) failed(err error) (problem string, pause time.Duration) {
 		return w.channel.Problem, pause
 	}
 	problem = err.Error()
-	return strings.ToValidUTF8(problem[:min(len(problem), 1024)], ""), pause
+	return clip.Bytes(problem, 1024), pause
 }
 
 // save stores the position and the problem, if that is worth a command.

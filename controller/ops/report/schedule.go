@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -160,7 +161,7 @@ func (s *Reports) advance(ctx context.Context, c ReportSchedule) error {
 		if ctx.Err() != nil || f.Code == fault.Unavailable || f.Code == fault.Unknown {
 			return err
 		}
-		command.Job, command.Problem = "", strings.ToValidUTF8(f.Message[:min(len(f.Message), maxProblem)], "")
+		command.Job, command.Problem = "", clip.Bytes(f.Message, maxProblem)
 	}
 	return s.propose(ctx, c.Name, command)
 }

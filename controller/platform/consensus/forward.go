@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/transport"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -206,12 +207,10 @@ func (s service) decide(ctx context.Context, r *clusterv1.ForwardRequest) *clust
 	}
 	out := &clusterv1.ForwardResponse{Tag: r.Tag, Class: a.class, Outcome: a.outcome}
 	if a.why != nil {
-		out.Why, out.Refusal = clip(a.why.Message), state.EncodeFault(a.why)
+		out.Why, out.Refusal = clip.Bytes(a.why.Message, 1024), state.EncodeFault(a.why)
 	}
 	return out
 }
-
-func clip(s string) string { return s[:min(len(s), 1024)] }
 
 // TransferLeadership implements the leader's side.
 func (s service) TransferLeadership(ctx context.Context,

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -33,7 +34,7 @@ func (n *Node) completeSchema(ctx context.Context) {
 		pause, problem := schemaEvery, ""
 		if err := n.advanceSchema(ctx); err != nil && ctx.Err() == nil {
 			n.cfg.Logger.Error("cannot change the schema of the state", "error", err)
-			pause, problem = schemaRetry, clip(err.Error())
+			pause, problem = schemaRetry, clip.Bytes(err.Error(), 1024)
 		}
 		n.schemaFailed.Store(&problem)
 		select {

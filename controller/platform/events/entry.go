@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // Entry is an event as the log stores and hashes it. docs/reference/audit-format.md specifies the encoding.
@@ -53,12 +55,12 @@ const (
 func (e Event) Bounded() Event {
 	for _, s := range []*string{&e.Type, &e.Code, &e.Actor, &e.Source, &e.Reason, &e.Correlation, &e.Command, &e.Resource,
 		&e.Message} {
-		*s = cut(*s, maxName)
+		*s = clip.Ellipsis(*s, maxName)
 	}
-	e.Tenant = cut(e.Tenant, 63)
+	e.Tenant = clip.Ellipsis(e.Tenant, 63)
 	e.Related = slices.Clone(e.Related[:min(len(e.Related), maxRelated)])
 	for i, name := range e.Related {
-		e.Related[i] = cut(name, maxName)
+		e.Related[i] = clip.Ellipsis(name, maxName)
 	}
 	e.Details, e.Before, e.After = e.Details.bounded(), e.Before.bounded(), e.After.bounded()
 	return e
@@ -79,25 +81,10 @@ func (v Values) bounded() Values {
 			out["omitted"] = strconv.Itoa(len(v) - len(out))
 			break
 		}
-		name, value := cut(name, 256), cut(v[name], maxText)
+		name, value := clip.Ellipsis(name, 256), clip.Ellipsis(v[name], maxText)
 		out[name], room = value, room-len(name)-len(value)
 	}
 	return out
-}
-
-// cut returns s as valid UTF-8 of at most limit bytes.
-func cut(s string, limit int) string {
-	if !utf8.ValidString(s) {
-		s = string([]rune(s))
-	}
-	if len(s) <= limit {
-		return s
-	}
-	end := limit - len("…")
-	for !utf8.RuneStart(s[end]) {
-		end--
-	}
-	return s[:end] + "…"
 }
 
 // Encode returns the body of the event's Entry. It does not use encoding/json, whose escapes have changed between Go

@@ -16,6 +16,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -143,7 +144,7 @@ func (j *Jobs) draft(ctx context.Context, r Request) (job Job, err error) {
 		return job, fmt.Errorf("jobs: no feature registers the kind %q", r.Kind)
 	}
 	who := rest.PrincipalOf(ctx)
-	job = Job{Kind: r.Kind, Tenant: r.Tenant, Target: r.Target, Title: clip(r.Title), State: Running, Attempts: 1,
+	job = Job{Kind: r.Kind, Tenant: r.Tenant, Target: r.Target, Title: clip.Bytes(r.Title, maxText), State: Running, Attempts: 1,
 		Controller: j.Controller, Actor: r.Actor, Reason: r.Reason}
 	if who.Actor != "" {
 		job.Actor = who.Actor

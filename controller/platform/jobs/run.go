@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -37,7 +37,7 @@ type Run struct {
 func (r *Run) Report(done, total int64, step string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.progress = Progress{done, total, clip(step)}
+	r.progress = Progress{done, total, clip.Bytes(step, maxText)}
 }
 
 // Resume decodes the last checkpoint of an earlier attempt. It leaves into unchanged if there is none.
@@ -117,5 +117,3 @@ func (r *Run) call(ctx context.Context) (result json.RawMessage, err error) {
 func (p Progress) proto() *clusterv1.JobProgress {
 	return &clusterv1.JobProgress{Done: p.Done, Total: p.Total, Step: p.Step}
 }
-
-func clip(s string) string { return strings.ToValidUTF8(s[:min(len(s), maxText)], "") }

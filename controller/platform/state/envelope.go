@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -10,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -62,7 +62,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 		Version: envelopeVersion, Id: id, Deadline: timestamppb.New(now.Add(min(timeout, MaxDeadline))),
 		Tenant: p.Tenant, Zone: p.Zone, Actor: p.Actor, CorrelationId: p.CorrelationID, Reason: p.Reason,
 		Kind: Kind(p.Command), KindVersion: kindVersion, Command: body, RequestSha256: p.Request,
-		Source: clipTo(p.Source, 64), Resource: clipTo(p.Resource, 512), Sealed: p.Sealed,
+		Source: clip.Bytes(p.Source, 64), Resource: clip.Bytes(p.Resource, 512), Sealed: p.Sealed,
 	}
 	return e, checkBounds(e)
 }
@@ -139,7 +139,8 @@ func EncodeFault(e *fault.Error) *clusterv1.Fault {
 	if e == nil {
 		return nil
 	}
-	return &clusterv1.Fault{Code: uint32(e.Code), Reason: clip(e.Reason), Message: clip(e.Message), Remedy: clip(e.Remedy)}
+	return &clusterv1.Fault{Code: uint32(e.Code), Reason: clip.Bytes(e.Reason, maxFaultText), Message: clip.Bytes(e.Message, maxFaultText),
+		Remedy: clip.Bytes(e.Remedy, maxFaultText)}
 }
 
 // DecodeFault is the inverse of EncodeFault.
@@ -150,20 +151,8 @@ func DecodeFault(f *clusterv1.Fault) *fault.Error {
 	return &fault.Error{Code: fault.Code(f.Code), Reason: f.Reason, Message: f.Message, Remedy: f.Remedy}
 }
 
-// clip makes s valid UTF-8 and truncates it to fit a bounded protobuf string.
-func clip(s string) string { return clipTo(s, 4096) }
-
-func clipTo(s string, most int) string {
-	s = strings.ToValidUTF8(s, "\uFFFD")
-	if len(s) <= most {
-		return s
-	}
-	cut := most
-	for cut > 0 && s[cut]&0xC0 == 0x80 { // not in the middle of a rune: protobuf strings are UTF-8
-		cut--
-	}
-	return s[:cut]
-}
+// maxFaultText bounds each text of a fault in the log and on the wire, in bytes.
+const maxFaultText = 4096
 
 // encodeReply encodes a reply with its type, so that any controller can decode it to the type the handler returned.
 func encodeReply(m proto.Message) ([]byte, error) {

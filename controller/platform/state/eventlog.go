@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -58,7 +59,7 @@ func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
 	all, err := b.eventsOf(a, refusal)
 	var message string
 	if refusal != nil {
-		message = clip(refusal.Message)
+		message = clip.Bytes(refusal.Message, maxFaultText)
 	} else {
 		all = append(all, a.also...)
 	}

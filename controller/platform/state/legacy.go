@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -23,7 +24,7 @@ var MissingRow = events.Type{Name: "audit.row-missing", Severity: events.High, S
 func (b *batch) writeLegacyRow(a *Apply, refusal *fault.Error) error {
 	var code, reason, message string
 	if refusal != nil {
-		code, reason, message = refusal.Code.String(), clip(refusal.Reason), clip(refusal.Message)
+		code, reason, message = refusal.Code.String(), clip.Bytes(refusal.Reason, maxFaultText), clip.Bytes(refusal.Message, maxFaultText)
 	}
 	e := a.Envelope
 	sum := sha256.Sum256(e.Command)

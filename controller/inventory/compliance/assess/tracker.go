@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 const (
@@ -83,7 +83,8 @@ func (t *tracker) keepEvidence(s *Subject, result compliance.Result, cause error
 		if cause != nil && cause != errTooExpensive && len(s.Hidden) > 0 {
 			cause = errors.New("the error may quote sealed names")
 		}
-		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip(s.Label), Result: result, Detail: t.rule.Evidence(s.shownFacts(), cause)}
+		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip.Runes(s.Label, 200), Result: result,
+			Detail: t.rule.Evidence(s.shownFacts(), cause)}
 		t.evidence = slices.Insert(t.evidence[:min(len(t.evidence), maxEvidence-1)], at, e)
 	}
 }
@@ -128,8 +129,8 @@ func (t *tracker) risk(s *Subject) int {
 
 func (t *tracker) violation(s *Subject) compliance.Violation {
 	r := t.rule
-	v := compliance.Violation{Rule: r.ID, Title: r.Title, Resource: s.Resource, Label: clip(s.Label), Owner: clip(s.Owner),
-		Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice, Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
+	v := compliance.Violation{Rule: r.ID, Title: r.Title, Resource: s.Resource, Label: clip.Runes(s.Label, 200),
+		Owner: clip.Runes(s.Owner, 200), Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice, Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
 	v.Reasons = append([]compliance.RiskReason{{Points: severityPoints[r.Severity], Reason: "the rule's severity is " + r.Severity}},
 		s.Exposure...)
 	if i := slices.IndexFunc(r.Actions, func(action string) bool { return s.Targets[action] != "" }); i >= 0 {
@@ -137,9 +138,6 @@ func (t *tracker) violation(s *Subject) compliance.Violation {
 	}
 	return v
 }
-
-// clip bounds text from a certificate, and replaces invalid UTF-8 as JSON would.
-func clip(text string) string { return string([]rune(fmt.Sprintf("%.200s", text))) }
 
 func (t *tracker) result() compliance.RuleResult {
 	r := compliance.RuleResult{ID: t.rule.ID, Title: t.rule.Title, Subject: t.rule.Subject, Severity: t.rule.Severity,

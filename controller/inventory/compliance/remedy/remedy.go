@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -115,7 +116,7 @@ func (r *Remedies) act(ctx context.Context, c *clusterv1.StartRemediation, reaso
 }
 
 func (r *Remedies) update(ctx context.Context, c *clusterv1.UpdateRemediation, actor string) error {
-	c.Detail = string([]rune(fmt.Sprintf("%.500s", c.Detail)))
+	c.Detail = clip.Runes(c.Detail, 500)
 	_, err := r.Env.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: events.TenantOf(c.Name), Command: c})
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -92,7 +93,7 @@ func (s Service) HSMTokens(context.Context, *clusterv1.HSMTokensRequest) (*clust
 	for _, t := range s.Tokens.Status() {
 		out.Tokens = append(out.Tokens,
 			&clusterv1.HSMToken{Name: t.Name, State: string(t.State), Since: timestamppb.New(t.Since),
-				Problem: t.Problem[:min(len(t.Problem), 1024)], Profile: t.Profile,
+				Problem: clip.Bytes(t.Problem, 1024), Profile: t.Profile,
 				Label: t.Info.Label, Serial: t.Info.Serial, Manufacturer: t.Info.Manufacturer, Model: t.Info.Model,
 				Firmware: t.Info.Firmware, Sessions: uint32(t.Info.Sessions),
 				Load: uint32(t.Load), Operations: t.Done, Failed: t.Failed, Opened: t.Opened,

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -58,13 +58,13 @@ func (r *Recorder) Note(u hsm.Use) { r.note(r.controller+"."+u.Token, mechanismO
 
 func (r *Recorder) note(token, mechanism string, u hsm.Use) {
 	v := &clusterv1.HSMUse{TimeMs: r.clock.Now().UnixMilli(), Token: token, Operation: u.Operation, TookUs: u.Took.Microseconds(),
-		Mechanism: mechanism, Actor: shorten(u.Actor), KeyName: u.Key, Object: string(u.Object), Serial: u.Serial}
+		Mechanism: mechanism, Actor: clip.Bytes(u.Actor, 256), KeyName: u.Key, Object: string(u.Object), Serial: u.Serial}
 	if len(u.Public) > 0 {
 		sum := sha256.Sum256(u.Public)
 		v.KeySha256 = sum[:]
 	}
 	if u.Err != nil {
-		v.Problem = shorten(u.Err.Error())
+		v.Problem = clip.Bytes(u.Err.Error(), 256)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,9 +76,6 @@ func (r *Recorder) note(token, mechanism string, u hsm.Use) {
 	r.waiting = append(r.waiting, v)
 	r.noted++
 }
-
-// shorten fits a text into a field of 256 bytes. Protobuf refuses half a character.
-func shorten(text string) string { return strings.ToValidUTF8(text[:min(len(text), 256)], "") }
 
 func mechanismOf(u hsm.Use) string {
 	public, err := certificate.ParsePublicKey(u.Public)

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -295,7 +296,7 @@ func (k *Keeper) report(ctx context.Context, actor, reason string, problem error
 	}
 	if problem != nil {
 		text := fault.From(problem).Message // without its cause, which may name another port each time
-		now.Problem = strings.ToValidUTF8(text[:min(len(text), 500)], "")
+		now.Problem = clip.Bytes(text, 500)
 	}
 	all, err := k.Ring.KEKStatuses(ctx)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -51,8 +52,7 @@ func describe(err error) (problem, remedy string) {
 	if f == nil {
 		return "", ""
 	}
-	cut := func(s string) string { return strings.ToValidUTF8(s[:min(len(s), 2048)], "") }
-	return cut(f.Error()), cut(f.Remedy)
+	return clip.Bytes(f.Error(), 2048), clip.Bytes(f.Remedy, 2048)
 }
 
 func (l *Local) status() *clusterv1.VaultStatusResponse {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -167,11 +168,7 @@ func propose(ctx context.Context, log state.Log, c *clusterv1.ChangeAlert) error
 
 // fit returns s as one line of valid UTF-8 of at most limit bytes.
 func fit(s string, limit int) string {
-	s = strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " ")
-	if len(s) <= limit {
-		return s
-	}
-	return strings.ToValidUTF8(s[:limit-len("…")], "") + "…"
+	return clip.Ellipsis(strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " "), limit)
 }
 
 func resolution(a Alert, summary string) *clusterv1.ChangeAlert {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/wneessen/go-mail"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -88,7 +89,7 @@ func (s *Sender) composeMail(messages []Message) (*mail.Msg, error) {
 func mailSubject(messages []Message) string {
 	worst := slices.MaxFunc(messages, func(a, b Message) int { return a.codes().cef - b.codes().cef })
 	// A mail program would decode "=?" as the start of an encoded word (RFC 2047), which can hide line ends.
-	subject := "[CSM] " + truncate(strings.ReplaceAll(worst.title(), "=?", "= ?"), 160)
+	subject := "[CSM] " + clip.Ellipsis(strings.ReplaceAll(worst.title(), "=?", "= ?"), 160)
 	if len(messages) > 1 {
 		subject += fmt.Sprintf(" (and %d more)", len(messages)-1)
 	}

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // Message is one event as it leaves the system. Its JSON form is the body of a webhook and the text of a syslog message.
@@ -104,7 +105,7 @@ func (m Message) text() string {
 		byName map[string]string
 	}{{"", m.Details}, {" before", m.Before}, {" after", m.After}} {
 		for _, name := range slices.Sorted(maps.Keys(values.byName)) {
-			fmt.Fprintf(&b, "  %s%s: %s\n", oneLine(name), values.suffix, truncate(oneLine(values.byName[name]), 200))
+			fmt.Fprintf(&b, "  %s%s: %s\n", oneLine(name), values.suffix, clip.Ellipsis(oneLine(values.byName[name]), 200))
 		}
 	}
 	for _, f := range [][2]string{
@@ -140,7 +141,7 @@ func (m Message) withoutFormulas() Message {
 // shortened returns the message with fields of at most limit bytes, and without its lists.
 func (m Message) shortened(limit int) Message {
 	for _, field := range m.freeText() {
-		*field = truncate(*field, limit)
+		*field = clip.Ellipsis(*field, limit)
 	}
 	m.Items, m.Details, m.Before, m.After, m.Truncated = nil, nil, nil, nil, true
 	return m
@@ -154,18 +155,6 @@ func oneLine(s string) string {
 		}
 		return r
 	}, s)
-}
-
-// truncate cuts s to at most limit bytes, between characters.
-func truncate(s string, limit int) string {
-	if len(s) <= limit {
-		return s
-	}
-	end := limit - len("…")
-	for end > 0 && !utf8.RuneStart(s[end]) {
-		end--
-	}
-	return s[:end] + "…"
 }
 
 func noFormula(s string) string {

@@ -12,6 +12,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // DefaultTimeout limits one delivery, from the DNS lookup to the confirmation.
@@ -112,7 +114,7 @@ func (s *Sender) explain(ctx context.Context, err error) *Error {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.As(err, &network) && network.Timeout() {
 		problem = fmt.Sprintf("no answer within %s", s.options.Timeout)
 	}
-	out.Problem = truncate(oneLine(s.url.Host+": "+s.redact(problem)), maxProblem)
+	out.Problem = clip.Ellipsis(oneLine(s.url.Host+": "+s.redact(problem)), maxProblem)
 	return out
 }
 

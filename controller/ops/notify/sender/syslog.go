@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -149,7 +150,7 @@ func cefText(m Message) string {
 	if m.Truncated {
 		custom("cn2", "truncated", "1")
 	}
-	header := func(s string) string { return cefHeader.Replace(truncate(oneLine(s), 512)) }
+	header := func(s string) string { return cefHeader.Replace(clip.Ellipsis(oneLine(s), 512)) }
 	return fmt.Sprintf("CEF:0|CSM|csm-controller|%s|%s|%s|%d|%s",
 		header(cli.Version), header(m.Type), header(m.Summary), m.codes().cef, strings.Join(extension, " "))
 }

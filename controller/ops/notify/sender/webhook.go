@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // sendWebhook posts one message, signed as the Standard Webhooks specification describes.
@@ -50,7 +52,7 @@ var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 func slackPayload(messages []Message) map[string]any {
 	var texts []string
 	for _, m := range messages {
-		texts = append(texts, truncate(m.text(), 3000)) // Slack cuts a post after 40,000 characters
+		texts = append(texts, clip.Ellipsis(m.text(), 3000)) // Slack cuts a post after 40,000 characters
 	}
 	return map[string]any{
 		"text":   slackEscaper.Replace(strings.Join(texts, "\n")),
@@ -67,7 +69,7 @@ func pagerDutyPayload(routingKey string, m Message) map[string]any {
 	}
 	event["event_action"] = "trigger"
 	event["payload"] = map[string]any{
-		"summary":        truncate(oneLine(m.Summary), 1024),
+		"summary":        clip.Ellipsis(oneLine(m.Summary), 1024),
 		"source":         cmp.Or(m.Resource, "system"),
 		"severity":       m.codes().pagerDuty,
 		"timestamp":      m.Time.UTC().Format(time.RFC3339),

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
 // The types of challenges.
@@ -51,7 +53,7 @@ func fail(kind, format string, args ...any) *Failure {
 		}
 		return r
 	}, fmt.Sprintf(format, args...))
-	return &Failure{kind, detail[:min(len(detail), 1000)]}
+	return &Failure{kind, clip.Bytes(detail, 1000)}
 }
 
 // Validate makes one attempt, and returns nil if it succeeds. thumbprint is that of the account's key.

@@ -7,7 +7,6 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -17,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys/cms"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -244,7 +244,7 @@ func (s *api) keyOrder(ctx context.Context, in CertificatePath, how string) (ser
 	if r := rest.RequestOf(ctx).Reason; r != "" {
 		why += ": " + r
 	}
-	why = strings.ToValidUTF8(why[:min(len(why), maxReason)], "")
+	why = clip.Bytes(why, maxReason)
 	return serverkeys.Order{Tenant: in.Tenant, KeySHA256: c.KeySHA256, CertificateSHA256: in.Certificate,
 		Actor: rest.Actor(ctx), Reason: why}, nil
 }

@@ -15,6 +15,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/ext"
 
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
@@ -170,7 +171,7 @@ func tidy(message string) string {
 func at(text string, l common.Location) string {
 	lines := strings.Split(text, "\n")
 	if l.Line() < 1 || l.Line() > len(lines) {
-		return text[:min(len(text), 40)]
+		return clip.Bytes(text, 40)
 	}
 	line := []rune(lines[l.Line()-1])
 	from := max(0, min(l.Column(), len(line)))
