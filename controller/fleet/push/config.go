@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
-	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -32,7 +32,7 @@ func DefaultConfig() Config { return Config{Agents: "/usr/share/csm/agents", Par
 
 // Check adds what cannot work.
 func (c Config) Check(p *config.Problems) {
-	if _, err := sender.ParseAllowlist(c.Allow); err != nil {
+	if _, err := egress.ParseAllowlist(c.Allow); err != nil {
 		p.Add("push.allow", fault.From(err).Message, "write 10.20.0.0/16 (no host bits) or 10.20.0.7:22")
 	}
 	if !filepath.IsAbs(c.Agents) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
-	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -185,7 +185,7 @@ func (v *visit) login(ctx context.Context) (err error) {
 	if v.spec, err = v.target.Spec(); err != nil {
 		return err
 	}
-	allowed, err := sender.ParseAllowlist(v.Config.Allow)
+	allowed, err := egress.ParseAllowlist(v.Config.Allow)
 	if err != nil {
 		return err
 	}

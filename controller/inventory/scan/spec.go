@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -109,7 +110,7 @@ func (s *Spec) addTarget(text string) error {
 		}
 		return nil
 	}
-	p, err := ParsePrefix(text)
+	p, err := egress.ParseNetwork(text)
 	switch {
 	case !p.IsValid():
 		return invalid("%.80q is not a range, an address or a DNS name", text).

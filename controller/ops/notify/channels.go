@@ -17,6 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -261,7 +262,7 @@ func (n *Notifier) senderFor(ctx context.Context, c Channel) (*sender.Sender, er
 		if err != nil {
 			return nil, err
 		}
-		if o.Allowed, err = sender.ParseAllowlist(settings.AllowedDestinations); err != nil {
+		if o.Allowed, err = egress.ParseAllowlist(settings.AllowedDestinations); err != nil {
 			return nil, err
 		}
 	}

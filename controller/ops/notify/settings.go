@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
-	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -24,7 +24,7 @@ const day = 24 * time.Hour
 
 // Settings apply to the whole system.
 type Settings struct {
-	// AllowedDestinations are the entries of the sender.Allowlist for tenants' channels.
+	// AllowedDestinations are the entries of the egress.Allowlist for tenants' channels.
 	AllowedDestinations []string
 	// ExpiryThresholds are the remaining lifetimes at which a certificate causes a warning, longest first.
 	ExpiryThresholds []time.Duration
@@ -46,7 +46,7 @@ func (n *Notifier) Settings(ctx context.Context) (Settings, error) {
 
 // SetSettings replaces the settings, unless they have changed since s.Revision.
 func (n *Notifier) SetSettings(ctx context.Context, s Settings, actor string) error {
-	if _, err := sender.ParseAllowlist(s.AllowedDestinations); err != nil {
+	if _, err := egress.ParseAllowlist(s.AllowedDestinations); err != nil {
 		return err
 	}
 	unusable := func(t time.Duration) bool { return t < time.Hour || t > 730*day || t%time.Hour != 0 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme/challenge"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -47,22 +47,16 @@ func (a Access) Within(other Access) bool {
 	return !added && a.HTTPPort == other.HTTPPort && a.Resolver == other.Resolver
 }
 
-// Allows reports whether an address is in Networks. As for scans, a wide network does not include loopback and
-// link-local addresses.
+// Allows reports whether one of Networks covers an address.
 func (a Access) Allows(address netip.Addr) bool {
-	var ranges scan.Ranges
-	for _, p := range a.Networks {
-		ranges = append(ranges, scan.Range{Prefix: p})
-	}
-	_, ok := ranges.Find(address)
-	return ok
+	return slices.ContainsFunc(a.Networks, func(p netip.Prefix) bool { return egress.Covers(p, address) })
 }
 
 // ParseAccess reads networks in CIDR notation, and a resolver's address with an optional port. Port 0 means 80.
 func ParseAccess(networks []string, httpPort uint16, resolver string) (a Access, err error) {
 	a.HTTPPort = cmp.Or(httpPort, DefaultAccess.HTTPPort)
 	for _, text := range networks {
-		p, err := scan.ParsePrefix(text)
+		p, err := egress.ParseNetwork(text)
 		if err != nil {
 			return a, err
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -61,7 +62,7 @@ func (s api) rangeRoutes() {
 	})
 	op = operation("allowScanRange", http.MethodPost, "/v1/system/scanRanges:allow", "Allow a tenant to scan a range")
 	rest.Handle(s.API, op, "scanRange:allow", func(ctx context.Context, in *allowRequest) (*struct{}, error) {
-		prefix, err := scan.ParsePrefix(in.Body.Range)
+		prefix, err := egress.ParseNetwork(in.Body.Range)
 		if err := cmp.Or(err, resource.CheckID("tenant", in.Body.Tenant)); err != nil {
 			return nil, err
 		}
@@ -75,7 +76,7 @@ func (s api) rangeRoutes() {
 	})
 	op = operation("disallowScanRange", http.MethodPost, "/v1/system/scanRanges:disallow", "Remove an allowed range")
 	rest.Handle(s.API, op, "scanRange:disallow", func(ctx context.Context, in *disallowRequest) (*struct{}, error) {
-		prefix, err := scan.ParsePrefix(in.Body.Range)
+		prefix, err := egress.ParseNetwork(in.Body.Range)
 		if err != nil {
 			return nil, err
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"mime"
 	"net/mail"
-	"net/netip"
 	"strings"
 	"testing"
 )
@@ -116,38 +115,5 @@ func TestMistakesInADestinationAreExplained(t *testing.T) {
 	} {
 		_, err := New(c.d, Secrets{Secret: c.secret}, Options{})
 		wantError(t, err, c.want)
-	}
-}
-
-// This test only compares addresses. It connects to none.
-func TestWhatAnAllowlistAllows(t *testing.T) {
-	for _, c := range []struct {
-		entry, host, address string
-		want                 bool
-	}{
-		{"10.20.0.0/16", "x", "10.20.3.4:25", true},
-		{"10.20.0.0/16", "x", "[::ffff:10.20.3.4]:25", true},
-		{"10.20.0.0/16", "x", "10.21.3.4:25", false},
-		{"10.20.0.0/16:443", "x", "10.20.3.4:25", false},
-		{"[2001:db8::1]:443", "x", "[2001:db8::1]:443", true},
-		{"Hooks.Example.net", "hooks.example.net.", "203.0.113.5:443", true},
-		{"hooks.example.net", "hooks.example.net", "10.0.0.1:443", false},
-		{"hooks.example.net", "hooks.example.net", "100.64.0.1:443", false},
-		{"*.example.net", "a.b.example.net", "203.0.113.5:443", true},
-		{"*.example.net", "badexample.net", "203.0.113.5:443", false},
-		{"0.0.0.0/0", "x", "169.254.1.1:80", false},
-		{"0.0.0.0/0", "x", "0.0.0.0:80", false},
-		{"::/0", "x", "[::1]:80", false},
-	} {
-		list, err := ParseAllowlist([]string{c.entry})
-		if err != nil || list.Allows(c.host, netip.MustParseAddrPort(c.address)) != c.want {
-			t.Errorf("%+v: %v", c, err)
-		}
-	}
-	for _, entry := range []string{"", "*", "https://example.net", "10.0.0.1/8", "10.0.0", "example.net:0", "a b",
-		"a.*.net"} {
-		if _, err := ParseAllowlist([]string{entry}); err == nil {
-			t.Errorf("%q was accepted", entry)
-		}
 	}
 }

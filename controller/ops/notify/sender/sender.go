@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 )
 
@@ -25,7 +26,7 @@ const maxProblem = 400
 // Options are the settings that do not belong to one destination.
 type Options struct {
 	// Allowed restricts the addresses that the sender connects to. Nil allows all.
-	Allowed *Allowlist
+	Allowed *egress.Allowlist
 	// Timeout replaces DefaultTimeout.
 	Timeout time.Duration
 	// Now is the time for signatures and mail headers. The default is time.Now.

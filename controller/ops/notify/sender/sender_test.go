@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 )
 
 const signingSecret = "whsec_MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=" // 0123456789abcdef, twice
@@ -199,7 +201,7 @@ func TestTheAllowlistAppliesToTheResolvedAddress(t *testing.T) {
 	url, got := receiver(t, nil)
 	d := Destination{Type: Webhook, URL: strings.Replace(url, "127.0.0.1", "localhost", 1)}
 	for entry, allowed := range map[string]bool{"localhost": false, "0.0.0.0/0": false, "127.0.0.0/8": true} {
-		list, err := ParseAllowlist([]string{entry})
+		list, err := egress.ParseAllowlist([]string{entry})
 		if err != nil {
 			t.Fatal(err)
 		}

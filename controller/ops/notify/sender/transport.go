@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/egress"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
@@ -30,7 +31,7 @@ type transport struct {
 
 var errNotAllowed = errors.New("the system's administrator has not allowed this destination (csm notify settings --allow)")
 
-func newTransport(host string, d Destination, s Secrets, allowed *Allowlist) (transport, error) {
+func newTransport(host string, d Destination, s Secrets, allowed *egress.Allowlist) (transport, error) {
 	t := transport{dialer: &net.Dialer{}, tls: &tls.Config{ServerName: host, MinVersion: tls.VersionTLS12}}
 	if d.CACertificates != "" {
 		t.tls.RootCAs = x509.NewCertPool()

@@ -1,4 +1,4 @@
-package sender
+package egress
 
 import (
 	"net"
@@ -11,11 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Allowlist holds the destinations that tenants' channels may reach. The zero value allows none.
+// Allowlist holds the destinations that an administrator has allowed. The zero value allows none.
 //
 // An entry is an IP address, a network, a host name or *.domain, with an optional port. A name allows only public
-// addresses, because the owner of a name chooses what it resolves to. Loopback and link-local addresses need an entry
-// inside their own range, so that 0.0.0.0/0 does not expose the controller's machine or a cloud's metadata service.
+// addresses, because the owner of a name chooses what it resolves to. Covers says what a network allows.
 type Allowlist struct{ entries []allowed }
 
 type allowed struct {
@@ -49,13 +48,9 @@ func parseAllowed(text string) (e allowed, ok bool) {
 		}
 		text, e.port = host, uint16(n)
 	}
-	if addr, err := netip.ParseAddr(text); err == nil {
-		e.network = netip.PrefixFrom(addr.Unmap(), addr.Unmap().BitLen())
-		return e, addr.Zone() == ""
-	}
-	if network, err := netip.ParsePrefix(text); err == nil {
+	if network, err := ParseNetwork(text); err == nil {
 		e.network = network
-		return e, network == network.Masked() && !network.Addr().Is4In6()
+		return e, text == strings.TrimSpace(text) // earlier releases cannot read a stored entry with blanks
 	}
 	e.name = normalHost(text)
 	return e, hostPattern.MatchString(e.name)
@@ -63,26 +58,21 @@ func parseAllowed(text string) (e allowed, ok bool) {
 
 func normalHost(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
-// Allows reports whether a channel may connect to an address that its host name resolved to.
+// Allows reports whether the list allows an address that a host name resolved to.
 func (l *Allowlist) Allows(host string, to netip.AddrPort) bool {
 	host, addr := normalHost(host), to.Addr().Unmap().WithZone("")
-	if addr.IsUnspecified() || addr.IsMulticast() {
-		return false
-	}
 	return slices.ContainsFunc(l.entries, func(e allowed) bool {
 		switch {
 		case e.port != 0 && e.port != to.Port():
 			return false
 		case e.name == "":
-			return e.network.Contains(addr) && (!isLocal(addr) || isLocal(e.network.Addr()))
+			return Covers(e.network, addr)
 		case strings.HasPrefix(e.name, "*."):
 			return strings.HasSuffix(host, e.name[1:]) && isPublic(addr)
 		}
 		return host == e.name && isPublic(addr)
 	})
 }
-
-func isLocal(addr netip.Addr) bool { return addr.IsLoopback() || addr.IsLinkLocalUnicast() }
 
 // notPublic are the ranges that netip calls global although they lead into private networks (RFC 6890).
 var notPublic = []netip.Prefix{
