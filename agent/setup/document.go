@@ -103,16 +103,10 @@ func (d *document) render() ([]byte, error) {
 // parse returns the configuration that the edited file gives.
 func (d *document) parse() (config.Config, error) {
 	text, err := d.render()
-	c := config.Defaults()
-	if err == nil {
-		err = yaml.Unmarshal(text, &c)
-	}
 	if err != nil {
-		return c, fault.Wrap(err, fault.Invalid, "config-unwritable", "cannot change %s", d.path).Do("edit the file by hand")
+		return config.Config{}, fault.Wrap(err, fault.Invalid, "config-unwritable", "cannot change %s", d.path).Do("edit the file by hand")
 	}
-	p := &shared.Problems{Path: d.path}
-	c.Check(p)
-	return c, p.Err()
+	return shared.Load(config.Defaults(), shared.Options{Path: d.path, Text: text, Environ: []string{}})
 }
 
 // save writes the file if it has changed. An existing file keeps its owner and permissions.

@@ -33,6 +33,8 @@ const MaxFile = 1 << 20
 type Options struct {
 	// Path of the YAML file; none is read when empty.
 	Path string
+	// Text, if not nil, is read in place of the file, as when an edit is checked before it is written.
+	Text []byte
 	// Optional lets the file be absent.
 	Optional bool
 	// Environ is the environment as "NAME=value"; os.Environ() when nil.
@@ -69,8 +71,8 @@ func Load[T any](defaults T, o Options) (T, error) {
 }
 
 func (o Options) readFile() ([]byte, error) {
-	if o.Path == "" {
-		return nil, nil
+	if o.Path == "" || o.Text != nil {
+		return o.Text, nil
 	}
 	text, err := readAtMost(o.Path, MaxFile)
 	switch {

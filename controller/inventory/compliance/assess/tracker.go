@@ -130,7 +130,8 @@ func (t *tracker) risk(s *Subject) int {
 func (t *tracker) violation(s *Subject) compliance.Violation {
 	r := t.rule
 	v := compliance.Violation{Rule: r.ID, Title: r.Title, Resource: s.Resource, Label: clip.Runes(s.Label, 200),
-		Owner: clip.Runes(s.Owner, 200), Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice, Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
+		Owner: clip.Runes(s.Owner, 200), Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice,
+		Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
 	v.Reasons = append([]compliance.RiskReason{{Points: severityPoints[r.Severity], Reason: "the rule's severity is " + r.Severity}},
 		s.Exposure...)
 	if i := slices.IndexFunc(r.Actions, func(action string) bool { return s.Targets[action] != "" }); i >= 0 {
