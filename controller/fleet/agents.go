@@ -66,19 +66,20 @@ func (r Report) Encode() (*clusterv1.AgentReported, error) {
 // Connected records that this controller holds the agent's stream. It returns the fault agent-suspended if the agent is
 // suspended. This report itself causes a suspension if it reveals a copied state folder.
 func (f *Fleet) Connected(ctx context.Context, report *clusterv1.AgentReported, controller, stream string) error {
-	return f.tell(ctx, report, func(c *clusterv1.AgentReported) proto.Message {
+	return f.proposeReport(ctx, report, func(c *clusterv1.AgentReported) proto.Message {
 		return &clusterv1.AgentConnected{Report: c, Controller: controller, Stream: stream}
 	})
 }
 
 // Reported records facts that changed.
 func (f *Fleet) Reported(ctx context.Context, report *clusterv1.AgentReported) error {
-	return f.tell(ctx, report, func(c *clusterv1.AgentReported) proto.Message { return c })
+	return f.proposeReport(ctx, report, func(c *clusterv1.AgentReported) proto.Message { return c })
 }
 
-// tell proposes a report. It omits a ring view that the state already has, and proposes the full report if Apply asks
+// proposeReport proposes a report. It omits a ring view that the state already has, and proposes the full report if Apply asks
 // for the view.
-func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, command func(*clusterv1.AgentReported) proto.Message) error {
+func (f *Fleet) proposeReport(ctx context.Context, report *clusterv1.AgentReported,
+	command func(*clusterv1.AgentReported) proto.Message) error {
 	short, err := f.withoutKnownRing(ctx, report)
 	if err != nil {
 		return err
@@ -92,10 +93,10 @@ func (f *Fleet) tell(ctx context.Context, report *clusterv1.AgentReported, comma
 	if err == nil && r.RingWanted {
 		r, err = state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(report)))
 	}
-	return suspended(r, err)
+	return suspensionError(r, err)
 }
 
-func suspended(r *clusterv1.AgentReportedReply, err error) error {
+func suspensionError(r *clusterv1.AgentReportedReply, err error) error {
 	if err == nil && r.Suspended {
 		return record.Caller{Node: r.Node, State: record.Suspended, Reason: r.Reason}.Allowed()
 	}
@@ -222,7 +223,7 @@ func EndIdentity(a *state.Apply, node, reason string) error {
 }
 
 func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv1.AgentReportedReply, error) {
-	r, n, err := report(a, c.GetReport(), true)
+	r, n, err := recordReport(a, c.GetReport(), true)
 	if err != nil || r.Suspended {
 		return r, err
 	}
@@ -234,7 +235,7 @@ func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv
 }
 
 func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.AgentReportedReply, error) {
-	r, n, err := report(a, c, false)
+	r, n, err := recordReport(a, c, false)
 	if err != nil || !n.RingMoved {
 		return r, err
 	}
@@ -256,9 +257,9 @@ func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*cl
 	return &clusterv1.Empty{}, nil
 }
 
-// report records an agent's facts, or suspends the agent if they show that two hosts share its identity. The first
-// report of a stream (begins) is never discarded as stale.
-func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, record.Node, error) {
+// recordReport records an agent's facts, or suspends the agent if they show that two hosts share its identity. begins marks
+// the first report of a stream, which is never discarded as stale.
+func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1.AgentReportedReply, record.Node, error) {
 	n, err := record.NodeOfAgent(a, c.GetUid(), c.GetIncarnation())
 	if err != nil {
 		return nil, n, err
@@ -277,7 +278,7 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	if err := copies.RefuseCopy(a, n, &agent); err != nil {
 		return nil, n, err
 	}
-	if why := copied(n.Agent, &agent); why != "" {
+	if why := evidenceOfCopy(n.Agent, &agent); why != "" {
 		if err := copies.Note(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
@@ -316,8 +317,8 @@ func report(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clusterv1
 	return &clusterv1.AgentReportedReply{Node: n.Name, RingWanted: wanted}, n, nil
 }
 
-// copied returns the evidence that two hosts or processes share one state folder, or "" if there is none.
-func copied(known record.Agent, says *agentv1.AgentFacts) string {
+// evidenceOfCopy returns the evidence that two hosts or processes share one state folder, or "" if there is none.
+func evidenceOfCopy(known record.Agent, says *agentv1.AgentFacts) string {
 	switch {
 	case len(known.Machine) > 0 && len(says.Machine) > 0 && !bytes.Equal(known.Machine, says.Machine):
 		return "copied-state: the same identity came from another machine"
@@ -327,7 +328,7 @@ func copied(known record.Agent, says *agentv1.AgentFacts) string {
 	return ""
 }
 
-// AgentIdentity identifies an agent that is not revoked.
+// AgentIdentity identifies an active or suspended agent.
 type AgentIdentity struct {
 	Node, UID   string
 	Incarnation uint64
@@ -342,7 +343,7 @@ func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 		record.Revoked)
 }
 
-// RecordedStream returns the ID of the agent's stream if the state already has all that Connected would record: an open
+// RecordedStream returns the ID of the agent's stream if Connected would change nothing: the state already has an open
 // stream on this controller, and the facts of the report. A new stream can then continue under that ID without a
 // command. Otherwise it returns "".
 func (f *Fleet) RecordedStream(ctx context.Context, report *clusterv1.AgentReported, controller string) (string, error) {

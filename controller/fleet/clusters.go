@@ -33,7 +33,7 @@ func (f *Fleet) CreateCluster(ctx context.Context, spec ClusterSpec, actor strin
 	if err != nil {
 		return Cluster{}, err
 	}
-	uid, err := f.id()
+	uid, err := f.newID()
 	if err != nil {
 		return Cluster{}, err
 	}
@@ -89,7 +89,7 @@ func applyCreateCluster(a *state.Apply, c *clusterv1.CreateCluster) (*clusterv1.
 	return &clusterv1.Empty{}, nil
 }
 
-func (g gated) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*clusterv1.Empty, error) {
+func (g gatedHandlers) applyGrowTrust(a *state.Apply, c *clusterv1.GrowTrust) (*clusterv1.Empty, error) {
 	var trustDomain string
 	if ok, err := state.Found(a.QueryRow(`SELECT trust_domain FROM clusters WHERE name = ?`, c.Cluster).Scan(&trustDomain)); err != nil {
 		return nil, err

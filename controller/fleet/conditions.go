@@ -15,8 +15,8 @@ import (
 // Condition is a current fact about a cluster or node that an operator should know.
 type Condition = health.Condition
 
-// conditions returns the conditions of a cluster or node that arise from freezes, removals and copied identities.
-func conditions(ctx context.Context, q state.Querier, name string, z *freeze.Freeze, now time.Time) ([]Condition, error) {
+// readConditions returns the conditions of a cluster or node that arise from freezes, removals and copied identities.
+func readConditions(ctx context.Context, q state.Querier, name string, z *freeze.Freeze, now time.Time) ([]Condition, error) {
 	var out []Condition
 	if z != nil {
 		e, err := freeze.ExpiringUnder(ctx, q, name, *z, now)

@@ -16,17 +16,17 @@ type Counts struct {
 	Agents map[Subject]int
 	// Expiring counts stores by the narrowest window in which their leaf expires: "expired", "24h", "7d" or "21d".
 	Expiring map[Subject]int
-	// Alarms by kind.
+	// Alarms counts alarms by kind, including pruned ones.
 	Alarms map[string]int
-	// List in force.
+	// List holds the freezes that are in force.
 	List []freeze.Freeze
 }
 
 // Subject is the key of a count. Cluster is empty for the whole system.
 type Subject struct{ Cluster, What string }
 
-// windows are the windows of Counts.Expiring, narrowest first.
-var windows = []struct {
+// expiryWindows are the windows of Counts.Expiring, narrowest first.
+var expiryWindows = []struct {
 	name string
 	d    time.Duration
 }{{"expired", 0}, {"24h", 24 * time.Hour}, {"7d", 7 * 24 * time.Hour}, {"21d", 21 * 24 * time.Hour}}
@@ -39,15 +39,16 @@ func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 		if err != nil {
 			return t, err
 		}
-		if t.Agents, err = counts(ctx, q, `SELECT n.cluster, CASE WHEN g.state IS NULL THEN 'pending' WHEN g.state <> 'active' THEN g.state
+		if t.Agents, err = queryCounts(ctx, q,
+			`SELECT n.cluster, CASE WHEN g.state IS NULL THEN 'pending' WHEN g.state <> 'active' THEN g.state
 			WHEN g.connected = 1 THEN 'connected' WHEN `+pushed+` THEN 'pushed' ELSE 'disconnected' END AS what, count(*)
 			FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation GROUP BY 1, 2`); err != nil {
 			return t, err
 		}
-		if t.Expiring, err = expiring(ctx, q, now); err != nil {
+		if t.Expiring, err = countExpiring(ctx, q, now); err != nil {
 			return t, err
 		}
-		alarms, err := counts(ctx, q, `SELECT '', kind, sum(count) FROM
+		alarms, err := queryCounts(ctx, q, `SELECT '', kind, sum(count) FROM
 			(SELECT kind, 1 AS count FROM fleet_alarms UNION ALL SELECT kind, count FROM pruned_alarms) GROUP BY 2`)
 		if err != nil {
 			return t, err
@@ -62,8 +63,8 @@ func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 	})
 }
 
-// counts reads rows of (cluster, what, number).
-func counts(ctx context.Context, q state.Querier, query string) (map[Subject]int, error) {
+// queryCounts runs a query whose rows are (Subject.Cluster, Subject.What, count).
+func queryCounts(ctx context.Context, q state.Querier, query string) (map[Subject]int, error) {
 	out := map[Subject]int{}
 	_, err := state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {
 		var k Subject
@@ -75,14 +76,14 @@ func counts(ctx context.Context, q state.Querier, query string) (map[Subject]int
 	return out, err
 }
 
-func expiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]int, error) {
+func countExpiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]int, error) {
 	out := map[Subject]int{}
-	last := windows[len(windows)-1]
+	last := expiryWindows[len(expiryWindows)-1]
 	_, err := state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {
 		var cluster string
 		var end int64
 		err := r.Scan(&cluster, &end)
-		for _, w := range windows {
+		for _, w := range expiryWindows {
 			if end <= now.Add(w.d).UnixMilli() {
 				out[Subject{cluster, w.name}]++
 				break
@@ -97,7 +98,7 @@ func expiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]
 // Failure is a failed proof, or a rolled-back move if Port and Verdict are empty.
 type Failure struct{ Cluster, Port, Verdict string }
 
-// Mark is the position up to which failures were counted.
+// Mark is the position up to which Failures has counted.
 type Mark struct {
 	recorded uint64
 	closedMs int64
@@ -108,7 +109,7 @@ type Mark struct {
 // entry, even if 0: monitoring sees no increase in a counter that first appears with a non-zero value.
 func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, next Mark, err error) {
 	err = f.read.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if out, err = possible(ctx, q); err != nil {
+		if out, err = zeroFailureCounts(ctx, q); err != nil {
 			return err
 		}
 		if err := q.QueryRowContext(ctx,
@@ -140,8 +141,8 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 	return out, next, err
 }
 
-// possible returns a zero count for each failure that a cluster with nodes can have.
-func possible(ctx context.Context, q state.Querier) (map[Failure]int, error) {
+// zeroFailureCounts returns a zero count for each failure that a cluster with nodes can have.
+func zeroFailureCounts(ctx context.Context, q state.Querier) (map[Failure]int, error) {
 	clusters, err := state.Collect(ctx, q, func(r state.Scanner) (c string, err error) { return c, r.Scan(&c) },
 		`SELECT DISTINCT cluster FROM nodes`)
 	out := map[Failure]int{}
@@ -165,7 +166,7 @@ func (f *Fleet) AgentsByController(ctx context.Context) (map[string]int, error) 
 			var controller string
 			var n int
 			err := r.Scan(&controller, &n)
-			if f.holds(controller) {
+			if f.isReachable(controller) {
 				out[controller] = n
 			}
 			return struct{}{}, err

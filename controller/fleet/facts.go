@@ -31,7 +31,7 @@ type NodeFacts struct {
 // nodes. It returns an error if the cluster does not exist.
 func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]NodeFacts, error) {
-		cs, err := f.clusters(ctx, q, `c.name = ?`, 1, cluster)
+		cs, err := f.readClusters(ctx, q, `c.name = ?`, 1, cluster)
 		if err != nil || len(cs) == 0 {
 			if err == nil {
 				err = record.NoCluster(cluster)

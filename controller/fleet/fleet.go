@@ -4,7 +4,7 @@
 // A node may change only under a claim. Fleet refuses a claim if the agent is suspended, replaced, not in mode manage,
 // held, frozen or on an old generation, or if its files differ from its last report. It keeps these invariants:
 //   - At most one node of a cluster moves at a time. The exceptions are rollouts, which have their own width, and
-//     installs that no running ring depends on (see sideBySide).
+//     installs that no running ring depends on (see mayRunInParallel in package move).
 //   - If a node has a neighbour, only a neighbour can prove its move.
 //   - The generation of a node's target never decreases.
 //   - A token creates one identity for one key.
@@ -38,27 +38,27 @@ type Anchors func(ctx context.Context, authority string) ([][]byte, error)
 type Fleet struct {
 	ahead aheadNodes
 
-	read    Reader
-	log     state.Log
-	clock   clockwork.Clock
-	rand    io.Reader
-	anchors Anchors
-	answers func(controller string) bool
-	regions func(controller string) string
-	revoked func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
+	read      Reader
+	log       state.Log
+	clock     clockwork.Clock
+	rand      io.Reader
+	anchors   Anchors
+	reachable func(controller string) bool
+	regions   func(controller string) string
+	revoked   func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
 
 	// targets is a semaphore that limits concurrent reads of targets.
 	targets chan struct{}
 
 	mu      sync.Mutex
-	bundles map[string]bundle
-	// lastProber is, by cluster, the last candidate that probers returned.
+	bundles map[string]cachedAnchors
+	// lastProber maps each cluster to the last candidate that proberCandidates returned.
 	lastProber map[string]string
 
 	verdicts verdicts
 }
 
-type bundle struct {
+type cachedAnchors struct {
 	version uint64
 	anchors [][]byte
 }
@@ -66,15 +66,17 @@ type bundle struct {
 // New returns a Fleet. It calls anchors when a cluster is created and in GrowTrust.
 func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fleet {
 	return &Fleet{read: read, log: log, clock: clock, rand: rand.Reader, anchors: anchors,
-		targets: make(chan struct{}, targetsAtOnce), bundles: map[string]bundle{}, lastProber: map[string]string{}}
+		targets: make(chan struct{}, maxTargetReads), bundles: map[string]cachedAnchors{}, lastProber: map[string]string{}}
 }
 
 // Holders sets the function that reports whether a controller is reachable. A stream on an unreachable controller
 // counts as lost, because a dead controller cannot report that its streams ended. Call Holders before the first read.
 // By default every controller counts as reachable.
-func (f *Fleet) Holders(answers func(controller string) bool) { f.answers = answers }
+func (f *Fleet) Holders(answers func(controller string) bool) { f.reachable = answers }
 
-func (f *Fleet) holds(controller string) bool { return f.answers == nil || f.answers(controller) }
+func (f *Fleet) isReachable(controller string) bool {
+	return f.reachable == nil || f.reachable(controller)
+}
 
 // Regions sets the function that returns a controller's region. Call it before the first read. By default no region is
 // known.
@@ -95,7 +97,7 @@ func Propose(ctx context.Context, log state.Log, name, actor, reason string, c p
 	return log.Propose(ctx, state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason})
 }
 
-func (f *Fleet) id() (string, error) { return NewID(f.rand) }
+func (f *Fleet) newID() (string, error) { return NewID(f.rand) }
 
 // NewID returns 16 random bytes as 26 lower-case base32 characters.
 func NewID(random io.Reader) (string, error) {

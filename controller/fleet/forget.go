@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaForget is the alteration since which nodes and clusters can be forgotten. It changes no table.
+// schemaForget is the alteration that allows nodes and clusters to be forgotten. It changes no table.
 const schemaForget = 558
 
 // Forget deletes a removed node, or a cluster without nodes, from every list. Its certificates, moves and audit entries
@@ -24,23 +24,23 @@ func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 	return err
 }
 
-// ofNode and ofCluster list the tables that hold only the current state of a node or cluster. Their rows are selected
-// by the column "node" or "cluster".
+// nodeTables and clusterTables list the tables that hold only the current state of a node or cluster, in the column "node" or
+// "cluster".
 var (
-	ofNode = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen",
+	nodeTables = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen",
 		"clients_looked", "node_tokens", "join_requests", "pod_joins"}
 	// A cluster's rows are deleted only after all its nodes are forgotten.
-	ofCluster = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests", "pod_rules"}
+	clusterTables = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests", "pod_rules"}
 )
 
-func (g gated) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {
+func (g gatedHandlers) applyForget(a *state.Apply, c *clusterv1.Forget) (*clusterv1.Empty, error) {
 	if record.ScopeKind(c.Name) == "node" {
 		return &clusterv1.Empty{}, g.forgetNode(a, c.Name)
 	}
 	return &clusterv1.Empty{}, g.forgetCluster(a, c.Name)
 }
 
-func (g gated) forgetNode(a *state.Apply, name string) error {
+func (g gatedHandlers) forgetNode(a *state.Apply, name string) error {
 	n, err := record.ReadNode(a, name)
 	if err != nil {
 		return err
@@ -58,13 +58,13 @@ func (g gated) forgetNode(a *state.Apply, name string) error {
 			return err
 		}
 	}
-	if err := forget(a, ofNode, "node", name); err != nil {
+	if err := deleteRows(a, nodeTables, "node", name); err != nil {
 		return err
 	}
-	return drop(a, "nodes", name)
+	return deleteResource(a, "nodes", name)
 }
 
-func (g gated) forgetCluster(a *state.Apply, name string) error {
+func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	var nodes int
 	var trustDomain string
 	ok, err := state.Found(a.QueryRow(`SELECT trust_domain, (SELECT count(*) FROM nodes WHERE cluster = c.name) FROM clusters c WHERE name = ?`, name).
@@ -87,16 +87,16 @@ func (g gated) forgetCluster(a *state.Apply, name string) error {
 	if err := g.MayRaise(a, name, ""); err != nil {
 		return err
 	}
-	if err := forget(a, ofCluster, "cluster", name); err != nil {
+	if err := deleteRows(a, clusterTables, "cluster", name); err != nil {
 		return err
 	}
-	if err := forget(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
+	if err := deleteRows(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
 		return err
 	}
-	return drop(a, "clusters", name)
+	return deleteResource(a, "clusters", name)
 }
 
-func forget(a *state.Apply, tables []string, column, name string) error {
+func deleteRows(a *state.Apply, tables []string, column, name string) error {
 	for _, t := range tables {
 		if _, err := a.Exec("DELETE FROM "+t+" WHERE "+column+" = ?", name); err != nil {
 			return err
@@ -105,7 +105,7 @@ func forget(a *state.Apply, tables []string, column, name string) error {
 	return nil
 }
 
-func drop(a *state.Apply, table, name string) error {
+func deleteResource(a *state.Apply, table, name string) error {
 	if _, err := a.Exec("DELETE FROM "+table+" WHERE name = ?", name); err != nil {
 		return err
 	}

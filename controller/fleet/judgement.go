@@ -9,24 +9,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The health of a node is judged here and nowhere else: node lists, `csm why`, status, the doctor, monitoring checks and metrics all
-// show these conditions.
+// All checks of a node's health are in this file. Node lists, `csm why`, status, the doctor, monitoring checks and
+// metrics show the same conditions.
 
 const (
-	// awayFor is how long an agent may be without a stream. A restart or a switch to another controller takes less.
-	awayFor = 40 * time.Second
-	// lateFor and urgentFor are remaining lifetimes of a certificate. At lateFor, renewal has failed for weeks. At
-	// urgentFor, an operator must act today.
-	lateFor, urgentFor = 21 * 24 * time.Hour, 7 * 24 * time.Hour
+	// maxAgentAbsence is how long an agent may be without a stream. A restart or a switch to another controller takes less.
+	maxAgentAbsence = 40 * time.Second
+	// renewalLateAt and renewalUrgentAt are remaining lifetimes of a certificate. At renewalLateAt, renewal has failed for weeks. At
+	// renewalUrgentAt, an operator must act today.
+	renewalLateAt, renewalUrgentAt = 21 * 24 * time.Hour, 7 * 24 * time.Hour
 )
 
-// judgement finds one kind of problem. It is pure.
+// A judgement checks a node for one kind of problem. It is pure.
 type judgement func(n Node, now time.Time) []Condition
 
 var judgements = []judgement{judgeIdentity, judgeAgent, judgeMode, judgeStore, judgeLeaf, judgeObstacles, judgeFinding}
 
-// judge lists the problems of a node. A node that was removed on purpose has none.
-func judge(n Node, now time.Time) (out []Condition) {
+// judgeNode lists the problems of a node. A node that was removed on purpose has none.
+func judgeNode(n Node, now time.Time) (out []Condition) {
 	if n.State == record.Revoked {
 		return nil
 	}
@@ -36,13 +36,13 @@ func judge(n Node, now time.Time) (out []Condition) {
 	return out
 }
 
-// worstFirst sorts conditions by severity. The sort is stable.
-func worstFirst(cs []Condition) {
+// sortWorstFirst sorts conditions by severity. The sort is stable.
+func sortWorstFirst(cs []Condition) {
 	rank := map[string]int{"error": 0, "warning": 1, "info": 2}
 	slices.SortStableFunc(cs, func(a, b Condition) int { return rank[a.Severity] - rank[b.Severity] })
 }
 
-func (n Node) condition(kind, severity, remedy, format string, args ...any) Condition {
+func (n Node) newCondition(kind, severity, remedy, format string, args ...any) Condition {
 	return Condition{Type: kind, Severity: severity, Resource: n.Name, Message: fmt.Sprintf(format, args...), Remedy: remedy}
 }
 
@@ -50,7 +50,7 @@ func judgeIdentity(n Node, _ time.Time) []Condition {
 	if n.State != record.Suspended {
 		return nil
 	}
-	return []Condition{n.condition("agent-suspended", "error",
+	return []Condition{n.newCondition("agent-suspended", "error",
 		"`csm node get "+resource.Short(n.Name)+"` shows why; then `csm node resume "+resource.Short(n.Name)+"`",
 		"the agent is suspended: %s", n.StateReason)}
 }
@@ -63,10 +63,10 @@ func judgeAgent(n Node, now time.Time) []Condition {
 	if since.IsZero() {
 		since = n.Agent.Joined
 	}
-	if now.Sub(since) < awayFor {
+	if now.Sub(since) < maxAgentAbsence {
 		return nil
 	}
-	c := n.condition("agent-away", "warning",
+	c := n.newCondition("agent-away", "warning",
 		"run `csm-agent doctor` on the node: it names a stopped service, a wrong address, port or pin in agent.yaml, and a clock that is off",
 		"no controller hears the agent since %s; its certificates are not renewed", since.UTC().Format(time.RFC3339))
 	c.Since = since
@@ -76,7 +76,7 @@ func judgeAgent(n Node, now time.Time) []Condition {
 // judgeMode reports a node that is held, or that has a CSM certificate which its agent no longer renews.
 func judgeMode(n Node, _ time.Time) []Condition {
 	if n.Agent.Hold != "" {
-		return []Condition{n.condition("held", "warning", "run `csm-agent release` on the node when the agent may act again",
+		return []Condition{n.newCondition("held", "warning", "run `csm-agent release` on the node when the agent may act again",
 			"a HOLD file stops the agent: %s", n.Agent.Hold)}
 	}
 	if n.State != record.Active || n.Agent.Mode == "" || n.Agent.Mode == "manage" {
@@ -84,7 +84,7 @@ func judgeMode(n Node, _ time.Time) []Condition {
 	}
 	for _, s := range n.Stores {
 		if s.Installed > 0 && s.Wanted != "" {
-			return []Condition{n.condition("not-managed", "warning",
+			return []Condition{n.newCondition("not-managed", "warning",
 				"set `mode: manage` in the node's agent.yaml and restart csm-agent, or remove the node with `csm node remove "+
 					resource.Short(n.Name)+"`",
 				"CSM installed the certificate of store %s, but the agent is in mode %s and does not renew it",
@@ -99,18 +99,18 @@ func judgeStore(n Node, _ time.Time) (out []Condition) {
 		store := resource.Last(s.Name)
 		switch detail, rolledBack := n.rolledBack(s); {
 		case s.State == "failed":
-			out = append(out, n.condition("store-failed", "error", "run `csm-agent doctor` on the node, then `csm node renew "+
+			out = append(out, n.newCondition("store-failed", "error", "run `csm-agent doctor` on the node, then `csm node renew "+
 				resource.Short(n.Name)+"`", "the agent could neither install nor restore store %s: %s", store, s.Detail))
 		case s.State == "contested":
-			out = append(out, n.condition("store-contested", "error",
+			out = append(out, n.newCondition("store-contested", "error",
 				"stop the other tool, then run `csm-agent release` on the node", "another tool writes store %s: %s", store, s.Detail))
 		case rolledBack:
-			out = append(out, n.condition("store-rolled-back", "warning",
+			out = append(out, n.newCondition("store-rolled-back", "warning",
 				"`csm why "+resource.Short(n.Name)+"` shows the cause and what follows",
 				"the last install of store %s was rolled back: %s", store, detail))
 		}
 		if s.Revoked {
-			out = append(out, n.condition("leaf-revoked", "error", "`csm node renew "+resource.Short(n.Name)+"` replaces it",
+			out = append(out, n.newCondition("leaf-revoked", "error", "`csm node renew "+resource.Short(n.Name)+"` replaces it",
 				"store %s still holds a certificate that was revoked", store))
 		}
 	}
@@ -124,17 +124,17 @@ func judgeLeaf(n Node, now time.Time) (out []Condition) {
 	}
 	for _, s := range n.Stores {
 		left := s.NotAfter.Sub(now)
-		if s.NotAfter.IsZero() || left > lateFor {
+		if s.NotAfter.IsZero() || left > renewalLateAt {
 			continue
 		}
 		severity, message := "warning", "the certificate of store %s expires at %s and was not renewed in time"
-		if left <= urgentFor {
+		if left <= renewalUrgentAt {
 			severity = "error"
 		}
 		if left <= 0 {
 			message = "the certificate of store %s expired at %s: do NOT restart Cassandra on this node"
 		}
-		out = append(out, n.condition("leaf-expires", severity,
+		out = append(out, n.newCondition("leaf-expires", severity,
 			"`csm why "+resource.Short(n.Name)+"` says why; `csm node renew "+resource.Short(n.Name)+"` tries now", message,
 			resource.Last(s.Name), s.NotAfter.UTC().Format(time.RFC3339)))
 	}

@@ -55,7 +55,7 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 		n := wellNode()
 		c.change(&n)
 		var got []string
-		for _, x := range judge(n, judged) {
+		for _, x := range judgeNode(n, judged) {
 			got = append(got, x.Severity+" "+x.Type)
 			if x.Remedy == "" || x.Resource != n.Name {
 				t.Errorf("%s: %+v", name, x)

@@ -12,16 +12,16 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Module returns the tables and commands of this package (migrations 500 to 559, 1110 and 1350). asked are the gates of higher
-// packages that take part in moves.
+// Module returns the tables and commands of this package (migrations 500 to 559, 1110 and 1350). Higher packages pass
+// their gates in asked to take part in moves.
 func Module(asked ...move.Gates) state.Module {
-	g := gated{move.AllGates(asked)}
+	g := gatedHandlers{move.AllGates(asked)}
 	return state.Module{
 		Name: "fleet",
 		Migrations: []state.Migration{
 			{Number: 500, SQL: schema},
 			{Number: 510, SQL: trust.JoinSchema},
-			{Number: 511, SQL: tokenAges, Opens: "indexes for fleets with thousands of join tokens"},
+			{Number: 511, SQL: tokenAgeIndexes, Opens: "indexes for fleets with thousands of join tokens"},
 			{Number: 530, SQL: ring.ViewsSchema},
 			{Number: 531, SQL: freezeSchema},
 			{Number: 532, SQL: removal.Schema},
@@ -251,8 +251,8 @@ CREATE TABLE fleet_alarms (
 ) STRICT;
 `
 
-// tokenAges adds indexes, so that each new token can delete a few old ones without a table scan.
-const tokenAges = `
+// tokenAgeIndexes adds indexes, so that each new token can delete a few old ones without a table scan.
+const tokenAgeIndexes = `
 CREATE INDEX node_tokens_expiry ON node_tokens (expires_ms, name);
 CREATE INDEX node_token_uses_time ON node_token_uses (used_ms);
 `
@@ -272,5 +272,5 @@ CREATE TABLE freeze_alarms (
 ) STRICT, WITHOUT ROWID;
 `
 
-// gated holds the handlers that ask the gates before they change a node.
-type gated struct{ move.AllGates }
+// gatedHandlers holds the handlers that check the gates before they change a node.
+type gatedHandlers struct{ move.AllGates }

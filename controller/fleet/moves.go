@@ -38,7 +38,7 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 	if r.GetRequestId() == "" {
 		return "", time.Time{}, fault.New(fault.Invalid, "no-request-id", "a claim needs a request id")
 	}
-	id, err := f.id()
+	id, err := f.newID()
 	if err != nil {
 		return "", time.Time{}, err
 	}

@@ -14,36 +14,36 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/region"
 )
 
-// nodeReading fills in the nodes of one read transaction. It reads once what they have in common.
-type nodeReading struct {
-	f        *Fleet
-	q        state.Querier
-	now      time.Time
-	freezes  freeze.List
-	lives    map[string]trust.Lifecycle
-	pushed   map[string]map[string]bool // by cluster, then by node
-	blockers move.Blockers
+// A nodeLoader fills in the nodes of one read transaction. It caches the data that they share.
+type nodeLoader struct {
+	f          *Fleet
+	q          state.Querier
+	now        time.Time
+	freezes    freeze.List
+	lifecycles map[string]trust.Lifecycle
+	pushed     map[string]map[string]bool // by cluster, then by node
+	blockers   move.Blockers
 }
 
-func newNodeReading(ctx context.Context, q state.Querier, now time.Time) (r *nodeReading, err error) {
-	r = &nodeReading{q: q, now: now, lives: map[string]trust.Lifecycle{}, pushed: map[string]map[string]bool{},
+func newNodeLoader(ctx context.Context, q state.Querier, now time.Time) (r *nodeLoader, err error) {
+	r = &nodeLoader{q: q, now: now, lifecycles: map[string]trust.Lifecycle{}, pushed: map[string]map[string]bool{},
 		blockers: move.Blockers{}}
 	r.freezes, err = freeze.ListAt(ctx, q, r.now)
 	return r, err
 }
 
-// load adds the data that comes only from the state: stores, freeze, newest move and the cluster's lifecycle.
-func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
+// addStoredState adds the data that comes only from the state: stores, freeze, newest move and the cluster's lifecycle.
+func (r *nodeLoader) addStoredState(ctx context.Context, n *Node) (err error) {
 	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
 		return err
 	}
 	n.Frozen = r.freezes.On(n.Name)
 	var known bool
-	if n.lifecycle, known = r.lives[n.Cluster]; !known {
+	if n.lifecycle, known = r.lifecycles[n.Cluster]; !known {
 		if n.lifecycle, err = trust.LifecycleOf(ctx, r.q, n.Cluster); err != nil {
 			return err
 		}
-		r.lives[n.Cluster] = n.lifecycle
+		r.lifecycles[n.Cluster] = n.lifecycle
 		if r.pushed[n.Cluster], err = record.PushedNodes(ctx, r.q, n.Cluster); err != nil {
 			return err
 		}
@@ -65,30 +65,30 @@ func (r *nodeReading) load(ctx context.Context, n *Node) (err error) {
 	return err
 }
 
-// assess adds a node's conditions and the data that they are based on.
-func (r *nodeReading) assess(ctx context.Context, n *Node) (err error) {
-	if n.Agent.Connected && !r.f.holds(n.Agent.Controller) {
+// addConditions adds a node's conditions and the data that they are based on.
+func (r *nodeLoader) addConditions(ctx context.Context, n *Node) (err error) {
+	if n.Agent.Connected && !r.f.isReachable(n.Agent.Controller) {
 		n.Agent.Connected, n.Agent.orphaned = false, true
 	}
-	if err := r.load(ctx, n); err != nil {
+	if err := r.addStoredState(ctx, n); err != nil {
 		return err
 	}
 	if err := r.f.markRevoked(ctx, r.q, n.Stores); err != nil {
 		return err
 	}
-	if n.Conditions, err = conditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
+	if n.Conditions, err = readConditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
 		return err
 	}
 	if n.lifecycle.Released == 0 { // a released cluster has no problems to report
-		n.Conditions = append(n.Conditions, judge(*n, r.now)...)
+		n.Conditions = append(n.Conditions, judgeNode(*n, r.now)...)
 	}
-	worstFirst(n.Conditions)
+	sortWorstFirst(n.Conditions)
 	return nil
 }
 
-// complete adds everything that the API shows for a node.
-func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
-	if err := r.assess(ctx, n); err != nil {
+// addDetails adds everything that the API shows for a node.
+func (r *nodeLoader) addDetails(ctx context.Context, n *Node) (err error) {
+	if err := r.addConditions(ctx, n); err != nil {
 		return err
 	}
 	if n.Agent.Connected && n.Agent.chooses && r.f.regions != nil {
@@ -107,9 +107,9 @@ func (r *nodeReading) complete(ctx context.Context, n *Node) (err error) {
 	if err != nil {
 		return err
 	}
-	if all := obstacles(*n); len(all) > 0 {
+	if all := listObstacles(*n); len(all) > 0 {
 		n.Obstacle = &all[0]
 	}
-	n.Why = why(*n, b, r.now)
+	n.Why = explainNode(*n, b, r.now)
 	return nil
 }

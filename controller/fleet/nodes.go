@@ -63,7 +63,7 @@ func (f *Fleet) RequestRenewal(ctx context.Context, node, store, reason, actor s
 	return r.Generation, nil
 }
 
-func (g gated) applyRequestRenewal(a *state.Apply, c *clusterv1.RequestRenewal) (*clusterv1.RequestRenewalReply, error) {
+func (g gatedHandlers) applyRequestRenewal(a *state.Apply, c *clusterv1.RequestRenewal) (*clusterv1.RequestRenewalReply, error) {
 	n, err := record.ReadNode(a, c.Node)
 	if err != nil {
 		return nil, err

@@ -26,13 +26,13 @@ func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.R
 	cmd := &clusterv1.AskProofs{Uid: c.UID, Incarnation: c.Incarnation, Claim: r.Claim, Store: r.Store, Ports: r.Ports,
 		LeafSha256: r.LeafSha256, TtlMs: move.ProofTTL.Milliseconds()}
 	for range r.Ports {
-		id, err := f.id()
+		id, err := f.newID()
 		if err != nil {
 			return nil, "", err
 		}
 		cmd.Tasks = append(cmd.Tasks, id)
 	}
-	if cmd.Present, err = f.probers(ctx, c.Node, c.Cluster, present); err != nil {
+	if cmd.Present, err = f.proberCandidates(ctx, c.Node, c.Cluster, present); err != nil {
 		return nil, "", err
 	}
 	out, err := state.ReplyAs[*clusterv1.AskProofsReply](f.propose(ctx, c.Node, record.AgentActor(c.UID, c.Incarnation), "", cmd))
@@ -42,9 +42,9 @@ func (f *Fleet) RequestProofs(ctx context.Context, c record.Caller, r *agentv1.R
 	return out.Tasks, out.Prober, nil
 }
 
-// probers returns the connected neighbours among which Apply chooses. In a large ring each call continues after the
-// previous one's last name, so that the nodes take turns and a repeated request gets other candidates.
-func (f *Fleet) probers(ctx context.Context, node, cluster string, present move.Present) (out []string, err error) {
+// proberCandidates returns the connected neighbours from which Apply chooses a prober. In a large ring each call continues where
+// the previous one stopped. So the nodes take turns, and a repeated request gets other candidates.
+func (f *Fleet) proberCandidates(ctx context.Context, node, cluster string, present move.Present) (out []string, err error) {
 	f.mu.Lock()
 	after := f.lastProber[cluster]
 	f.mu.Unlock()
@@ -64,7 +64,7 @@ func (f *Fleet) probers(ctx context.Context, node, cluster string, present move.
 	return out, err
 }
 
-// appendProbers appends the connected neighbours named after after and up to last, until there are MaxPresent.
+// appendProbers appends the connected neighbours with names in (after, last], until out has move.MaxPresent entries.
 func appendProbers(ctx context.Context, q state.Querier, out []string, node, after, last string, present move.Present) ([]string, error) {
 	if len(out) == move.MaxPresent || last == "" {
 		return out, nil

@@ -32,7 +32,7 @@ func hasCluster(ctx context.Context, q state.Querier, name string) (held bool, e
 // GetCluster reads one cluster.
 func (f *Fleet) GetCluster(ctx context.Context, name string) (Cluster, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Cluster, error) {
-		cs, err := f.clusters(ctx, q, `c.name = ?`, 1, name)
+		cs, err := f.readClusters(ctx, q, `c.name = ?`, 1, name)
 		if err != nil {
 			return Cluster{}, err
 		}
@@ -46,7 +46,7 @@ func (f *Fleet) GetCluster(ctx context.Context, name string) (Cluster, error) {
 // ListClusters reads the clusters of a tenant ("-" for all), by name. next is empty at the end.
 func (f *Fleet) ListClusters(ctx context.Context, tenant string, p Page) (list []Cluster, next string, err error) {
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Cluster, error) {
-		return f.clusters(ctx, q, `c.name > ? AND (? = '-' OR substr(c.name, 1, length(?)) = ?)`, p.size()+1, p.Token,
+		return f.readClusters(ctx, q, `c.name > ? AND (? = '-' OR substr(c.name, 1, length(?)) = ?)`, p.size()+1, p.Token,
 			tenant, resource.Tenant(tenant)+"/", resource.Tenant(tenant)+"/")
 	})
 	if len(list) > p.size() {
@@ -56,7 +56,7 @@ func (f *Fleet) ListClusters(ctx context.Context, tenant string, p Page) (list [
 	return list, next, err
 }
 
-func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, limit int, args ...any) ([]Cluster, error) {
+func (f *Fleet) readClusters(ctx context.Context, q state.Querier, where string, limit int, args ...any) ([]Cluster, error) {
 	list, err := state.Collect(ctx, q, func(r state.Scanner) (c Cluster, err error) {
 		var created, updated int64
 		err = r.Scan(&c.Name, &c.UID, &c.CassandraName, &c.Authority, &c.Region, &c.TrustDomain, &c.BundleVersion, &created,
@@ -72,19 +72,19 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 		if err != nil {
 			break
 		}
-		if c.Pushed, err = idlePushed(ctx, q, c.Name); err != nil {
+		if c.Pushed, err = countIdlePushed(ctx, q, c.Name); err != nil {
 			return nil, err
 		}
-		if c.Connected, err = f.connected(ctx, q, c.Name); err != nil {
+		if c.Connected, err = f.countConnected(ctx, q, c.Name); err != nil {
 			break
 		}
 		if c.Frozen, err = freeze.Lookup(ctx, q, c.Name, now); err != nil {
 			break
 		}
-		if err = c.live(ctx, q); err != nil {
+		if err = c.readLifecycle(ctx, q); err != nil {
 			break
 		}
-		if c.Conditions, err = conditions(ctx, q, c.Name, c.Frozen, f.clock.Now()); err != nil {
+		if c.Conditions, err = readConditions(ctx, q, c.Name, c.Frozen, f.clock.Now()); err != nil {
 			break
 		}
 		if c.Moving, err = state.Collect(ctx, q, state.Text,
@@ -98,8 +98,8 @@ func (f *Fleet) clusters(ctx context.Context, q state.Querier, where string, lim
 	return list, err
 }
 
-// idlePushed counts the nodes of a cluster that are between two pushes.
-func idlePushed(ctx context.Context, q state.Querier, cluster string) (n int, err error) {
+// countIdlePushed counts the nodes of a cluster that are between two pushes.
+func countIdlePushed(ctx context.Context, q state.Querier, cluster string) (n int, err error) {
 	if in, err := state.InForce(ctx, q, record.PushSchema); !in {
 		return 0, err
 	}
@@ -109,8 +109,8 @@ func idlePushed(ctx context.Context, q state.Querier, cluster string) (n int, er
 	return n, err
 }
 
-// connected counts the nodes of a cluster that have a stream to a reachable controller.
-func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) (int, error) {
+// countConnected counts the nodes of a cluster that have a stream to a reachable controller.
+func (f *Fleet) countConnected(ctx context.Context, q state.Querier, cluster string) (int, error) {
 	type held struct {
 		controller string
 		streams    int
@@ -122,7 +122,7 @@ func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) 
 		cluster+"/", cluster+"0") // only the agent of a node's current incarnation can be connected
 	sum := 0
 	for _, h := range all {
-		if f.holds(h.controller) {
+		if f.isReachable(h.controller) {
 			sum += h.streams
 		}
 	}
@@ -132,7 +132,7 @@ func (f *Fleet) connected(ctx context.Context, q state.Querier, cluster string) 
 // GetNode reads one node with its stores, its open claim and an explanation of its state.
 func (f *Fleet) GetNode(ctx context.Context, name string) (Node, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Node, error) {
-		ns, err := f.nodes(ctx, q, (*nodeReading).complete, `n.name = ?`, 1, name)
+		ns, err := f.readNodes(ctx, q, (*nodeLoader).addDetails, `n.name = ?`, 1, name)
 		if err != nil {
 			return Node{}, err
 		}
@@ -155,7 +155,7 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 		}
 	}
 	list, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
-		return f.nodes(ctx, q, (*nodeReading).complete, where+` AND n.name > ?2`, p.size()+1, arg, p.Token)
+		return f.readNodes(ctx, q, (*nodeLoader).addDetails, where+` AND n.name > ?2`, p.size()+1, arg, p.Token)
 	})
 	if len(list) > p.size() {
 		list = list[:p.size()]
@@ -164,13 +164,13 @@ func (f *Fleet) ListNodes(ctx context.Context, cluster string, p Page) (list []N
 	return list, next, err
 }
 
-func (f *Fleet) nodes(ctx context.Context, q state.Querier, fill func(*nodeReading, context.Context, *Node) error,
+func (f *Fleet) readNodes(ctx context.Context, q state.Querier, fill func(*nodeLoader, context.Context, *Node) error,
 	where string, limit int, args ...any) ([]Node, error) {
 	list, err := state.Collect(ctx, q, scanNodeView, nodeViewColumns+` WHERE `+where+` ORDER BY n.name LIMIT `+strconv.Itoa(limit), args...)
 	if err != nil {
 		return nil, err
 	}
-	r, err := newNodeReading(ctx, q, f.clock.Now())
+	r, err := newNodeLoader(ctx, q, f.clock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -359,7 +359,7 @@ func (f *Fleet) Alarms(ctx context.Context, limit int) ([]Alarm, error) {
 	})
 }
 
-// size is the number of rows to ask for.
+// size returns the page size, with its default and limit applied.
 func (p Page) size() int {
 	switch {
 	case p.Size <= 0:

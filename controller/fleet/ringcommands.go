@@ -16,14 +16,14 @@ import (
 // Health returns the health of a cluster's ring from this controller's state.
 func (f *Fleet) Health(ctx context.Context, cluster string) (ring.RingHealth, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ring.RingHealth, error) {
-		if err := clusterIs(ctx, q, cluster); err != nil {
+		if err := requireCluster(ctx, q, cluster); err != nil {
 			return ring.RingHealth{}, err
 		}
 		return ring.Health(ctx, q, cluster)
 	})
 }
 
-func clusterIs(ctx context.Context, q state.Querier, cluster string) error {
+func requireCluster(ctx context.Context, q state.Querier, cluster string) error {
 	held, err := hasCluster(ctx, q, cluster)
 	if err == nil && !held {
 		err = record.NoCluster(cluster)
@@ -34,15 +34,15 @@ func clusterIs(ctx context.Context, q state.Querier, cluster string) error {
 // Clients returns the clients seen in a cluster from this controller's state.
 func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ring.SeenClients, error) {
-		if err := clusterIs(ctx, q, cluster); err != nil {
+		if err := requireCluster(ctx, q, cluster); err != nil {
 			return ring.SeenClients{}, err
 		}
 		return ring.Clients(ctx, q, cluster)
 	})
 }
 
-// AskHealth asks every agent of a cluster to check its ring now. Answers to this request, or to a later one, carry at
-// least the returned number.
+// AskHealth asks every agent of a cluster to check its ring now, and returns the request's number. Answers to this
+// request or a later one carry at least that number.
 func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	if err := record.ScopeExists(a, cluster); err != nil {
 		return 0, err
@@ -52,7 +52,7 @@ func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	return look, err
 }
 
-// AskHealth proposes a command that runs the function AskHealth.
+// AskHealth calls the function AskHealth through the replicated log.
 func (f *Fleet) AskHealth(ctx context.Context, cluster, actor string) (look uint64, err error) {
 	r, err := state.ReplyAs[*clusterv1.AskedHealth](f.propose(ctx, cluster, actor, "", &clusterv1.AskHealth{Cluster: cluster}))
 	return r.GetLook(), err

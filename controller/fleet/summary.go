@@ -8,13 +8,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Trouble counts the nodes of a cluster with one condition.
+// Trouble counts the nodes of a cluster that share a condition.
 type Trouble struct {
 	Cluster  string `json:"cluster"`
 	Type     string `json:"type" doc:"type of the nodes' condition"`
 	Severity string `json:"severity" enum:"error,warning,info"`
 	Nodes    int    `json:"nodes" doc:"how many nodes have it"`
-	// First is the condition of the first such node by name.
+	// First is the condition of the node whose name sorts first.
 	First Condition `json:"first" doc:"the condition of the first node by name"`
 }
 

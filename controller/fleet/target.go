@@ -23,9 +23,9 @@ import (
 // TemplateNode is the template of a node's certificate.
 const TemplateNode = "node"
 
-// targetsAtOnce is half of the state's readers. A freeze wakes thousands of streams at once. They queue here, so that
-// other reads do not time out behind them.
-const targetsAtOnce = 4
+// maxTargetReads limits concurrent reads of targets to half of the state's readers. A freeze wakes thousands of streams
+// at once, and other reads must not time out behind them.
+const maxTargetReads = 4
 
 // Target reads the desired state of a node. recheck is when the target changes without a command (a freeze ends), or
 // zero. Callers must not modify the anchors, which all targets of a cluster share.
@@ -55,7 +55,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Generation, err = targetGeneration(ctx, q, node); err != nil {
 			return nil, err
 		}
-		if t.Anchors, err = f.bundle(ctx, q, t.TrustDomain, t.BundleVersion); err != nil {
+		if t.Anchors, err = f.anchorsAt(ctx, q, t.TrustDomain, t.BundleVersion); err != nil {
 			return nil, err
 		}
 		if t.Withdrawn, err = trust.Withdrawn(ctx, q, t.TrustDomain); err != nil {
@@ -89,13 +89,14 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
-		return t, lived(ctx, q, cluster, t)
+		return t, setLifecycleFields(ctx, q, cluster, t)
 	})
 	return t, recheck, err
 }
 
-// lived adds to a target whether the cluster was released, and which stores may change only their trust.
-func lived(ctx context.Context, q state.Querier, cluster string, t *agentv1.Target) error {
+// setLifecycleFields sets Target.Released from the cluster's lifecycle. In an onboarded cluster it also sets TrustOnly on each store
+// that holds another CA's leaf.
+func setLifecycleFields(ctx context.Context, q state.Querier, cluster string, t *agentv1.Target) error {
 	l, err := trust.LifecycleOf(ctx, q, cluster)
 	if err != nil {
 		return err
@@ -140,8 +141,8 @@ func targetGeneration(ctx context.Context, q state.Querier, node string) (g uint
 	return g, err
 }
 
-// bundle returns the anchors of a trust domain. It reads them once per version.
-func (f *Fleet) bundle(ctx context.Context, q state.Querier, trustDomain string, version uint64) ([][]byte, error) {
+// anchorsAt returns the anchors of a trust domain. It reads them once per version.
+func (f *Fleet) anchorsAt(ctx context.Context, q state.Querier, trustDomain string, version uint64) ([][]byte, error) {
 	f.mu.Lock()
 	b, ok := f.bundles[trustDomain]
 	f.mu.Unlock()
@@ -153,14 +154,14 @@ func (f *Fleet) bundle(ctx context.Context, q state.Querier, trustDomain string,
 		return nil, err
 	}
 	f.mu.Lock()
-	f.bundles[trustDomain] = bundle{version, anchors}
+	f.bundles[trustDomain] = cachedAnchors{version, anchors}
 	f.mu.Unlock()
 	return anchors, nil
 }
 
-// aheadFor is how long a refused agent stays in NodesAhead. An agent retries each controller every few seconds, so a
-// longer silence means that another controller accepted it or that it was stopped.
-const aheadFor = 3 * time.Minute
+// aheadTTL is how long a refused agent stays in NodesAhead. An agent retries each controller every few seconds, so
+// after this time it was either accepted elsewhere or stopped.
+const aheadTTL = 3 * time.Minute
 
 // aheadNodes records when each node's agent last presented a generation that this state never had. It is not
 // replicated, because these agents contact every controller.
@@ -192,11 +193,11 @@ func (f *Fleet) IsAhead(ctx context.Context, node string, highest uint64) (bool,
 	return true, nil
 }
 
-// NodesAhead lists, sorted, the nodes that IsAhead has recently found.
+// NodesAhead returns the sorted names of the nodes for which IsAhead recently returned true.
 func (f *Fleet) NodesAhead() []string {
 	f.ahead.mu.Lock()
 	defer f.ahead.mu.Unlock()
 	now := f.clock.Now()
-	maps.DeleteFunc(f.ahead.seen, func(_ string, at time.Time) bool { return now.Sub(at) > aheadFor })
+	maps.DeleteFunc(f.ahead.seen, func(_ string, at time.Time) bool { return now.Sub(at) > aheadTTL })
 	return slices.Sorted(maps.Keys(f.ahead.seen))
 }

@@ -91,11 +91,11 @@ func (f *Fleet) anchorsOf(ctx context.Context, q state.Querier, trustDomain stri
 	if err != nil {
 		return nil, err
 	}
-	other, err := f.external(ctx, q, `trust_domain = ?`, trustDomain)
+	other, err := f.externalAnchors(ctx, q, `trust_domain = ?`, trustDomain)
 	return append(own, other...), err
 }
 
-func (f *Fleet) external(ctx context.Context, q state.Querier, where string, args ...any) ([]trust.Anchor, error) {
+func (f *Fleet) externalAnchors(ctx context.Context, q state.Querier, where string, args ...any) ([]trust.Anchor, error) {
 	now := f.clock.Now()
 	return state.Collect(ctx, q, func(r state.Scanner) (trust.Anchor, error) {
 		a := trust.Anchor{Kind: "external", State: "active"}
@@ -137,7 +137,7 @@ func (f *Fleet) GetAnchor(ctx context.Context, name string) (trust.Anchor, error
 // JoinAnchors returns the external anchors with which an agent may join a cluster, given by full name or ID.
 func (f *Fleet) JoinAnchors(ctx context.Context, cluster string) ([]trust.Anchor, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]trust.Anchor, error) {
-		return f.external(ctx, q, `cluster = ?1 OR substr(cluster, -length(?2)) = ?2`, cluster, "/clusters/"+cluster)
+		return f.externalAnchors(ctx, q, `cluster = ?1 OR substr(cluster, -length(?2)) = ?2`, cluster, "/clusters/"+cluster)
 	})
 }
 
@@ -161,8 +161,8 @@ func (f *Fleet) Release(ctx context.Context, cluster, reason, actor string) erro
 	return err
 }
 
-// live fills in Onboarded and Released.
-func (c *Cluster) live(ctx context.Context, q state.Querier) error {
+// readLifecycle fills in c.Onboarded and c.Released.
+func (c *Cluster) readLifecycle(ctx context.Context, q state.Querier) error {
 	l, err := trust.LifecycleOf(ctx, q, c.Name)
 	if err != nil {
 		return err

@@ -74,7 +74,7 @@ type Node struct {
 	Revision   uint64    `json:"revision"`
 
 	lifecycle trust.Lifecycle
-	// last is the newest move, if it ended without success. failures counts against that store's failure budget.
+	// last is the newest move, if it ended without success. failures is the number of recent failed moves of its store.
 	last     *Move
 	failures int
 }
@@ -90,7 +90,8 @@ type AgentView struct {
 	Connected  bool   `json:"connected" doc:"its stream is open, and the controller that holds it answers"`
 	Pushed     bool   `json:"pushed,omitempty" doc:"the controllers start it over SSH, and only while there is work"`
 	Controller string `json:"controller,omitempty" doc:"controller that holds, or last held, its stream"`
-	// Region is the agent's region and RegionSource its origin. WhyController relates both to the controller's region.
+	// Region is the agent's region, and RegionSource says how the agent determined it. WhyController explains the agent's
+	// choice of controller.
 	Region        string    `json:"region,omitempty" doc:"region whose controllers it prefers"`
 	RegionSource  string    `json:"regionSource,omitempty" doc:"how it knows its region: config (agent.yaml), datacenter, nearest"`
 	WhyController string    `json:"whyController,omitempty" doc:"why it uses this controller"`
@@ -156,7 +157,7 @@ type Store struct {
 
 	foreign  bool     // the files hold no leaf that CSM issued for this store
 	rotating bool     // a rotation has named the authority of its next leaf
-	planned  bool     // a rollout asked for its newest generation, and decides whether a failed move is retried
+	planned  bool     // a rollout requested the newest generation, and decides whether to retry a failed move
 	required []string // addresses without which the agent refuses a certificate
 }
 

@@ -17,20 +17,20 @@ import (
 const (
 	// verdictPage is how many nodes are judged in one read transaction, and changesPage how many changes are read.
 	verdictPage, changesPage = 500, 10_000
-	// Each call also renews up to oldVerdicts that are older than verdictFor, in case a change left no trace in the feed.
-	verdictFor, oldVerdicts = 10 * time.Minute, 50
+	// Each call also refreshes up to maxOldVerdicts verdicts older than verdictMaxAge, in case the feed missed a change.
+	verdictMaxAge, maxOldVerdicts = 10 * time.Minute, 50
 )
 
 // verdicts caches the conditions of every node, because judging a large fleet takes seconds. A node is judged again
-// when the change feed names it, when its controller is lost or back, or when one of its deadlines has passed.
+// when the change feed names it, when its controller becomes unreachable or reachable, or when a deadline passes.
 type verdicts struct {
 	mu     sync.Mutex
 	byNode map[string]*verdict
-	// revision is the state that byNode is at least as new as.
+	// byNode includes all changes up to this revision of the state.
 	revision uint64
 }
 
-// verdict is the judgement of one node, and what can outdate it apart from its own rows.
+// A verdict holds the conditions of one node. It also holds the inputs that can change without a change to the node's rows.
 type verdict struct {
 	conditions []Condition
 	version    string
@@ -38,7 +38,7 @@ type verdict struct {
 	controller string
 	orphaned   bool
 	leaves     []string
-	// deadline is the first time at which the conditions may differ without a command, or zero.
+	// made is when the node was judged. deadline is when the conditions can next change without a command, or zero.
 	made, deadline time.Time
 }
 
@@ -47,13 +47,14 @@ func verdictOf(n Node, now time.Time) *verdict {
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
 	}
-	deadlines := []time.Time{n.Agent.Transition.Add(awayFor), n.Agent.Joined.Add(awayFor)}
+	deadlines := []time.Time{n.Agent.Transition.Add(maxAgentAbsence), n.Agent.Joined.Add(maxAgentAbsence)}
 	if n.Agent.Connected {
 		deadlines = nil
 	}
 	for _, s := range n.Stores {
 		v.leaves = append(v.leaves, s.Leaf)
-		deadlines = append(deadlines, s.NotAfter.Add(-lateFor), s.NotAfter.Add(-urgentFor), s.NotAfter.Add(-24*time.Hour), s.NotAfter)
+		deadlines = append(deadlines, s.NotAfter.Add(-renewalLateAt), s.NotAfter.Add(-renewalUrgentAt), s.NotAfter.Add(-24*time.Hour),
+			s.NotAfter)
 	}
 	if n.Claim != nil {
 		deadlines = append(deadlines, n.Claim.Expires)
@@ -61,7 +62,7 @@ func verdictOf(n Node, now time.Time) *verdict {
 	if n.Frozen != nil {
 		deadlines = append(deadlines, n.Frozen.Until)
 	}
-	if n.failures > 0 { // they stop counting after a day
+	if n.failures > 0 { // failures stop counting after a day
 		deadlines = append(deadlines, now.Add(time.Minute))
 	}
 	if deadlines = slices.DeleteFunc(deadlines, now.After); len(deadlines) > 0 {
@@ -89,7 +90,7 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 	if err != nil {
 		return err
 	}
-	nodes, err := f.outdated(ctx, changed)
+	nodes, err := f.outdatedNodes(ctx, changed)
 	if err != nil {
 		return err
 	}
@@ -105,7 +106,7 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 	return nil
 }
 
-// changedNames is what the change feed names.
+// changedNames holds the resources that appear in the change feed.
 type changedNames struct {
 	// scopes are the system, tenants, clusters and trust domains. leaves are fingerprints of certificates.
 	nodes, scopes, leaves map[string]bool
@@ -124,14 +125,15 @@ func (c changedNames) add(change state.Change) {
 		if change.Verb != state.Created {
 			c.leaves[resource.Last(name)] = true
 		}
-	case resource.Segment(name, "rotations") != "": // it names the authority of every store
+	case resource.Segment(name, "rotations") != "": // a rotation sets the authority of every store
 		c.scopes[resource.Parent(name)] = true
 	case resource.Segment(name, "clusters") == resource.Last(name), name == resource.Tenant(resource.Last(name)):
 		c.scopes[name] = true
 	}
 }
 
-// changedSince reads the changes after the revision of the verdicts. If some are unknown, it names the whole system.
+// changedSince reads the changes between the verdicts' revision and the given one. If the feed lacks some of them, it
+// drops all verdicts and marks the whole system as changed.
 func (f *Fleet) changedSince(ctx context.Context, revision uint64) (changedNames, error) {
 	c := changedNames{map[string]bool{}, map[string]bool{}, map[string]bool{}}
 	feed, ok := f.read.(changeFeed)
@@ -156,18 +158,18 @@ func (f *Fleet) changedSince(ctx context.Context, revision uint64) (changedNames
 	return c, nil
 }
 
-// outdated returns the nodes to judge again, sorted. Some may no longer exist.
-func (f *Fleet) outdated(ctx context.Context, c changedNames) ([]string, error) {
+// outdatedNodes returns the nodes to judge again, sorted. Some may no longer exist.
+func (f *Fleet) outdatedNodes(ctx context.Context, c changedNames) ([]string, error) {
 	now, old, lost := f.clock.Now(), 0, map[string]bool{"": false}
 	for node, v := range f.verdicts.byNode {
 		if _, known := lost[v.controller]; !known {
-			lost[v.controller] = !f.holds(v.controller)
+			lost[v.controller] = !f.isReachable(v.controller)
 		}
 		switch {
 		case lost[v.controller] != v.orphaned, !v.deadline.IsZero() && !now.Before(v.deadline), now.Before(v.made),
 			slices.ContainsFunc(v.leaves, func(leaf string) bool { return c.leaves[leaf] }):
 			c.nodes[node] = true
-		case old < oldVerdicts && now.Sub(v.made) > verdictFor:
+		case old < maxOldVerdicts && now.Sub(v.made) > verdictMaxAge:
 			c.nodes[node], old = true, old+1
 		}
 	}
@@ -194,7 +196,7 @@ func (f *Fleet) judgeAgain(ctx context.Context, names []string) error {
 	}
 	now := f.clock.Now()
 	nodes, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
-		return f.nodes(ctx, q, (*nodeReading).assess, `n.name IN (SELECT value FROM json_each(?))`, verdictPage, string(list))
+		return f.readNodes(ctx, q, (*nodeLoader).addConditions, `n.name IN (SELECT value FROM json_each(?))`, verdictPage, string(list))
 	})
 	if err != nil {
 		return err

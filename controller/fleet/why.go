@@ -9,13 +9,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// policy is one possible answer to "why is this node not moving?". The first non-empty answer is used.
-type policy func(n Node, b *move.Blocking, now time.Time) string
+// A policy is one possible answer to "why is this node not moving?". The first non-empty answer is used.
+type explainer func(n Node, b *move.Blocking, now time.Time) string
 
-// why explains a node's state in one sentence. It is pure.
-func why(n Node, b *move.Blocking, now time.Time) string {
+// explainNode explains a node's state in one sentence. It is pure.
+func explainNode(n Node, b *move.Blocking, now time.Time) string {
 	said := "the agent is about to claim its move"
-	for _, p := range []policy{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyTurnedBack, whyForeign, whyNothing,
+	for _, p := range []explainer{whyGone, whyMembership, whyAgent, whyFailed, whyMoving, whyObstacle, whyRolledBack, whyForeign, whyIdle,
 		whyHeld, whyPush, whyWave, whyRefused, whyUnproved} {
 		if s := p(n, b, now); s != "" {
 			said = s
@@ -80,7 +80,7 @@ func whyObstacle(n Node, _ *move.Blocking, _ time.Time) string {
 	return ""
 }
 
-// whyForeign describes a store that has taken our anchors and waits for its turn in the take-over.
+// whyForeign describes a store that trusts our anchors and waits for its turn in the take-over.
 func whyForeign(n Node, _ *move.Blocking, _ time.Time) string {
 	for _, s := range n.Stores {
 		if s.foreign && s.Installed >= s.Generation {
@@ -103,7 +103,7 @@ func whyMoving(n Node, _ *move.Blocking, _ time.Time) string {
 	return words
 }
 
-func whyTurnedBack(n Node, b *move.Blocking, now time.Time) string {
+func whyRolledBack(n Node, b *move.Blocking, now time.Time) string {
 	for _, s := range n.Stores {
 		detail, rolledBack := n.rolledBack(s)
 		if !rolledBack {
@@ -127,20 +127,20 @@ func (n Node) rolledBack(s Store) (detail string, is bool) {
 	return s.Detail, s.State == "rolled-back"
 }
 
-// moves reports whether a store of the node has a pending move or is due for renewal.
-func moves(n Node, now time.Time) bool {
+// hasPendingMove reports whether a store of the node has a pending move or is due for renewal.
+func hasPendingMove(n Node, now time.Time) bool {
 	return slices.ContainsFunc(n.Stores, func(s Store) bool {
 		return s.Installed < s.Generation || (!s.RenewAt.IsZero() && !now.Before(s.RenewAt))
 	})
 }
 
-func whyNothing(n Node, _ *move.Blocking, now time.Time) string {
+func whyIdle(n Node, _ *move.Blocking, now time.Time) string {
 	unproved := slices.ContainsFunc(n.Stores, func(s Store) bool { return s.State != "proven" })
 	switch {
-	case moves(n, now):
+	case hasPendingMove(n, now):
 		return ""
 	case !unproved:
-		return worst(n, "as it should be")
+		return worstMessage(n, "as it should be")
 	case !n.Instance.Running:
 		return "installed; proved when Cassandra runs"
 	}
@@ -149,14 +149,14 @@ func whyNothing(n Node, _ *move.Blocking, now time.Time) string {
 
 // whyUnproved describes a node that has its certificates but lacks a proof.
 func whyUnproved(n Node, _ *move.Blocking, now time.Time) string {
-	if moves(n, now) {
+	if hasPendingMove(n, now) {
 		return ""
 	}
-	return worst(n, "installed; a neighbour has not proved it yet")
+	return worstMessage(n, "installed; a neighbour has not proved it yet")
 }
 
-// worst returns the message of the node's worst problem, or the fallback if it has none.
-func worst(n Node, or string) string {
+// worstMessage returns the message of the node's worst problem. If the node has none, it returns the second argument.
+func worstMessage(n Node, or string) string {
 	if len(n.Conditions) > 0 && n.Conditions[0].Severity != "info" {
 		return n.Conditions[0].Message
 	}

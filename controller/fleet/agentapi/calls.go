@@ -28,7 +28,7 @@ func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*a
 	}
 	claim, expires, err := s.Fleet.Claim(ctx, c.UID, r)
 	if fault.HasReason(err, "wave-busy") {
-		s.waits(c.Node, len(r.PlanHash) > 0)
+		s.noteWaveBusy(c.Node, len(r.PlanHash) > 0)
 	}
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	if r.RequestId == "" {
 		return nil, fault.New(fault.Invalid, "no-request-id", "a request for a certificate needs an id")
 	}
-	o, err := fresh(ctx, s, func() (move.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
+	o, err := readWithCatchUp(ctx, s, func() (move.OpenClaim, error) { return s.Fleet.OpenClaim(ctx, r.Claim) })
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	if err != nil {
 		return nil, err
 	}
-	names, err := s.allowed(o.Node, o.Names, certificate.OfRequest(csr))
+	names, err := s.certificateNames(o.Node, o.Names, certificate.OfRequest(csr))
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 		if err != nil {
 			return nil, err
 		}
-		if emergency { // the installed leaf has not expired, but must be replaced now
+		if emergency { // the installed leaf has not expired, but is as urgent as an expired one
 			due = time.Time{}
 		}
 	}
@@ -80,8 +80,8 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 		Classical: out.Classical}, nil
 }
 
-// allowed returns the names of the certificate: the node's names and its SPIFFE ID. It refuses a request for others.
-func (s *Server) allowed(node string, held nodenames.Names, asked certificate.Names) (certificate.Names, error) {
+// certificateNames returns the names for a node's certificate: the node's names and its SPIFFE ID. It refuses a request for any other.
+func (s *Server) certificateNames(node string, held nodenames.Names, asked certificate.Names) (certificate.Names, error) {
 	names, err := held.Certificate()
 	if err != nil {
 		return names, err
@@ -97,7 +97,7 @@ func (s *Server) allowed(node string, held nodenames.Names, asked certificate.Na
 
 // RequestProofs assigns proof tasks to a neighbour. The results arrive over Sync.
 func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequest) (*agentv1.RequestProofsResponse, error) {
-	tasks, prober, err := s.Fleet.RequestProofs(ctx, callerOf(ctx).Caller, r, s.present)
+	tasks, prober, err := s.Fleet.RequestProofs(ctx, callerOf(ctx).Caller, r, s.isPresent)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (s *Server) RequestProofs(ctx context.Context, r *agentv1.RequestProofsRequ
 // IssueProbe signs the probe certificate for one of the caller's open tasks.
 func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (*agentv1.IssueProbeResponse, error) {
 	c := callerOf(ctx)
-	t, err := fresh(ctx, s, func() (move.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
+	t, err := readWithCatchUp(ctx, s, func() (move.ProbeTask, error) { return s.Fleet.OpenProbe(ctx, r.Task) })
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (
 	if err != nil {
 		return nil, err
 	}
-	names, err := s.allowed(t.Prober, t.Names, certificate.OfRequest(csr))
+	names, err := s.certificateNames(t.Prober, t.Names, certificate.OfRequest(csr))
 	if err != nil {
 		return nil, err
 	}

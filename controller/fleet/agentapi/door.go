@@ -13,56 +13,56 @@ import (
 )
 
 const (
-	// handshakesPerCore limits concurrent handshakes. Without a limit, thousands of agents that arrive at once would
-	// all time out before any handshake finished. The limit is this high because peers are far away.
+	// handshakesPerCore limits concurrent handshakes. Without a limit, thousands of agents that arrive at once would all
+	// time out before any handshake finished. The limit is high because a handshake mostly waits for the network.
 	handshakesPerCore = 16
-	// handshakeTurn is how long a handshake occupies its slot at most, so that a stalled peer cannot block others.
-	handshakeTurn = 2 * time.Second
-	// handshakeWait is how long a peer waits for a slot before it should try another controller. Waiting is free, while
+	// maxSlotTime is the longest time that a handshake occupies its slot, so that a stalled peer cannot block others.
+	maxSlotTime = 2 * time.Second
+	// handshakeWait is how long a peer waits for a slot before it should try another controller. Waiting costs nothing, but
 	// a retry costs a connection, a ClientHello and the place in the queue. Agents give up 15 seconds later.
 	handshakeWait = 45 * time.Second
-	// helloWait limits the time to send the ClientHello. shakeWait limits the rest of the handshake, once it has a
-	// slot.
-	helloWait, shakeWait = 10 * time.Second, 20 * time.Second
+	// helloWait limits the time to send the ClientHello. handshakeTimeout limits the rest of the handshake, once it has a slot.
+	helloWait, handshakeTimeout = 10 * time.Second, 20 * time.Second
 	// startWait is how long after startup peers wait for a leader. Controllers that start together elect one within
 	// seconds.
-	startWait, lookAgain = 15 * time.Second, 250 * time.Millisecond
+	startWait, readyPoll = 15 * time.Second, 250 * time.Millisecond
 	// The first record of a TLS connection is a ClientHello (RFC 8446, 5.1).
 	recordHeader, maxHello, handshakeRecord = 5, 1 << 14, 22
 )
 
 var (
-	errCrowded = errors.New("too many peers shake hands: this one waited too long for its turn")
-	errIdle    = errors.New("this controller has heard of no leader for a while: a peer is better off with another")
-	errNoTLS   = errors.New("this is no TLS handshake")
+	errCrowded  = errors.New("too many peers shake hands: this one waited too long for its turn")
+	errNoLeader = errors.New("this controller has heard of no leader for a while: a peer is better off with another")
+	errNoTLS    = errors.New("this is no TLS handshake")
 )
 
-// door queues TLS handshakes in arrival order and runs only as many at once as can finish quickly. A peer joins the
-// queue after it has sent a complete ClientHello, so a silent peer blocks no other.
-type door struct {
+// A handshakeQueue runs TLS handshakes in arrival order, and only as many at once as can finish quickly. A peer joins
+// the queue after it has sent a complete ClientHello, so a silent peer blocks no other.
+type handshakeQueue struct {
 	credentials.TransportCredentials
-	turns  chan struct{}
+	slots  chan struct{}
 	opened time.Time
 	ready  func() bool
 	done   <-chan struct{}
-	// met receives the result of each handshake.
-	met func(result string)
+	// onResult receives the result of each handshake.
+	onResult func(result string)
 }
 
-func newDoor(c credentials.TransportCredentials, ready func() bool, done <-chan struct{}, met func(result string)) door {
-	return door{c, make(chan struct{}, handshakesPerCore*runtime.GOMAXPROCS(0)), time.Now(), ready, done, met}
+func newHandshakeQueue(c credentials.TransportCredentials, ready func() bool, done <-chan struct{},
+	met func(result string)) handshakeQueue {
+	return handshakeQueue{c, make(chan struct{}, handshakesPerCore*runtime.GOMAXPROCS(0)), time.Now(), ready, done, met}
 }
 
 // Clone implements credentials.TransportCredentials.
-func (d door) Clone() credentials.TransportCredentials {
+func (d handshakeQueue) Clone() credentials.TransportCredentials {
 	d.TransportCredentials = d.TransportCredentials.Clone()
 	return d
 }
 
 // ServerHandshake implements credentials.TransportCredentials. gRPC closes the connection after an error.
-func (d door) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn, info, err := d.shake(c)
-	d.met(resultOf(info, err))
+func (d handshakeQueue) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	conn, info, err := d.handshake(c)
+	d.onResult(resultOf(info, err))
 	return conn, info, err
 }
 
@@ -71,7 +71,7 @@ func resultOf(info credentials.AuthInfo, err error) string {
 	switch {
 	case errors.Is(err, errCrowded):
 		return "crowded"
-	case errors.Is(err, errIdle):
+	case errors.Is(err, errNoLeader):
 		return "no-leader"
 	case err != nil:
 		return "failed"
@@ -82,8 +82,8 @@ func resultOf(info credentials.AuthInfo, err error) string {
 	return "full"
 }
 
-func (d door) shake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	if err := d.leader(); err != nil {
+func (d handshakeQueue) handshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
+	if err := d.awaitReady(); err != nil {
 		return nil, nil, err
 	}
 	if err := c.SetDeadline(time.Now().Add(helloWait)); err != nil {
@@ -96,29 +96,30 @@ func (d door) shake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	t := time.NewTimer(handshakeWait)
 	defer t.Stop()
 	select {
-	case d.turns <- struct{}{}:
+	case d.slots <- struct{}{}:
 	case <-t.C:
 		return nil, nil, errCrowded
 	case <-d.done:
 		return nil, nil, errClosing
 	}
-	if err := c.SetDeadline(time.Now().Add(shakeWait)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, nil, err
 	}
-	end := sync.OnceFunc(func() { <-d.turns })
+	end := sync.OnceFunc(func() { <-d.slots })
 	defer end()
-	defer time.AfterFunc(handshakeTurn, end).Stop()
-	return d.TransportCredentials.ServerHandshake(&begun{Conn: c, hello: hello})
+	defer time.AfterFunc(maxSlotTime, end).Stop()
+	return d.TransportCredentials.ServerHandshake(&replayConn{Conn: c, hello: hello})
 }
 
-// leader returns an error unless this controller is ready. During the first startWait after startup, it waits for that.
-func (d door) leader() error {
+// awaitReady returns an error unless this controller is ready. During the first startWait after startup, it waits for the
+// controller to become ready.
+func (d handshakeQueue) awaitReady() error {
 	for !d.ready() {
 		if time.Since(d.opened) >= startWait {
-			return errIdle
+			return errNoLeader
 		}
 		select {
-		case <-time.After(lookAgain):
+		case <-time.After(readyPoll):
 		case <-d.done:
 			return errClosing
 		}
@@ -141,13 +142,13 @@ func firstRecord(c net.Conn) ([]byte, error) {
 	return record, err
 }
 
-// begun is a connection that replays the ClientHello that was already read from it.
-type begun struct {
+// A replayConn is a connection that replays the ClientHello that was already read from it.
+type replayConn struct {
 	net.Conn
 	hello []byte
 }
 
-func (b *begun) Read(p []byte) (int, error) {
+func (b *replayConn) Read(p []byte) (int, error) {
 	if len(b.hello) > 0 && len(p) > 0 {
 		n := copy(p, b.hello)
 		b.hello = b.hello[n:]

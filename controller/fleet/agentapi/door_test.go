@@ -55,8 +55,8 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		stop := make(chan struct{})
 		ready := true
 		met := make(chan string, 100_000)
-		d := newDoor(slow{}, func() bool { return ready }, stop, func(r string) { met <- r }).Clone()
-		turns := cap(d.(door).turns)
+		d := newHandshakeQueue(slow{}, func() bool { return ready }, stop, func(r string) { met <- r }).Clone()
+		turns := cap(d.(handshakeQueue).slots)
 		for range 3 * turns { // peers that send nothing or half a hello block no other peer
 			visit(t, d, "")
 			visit(t, d, hello[:6])
@@ -71,7 +71,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		}
 		synctest.Wait()
 		began = time.Now()
-		if err := <-visit(t, d, hello+"!"); err != nil || time.Since(began) != handshakeTurn+work {
+		if err := <-visit(t, d, hello+"!"); err != nil || time.Since(began) != maxSlotTime+work {
 			t.Fatalf("after %s: %v", time.Since(began), err)
 		}
 		if err := <-visit(t, d, "GET / HTTP/1.1\r\n\r\n"); !errors.Is(err, errNoTLS) && !errors.Is(err, io.ErrUnexpectedEOF) {
@@ -111,7 +111,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 
 		ready = false
 		began = time.Now()
-		if err := <-visit(t, d, hello); !errors.Is(err, errIdle) || time.Since(began) > 0 {
+		if err := <-visit(t, d, hello); !errors.Is(err, errNoLeader) || time.Since(began) > 0 {
 			t.Errorf("without a leader, after %s: %v", time.Since(began), err)
 		}
 		ready = true
@@ -125,7 +125,7 @@ func TestManyPeersShakeHandsInTurn(t *testing.T) {
 		if err := <-last; !errors.Is(err, errClosing) {
 			t.Errorf("while it goes down: %v", err)
 		}
-		time.Sleep(shakeWait + 2*work) // let the running handshakes finish
+		time.Sleep(handshakeTimeout + 2*work) // let the running handshakes finish
 	})
 }
 
@@ -133,20 +133,20 @@ func TestPeersWaitForTheFirstLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stop := make(chan struct{})
 		ready := false
-		d := newDoor(slow{}, func() bool { return ready }, stop, func(string) {})
+		d := newHandshakeQueue(slow{}, func() bool { return ready }, stop, func(string) {})
 		early := visit(t, d, hello+"!")
 		time.Sleep(3 * time.Second)
 		ready = true
 		began := time.Now()
-		if err := <-early; err != nil || time.Since(began) > lookAgain+work {
+		if err := <-early; err != nil || time.Since(began) > readyPoll+work {
 			t.Errorf("%s after there was a leader: %v", time.Since(began), err)
 		}
 		ready = false
 		began = time.Now()
-		if err := <-visit(t, d, hello); !errors.Is(err, errIdle) || time.Since(began) > startWait {
+		if err := <-visit(t, d, hello); !errors.Is(err, errNoLeader) || time.Since(began) > startWait {
 			t.Errorf("without a leader, after %s: %v", time.Since(began), err)
 		}
-		d = newDoor(slow{}, func() bool { return false }, stop, func(string) {})
+		d = newHandshakeQueue(slow{}, func() bool { return false }, stop, func(string) {})
 		last := visit(t, d, hello)
 		synctest.Wait()
 		close(stop)

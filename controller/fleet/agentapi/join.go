@@ -21,20 +21,20 @@ import (
 // Join exchanges evidence for an identity. It runs every check that needs no state before it proposes a command.
 func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.JoinResponse, error) {
 	methods := map[string]func(context.Context, *agentv1.JoinRequest, *x509.CertificateRequest) (joining.Joined, string, error){
-		joining.MethodToken: s.byToken, joining.MethodPossession: s.byPossession, pods.Method: s.byPod}
+		joining.MethodToken: s.joinByToken, joining.MethodPossession: s.joinByPossession, pods.Method: s.joinByPod}
 	method, known := methods[r.Method]
 	if !known {
 		return nil, fault.New(fault.Invalid, "join-method", "joining by %q is not known here", r.Method).
 			Do("set join.method in agent.yaml to token, possession or kubernetes")
 	}
-	if err := s.sameTime(r.GetAgent().GetClock()); err != nil {
+	if err := s.checkClock(r.GetAgent().GetClock()); err != nil {
 		return nil, err
 	}
 	csr, err := certificate.ParseTLSRequest(r.Csr)
 	if err != nil {
 		return nil, err
 	}
-	host, _ := s.transport(ctx)
+	host, _ := s.peerOf(ctx)
 	j, requestID, err := method(ctx, r, csr)
 	if err != nil {
 		s.Logger.WarnContext(ctx, "a join was refused", "peer", host, "method", r.Method, "cluster", r.Cluster, "error", err)
@@ -51,24 +51,24 @@ func (s *Server) Join(ctx context.Context, r *agentv1.JoinRequest) (*agentv1.Joi
 		TrustDomain: s.TrustDomain}, nil
 }
 
-func (s *Server) byToken(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
+func (s *Server) joinByToken(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
 	sum, err := joining.HashToken(string(r.Evidence))
 	if err != nil {
 		return joining.Joined{}, "", err
 	}
-	if err := s.knownToken(ctx, sum); err != nil {
+	if err := s.requireKnownToken(ctx, sum); err != nil {
 		return joining.Joined{}, "", err
 	}
-	host, _ := s.transport(ctx)
+	host, _ := s.peerOf(ctx)
 	key := keyHash(csr)
 	j, err := s.Joining.Join(ctx,
 		joining.JoinSpec{Token: string(r.Evidence), Key: key, Cluster: r.Cluster, Agent: r.Agent, Instance: r.Instance, Peer: host})
 	return j, joinID(sum, key), err
 }
 
-// knownToken refuses an unknown token, so that unauthenticated peers cannot cause commands. It catches up with the
+// requireKnownToken refuses an unknown token, so that unauthenticated peers cannot cause commands. It catches up with the
 // leader first, because another controller may have just created the token.
-func (s *Server) knownToken(ctx context.Context, sum [sha256.Size]byte) error {
+func (s *Server) requireKnownToken(ctx context.Context, sum [sha256.Size]byte) error {
 	known, err := s.Joining.TokenKnown(ctx, sum)
 	if err != nil || known {
 		return err
@@ -112,9 +112,9 @@ func (s *Server) RenewIdentity(ctx context.Context, r *agentv1.RenewIdentityRequ
 	return &agentv1.RenewIdentityResponse{Chain: chain, Bundle: bundle}, nil
 }
 
-// sameTime refuses a peer whose clock is off by more than MaxSkew. The two sides would disagree about validity periods
+// checkClock refuses a peer whose clock is off by more than MaxSkew. The two sides would disagree about validity periods
 // and deadlines.
-func (s *Server) sameTime(says *timestamppb.Timestamp) error {
+func (s *Server) checkClock(says *timestamppb.Timestamp) error {
 	if says == nil {
 		return fault.New(fault.Invalid, "no-clock", "the agent did not send its time")
 	}

@@ -39,7 +39,7 @@ func callerOf(ctx context.Context) caller { c, _ := ctx.Value(callerKey{}).(call
 
 // admit authenticates the caller and decides whether it may make the call.
 func (s *Server) admit(ctx context.Context, method string) (context.Context, error) {
-	host, info := s.transport(ctx)
+	host, info := s.peerOf(ctx)
 	now := s.Clock.Now()
 	if method == agentv1.AgentService_Join_FullMethodName {
 		return ctx, s.limits.allow("join "+host, now, 2, 20)
@@ -62,8 +62,8 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 	if err := s.limits.allow(id.Path, now, 20, 100); err != nil {
 		return ctx, err
 	}
-	if err := s.current(leaf); err != nil {
-		return ctx, s.withNode(ctx, err, uid, incarnation)
+	if err := s.checkNotRetired(leaf); err != nil {
+		return ctx, s.withRejoinRemedy(ctx, err, uid, incarnation)
 	}
 	if now.After(leaf.NotAfter) && method != agentv1.AgentService_RenewIdentity_FullMethodName {
 		return ctx, fault.New(fault.Unauthenticated, "identity-expired", "the agent's identity expired at %s",
@@ -72,7 +72,7 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 	}
 	c, err := s.Fleet.Caller(ctx, uid, incarnation)
 	if fault.Is(err, fault.Unauthenticated) {
-		c, err = fresh(ctx, s, func() (record.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
+		c, err = readWithCatchUp(ctx, s, func() (record.Caller, error) { return s.Fleet.Caller(ctx, uid, incarnation) })
 	}
 	if err != nil {
 		return ctx, err
@@ -86,7 +86,7 @@ func (s *Server) admit(ctx context.Context, method string) (context.Context, err
 
 var forSuspended = map[string]bool{agentv1.AgentService_Sync_FullMethodName: true, agentv1.AgentService_ReportMove_FullMethodName: true}
 
-func (s *Server) transport(ctx context.Context) (host string, info credentials.TLSInfo) {
+func (s *Server) peerOf(ctx context.Context) (host string, info credentials.TLSInfo) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
 		return "unknown", info
@@ -116,28 +116,28 @@ func (s *Server) admitStream(srv any, ss grpc.ServerStream, info *grpc.StreamSer
 	if err != nil {
 		return err
 	}
-	return next(srv, known{ss, ctx})
+	return next(srv, contextStream{ss, ctx})
 }
 
-type known struct {
+type contextStream struct {
 	grpc.ServerStream
 	ctx context.Context
 }
 
-func (k known) Context() context.Context { return k.ctx }
+func (k contextStream) Context() context.Context { return k.ctx }
 
 // guardUnary converts a handler's error or panic into a fault, so that no request can crash the controller.
 func (s *Server) guardUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (out any, err error) {
-	defer func() { err = s.outcome(ctx, info.FullMethod, recover(), err) }()
+	defer func() { err = s.toFault(ctx, info.FullMethod, recover(), err) }()
 	return next(ctx, req)
 }
 
 func (s *Server) guardStream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) (err error) {
-	defer func() { err = s.outcome(ss.Context(), info.FullMethod, recover(), err) }()
+	defer func() { err = s.toFault(ss.Context(), info.FullMethod, recover(), err) }()
 	return next(srv, ss)
 }
 
-func (s *Server) outcome(ctx context.Context, method string, panicked any, err error) error {
+func (s *Server) toFault(ctx context.Context, method string, panicked any, err error) error {
 	if panicked != nil {
 		s.Logger.ErrorContext(ctx, "a handler panicked", "method", method, "panic", fmt.Sprint(panicked), "stack", string(debug.Stack()))
 		return fault.New(fault.Internal, "panic", "internal controller error").Do("report the panic in the controller's log")
@@ -155,7 +155,7 @@ func (s *Server) outcome(ctx context.Context, method string, panicked any, err e
 	return f
 }
 
-// limits are token buckets per peer.
+// limits holds a token bucket for each peer.
 type limits struct {
 	mu   sync.Mutex
 	held map[string]*rate.Limiter

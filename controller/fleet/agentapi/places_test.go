@@ -29,13 +29,13 @@ func TestAgentsAreToldOfAControllerOnceItStaysAsItIs(t *testing.T) {
 		{49 * time.Second, true, false, false},
 		{50 * time.Second, true, true, true},
 	} {
-		next, changed := p.settle([]*agentv1.ControllerPlace{{Name: "csm1", Ready: c.ready}}, at.Add(c.after))
+		next, changed := p.debounce([]*agentv1.ControllerPlace{{Name: "csm1", Ready: c.ready}}, at.Add(c.after))
 		if next[0].Ready != c.told || changed != c.changed {
 			t.Errorf("after %s: told %v, changed %v; want %v, %v", c.after, next[0].Ready, changed, c.told, c.changed)
 		}
-		p.told = next
+		p.sent = next
 	}
-	if _, changed := p.settle(append(p.told, &agentv1.ControllerPlace{Name: "csm2"}), at.Add(time.Hour)); !changed {
+	if _, changed := p.debounce(append(p.sent, &agentv1.ControllerPlace{Name: "csm2"}), at.Add(time.Hour)); !changed {
 		t.Error("a new controller is not told")
 	}
 }
@@ -49,7 +49,7 @@ func TestAgentsGoBackOneAtATimeOverAMinuteOrMore(t *testing.T) {
 		var p places
 		last := now
 		for k := range c.agents {
-			next := p.turn(now, c.agents, float64(k%10)/10)
+			next := p.nextReturn(now, c.agents, float64(k%10)/10)
 			if next.Sub(last) < returnPause/2 {
 				t.Fatalf("%d agents: two go within %s", c.agents, next.Sub(last))
 			}
@@ -67,7 +67,7 @@ func TestAnAgentOfAnEarlierReleaseAcceptsTheListHoweverLong(t *testing.T) {
 		all = append(all, &agentv1.ControllerPlace{Name: fmt.Sprintf("controller-%02d", k), Region: fmt.Sprintf("region-%d", k%4),
 			Address: fmt.Sprintf("controller-%02d.a-rather-long-name-of-a-site.production.example.net:9641", k), Ready: true})
 	}
-	m := fitting(all, "region-3", "controller-00", false)
+	m := controllersMessage(all, "region-3", "controller-00", false)
 	if n := proto.Size(m); n > bounds.MaxUnknown {
 		t.Errorf("%d bytes", n)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// byPod admits a Kubernetes pod by its service account token.
-func (s *Server) byPod(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
-	host, _ := s.transport(ctx)
+// joinByPod admits a Kubernetes pod by its service account token.
+func (s *Server) joinByPod(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
+	host, _ := s.peerOf(ctx)
 	p := pods.Pods{Store: s.Store, Log: s.Log, Clock: s.Clock}
 	spec := joining.JoinSpec{Token: string(r.Evidence), Key: keyHash(csr), Cluster: r.Cluster, Agent: r.Agent, Instance: r.Instance, Peer: host}
 	j, err := p.Join(ctx, spec, nodenames.FromWire(r.Names))
@@ -23,6 +23,6 @@ func (s *Server) byPod(ctx context.Context, r *agentv1.JoinRequest, csr *x509.Ce
 			j, err = p.Join(ctx, spec, nodenames.FromWire(r.Names))
 		}
 	}
-	// The token is no part of the request ID, because the kubelet may replace it between two attempts.
+	// The token is not part of the request ID, because the kubelet may replace it between two attempts.
 	return j, joinID(sha256.Sum256([]byte(j.UID)), spec.Key), err
 }

@@ -16,17 +16,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/possession"
 )
 
-// byPossession checks that the caller holds Cassandra's current key. The chain must verify against an anchor registered
+// joinByPossession checks that the caller holds Cassandra's current key. The chain must verify against an anchor registered
 // for the cluster, and the leaf's key must have signed this connection and the new key. Package joining decides the
 // rest.
-func (s *Server) byPossession(ctx context.Context, r *agentv1.JoinRequest, csr *x509.CertificateRequest) (joining.Joined, string, error) {
+func (s *Server) joinByPossession(ctx context.Context, r *agentv1.JoinRequest,
+	csr *x509.CertificateRequest) (joining.Joined, string, error) {
 	none := joining.Joined{}
 	p := r.GetPossession()
 	if len(p.GetChain()) == 0 || len(p.GetSignature()) == 0 {
 		return none, "", fault.New(fault.Invalid, "no-evidence", "the request carries no proof of possession").
 			Do("compare the versions of agent and controller")
 	}
-	host, info := s.transport(ctx)
+	host, info := s.peerOf(ctx)
 	binding, err := possession.BindingOf(info.State)
 	if err != nil {
 		return none, "", err

@@ -11,8 +11,8 @@ import (
 // connect makes sure that the state records this stream and the facts of its Hello. If the agent has returned to the
 // same controller with the same facts, the stream takes over the recorded one, without a command.
 //
-// The end of the recorded stream may be on its way into the log. A resumed stream therefore also watches its node, and
-// ends as soon as the state no longer names it.
+// A command that ends the recorded stream may already be proposed. A resumed stream therefore also watches its node,
+// and ends as soon as the state no longer lists it as open.
 func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) error {
 	s, x := p.s, p.x
 	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID), x.Node)
@@ -29,8 +29,8 @@ func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) e
 	return s.Fleet.Connected(ctx, report, s.Controller, x.stream)
 }
 
-// completeRing names the ring view in a report that left it out. The state has that view, unless the report that
-// brought it is still pending.
+// completeRing fills in the hash of the ring view if the agent omitted an unchanged view. It adds the view itself if
+// the report that contained it is not recorded yet.
 func (p *pusher) completeRing(m *agentv1.Report, report *clusterv1.AgentReported) {
 	if m.RingUnchanged && len(report.RingSha256) == 0 {
 		report.RingSha256, report.Ring = p.ringSum, p.pending.GetRing()
@@ -38,7 +38,7 @@ func (p *pusher) completeRing(m *agentv1.Report, report *clusterv1.AgentReported
 	p.ringSum = report.RingSha256
 }
 
-// sumOfReport hashes a report without the body of its ring view, which the view's own hash stands for.
+// sumOfReport hashes a report without the body of its ring view. RingSha256 covers that body.
 func sumOfReport(r *clusterv1.AgentReported) sum {
 	body := r.Ring
 	defer func() { r.Ring = body }()

@@ -39,7 +39,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// Limits of the port.
+// Limits of the agent port.
 const (
 	// MaxMessage limits a request and MaxInventory an inventory, in bytes.
 	MaxMessage   = 1 << 20
@@ -55,7 +55,7 @@ const (
 // Issuer signs all certificates. *issuance.Issuance implements it.
 type Issuer interface {
 	Issue(ctx context.Context, r issuance.Request) (*issuance.Issued, error)
-	// IssueIdentity signs a system identity for the key of csr. The same request id gets the same answer.
+	// IssueIdentity signs a system identity for the key of csr. The same request ID gets the same answer.
 	IssueIdentity(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, bundle [][]byte, err error)
 }
 
@@ -89,7 +89,7 @@ type Deps struct {
 	Emergency func(ctx context.Context, cluster string) (bool, error)
 	// Logins provides Cassandra logins for agents. It is nil if this controller has none.
 	Logins Logins
-	// Controller is this controller's name, TrustDomain the system's.
+	// Controller is this controller's name. TrustDomain is the SPIFFE trust domain of the system.
 	Controller  string
 	TrustDomain string
 	Clock       clockwork.Clock
@@ -116,11 +116,11 @@ type Server struct {
 	// roots returns the roots of the system CA. TLSConfig sets it.
 	roots func() []*x509.Certificate
 
-	mu       sync.Mutex
-	sessions map[string]*session // by node
-	closed   bool
-	stop     chan struct{}
-	farewell sync.WaitGroup
+	mu         sync.Mutex
+	sessions   map[string]*session // by node
+	closed     bool
+	stop       chan struct{}
+	background sync.WaitGroup
 }
 
 // New returns a Server.
@@ -179,10 +179,10 @@ func (s *Server) TLSConfig(own func() (*tls.Certificate, error), roots func() []
 // streams are long-lived.
 func (s *Server) GRPCServer(tlsConfig *tls.Config, more ...grpc.ServerOption) *grpc.Server {
 	opts := []grpc.ServerOption{
-		grpc.Creds(newDoor(credentials.NewTLS(tlsConfig), s.Ready, s.stop, s.Met)),
+		grpc.Creds(newHandshakeQueue(credentials.NewTLS(tlsConfig), s.Ready, s.stop, s.Met)),
 		grpc.MaxRecvMsgSize(MaxInventory),
 		grpc.MaxConcurrentStreams(32),
-		grpc.ConnectionTimeout(startWait + helloWait + handshakeWait + shakeWait),
+		grpc.ConnectionTimeout(startWait + helloWait + handshakeWait + handshakeTimeout),
 		// gRPC's default of 32 kB each way would be most of an idle agent's memory.
 		grpc.ReadBufferSize(4 << 10), grpc.WriteBufferSize(8 << 10),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: ConnectionAge,
@@ -193,7 +193,7 @@ func (s *Server) GRPCServer(tlsConfig *tls.Config, more ...grpc.ServerOption) *g
 	}
 	g := grpc.NewServer(append(opts, more...)...)
 	agentv1.RegisterAgentServiceServer(g, s)
-	s.farewell.Go(s.forgetFormerLife)
+	s.background.Go(s.endStaleStreams)
 	return g
 }
 
@@ -205,7 +205,7 @@ func (s *Server) Close() {
 		close(s.stop)
 	}
 	s.mu.Unlock()
-	s.farewell.Wait()
+	s.background.Wait()
 }
 
 // LastSeen returns when an agent last sent a message on its stream to this controller. It returns false if the agent
@@ -219,15 +219,15 @@ func (s *Server) LastSeen(node string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// Streams is the number of open streams.
+// Streams returns the number of open streams.
 func (s *Server) Streams() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.sessions)
 }
 
-// present implements fleet.Present. For its own streams, this controller is more up to date than the state.
-func (s *Server) present(node, controller string) bool {
+// isPresent implements move.Present. For its own streams, this controller is more up to date than the state.
+func (s *Server) isPresent(node, controller string) bool {
 	if controller == s.Controller || controller == "" {
 		_, here := s.LastSeen(node)
 		return here
@@ -235,9 +235,9 @@ func (s *Server) present(node, controller string) bool {
 	return true
 }
 
-// fresh calls read and, if that fails, catches up with the leader and calls it again. A lagging controller must not
+// readWithCatchUp calls read and, if that fails, catches up with the leader and calls it again. A lagging controller must not
 // refuse what another one has just granted.
-func fresh[T any](ctx context.Context, s *Server, read func() (T, error)) (T, error) {
+func readWithCatchUp[T any](ctx context.Context, s *Server, read func() (T, error)) (T, error) {
 	v, err := read()
 	if err == nil {
 		return v, nil

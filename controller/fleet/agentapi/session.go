@@ -11,20 +11,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// farewellDelay is how long a node may be without a stream before that is recorded. A quick reconnect is not worth a
+// disconnectDelay is how long a node may be without a stream before that is recorded. A quick reconnect is not worth a
 // command.
-const farewellDelay = 5 * time.Second
+const disconnectDelay = 5 * time.Second
 
 // session is one open stream.
 type session struct {
 	caller
 	stream   string
-	lastSeen atomic.Int64 // unix milliseconds
+	lastSeen atomic.Int64 // Unix milliseconds
 	// ended is closed when a newer stream of the same node takes over.
 	ended chan struct{}
 	// away is closed when the agent should go to another controller.
 	away chan struct{}
-	// wave is signalled when a claim was refused because the wave was busy. planned is true if that claim named a plan.
+	// wave is signalled when a claim is refused with wave-busy. planned is true if that claim named a plan.
 	wave    chan struct{}
 	planned atomic.Bool
 	// places is signalled when the list of controllers or the agent's region changes.
@@ -33,17 +33,17 @@ type session struct {
 	// reported.
 	system chan struct{}
 	trusts atomic.Pointer[[][]byte]
-	told   told
-	// checked names the roots against which the identity was last verified. The server's lock guards it.
+	sent   sentRoots
+	// checked is the DesiredRoots.Signers against which the identity was last verified. Server.mu guards it.
 	checked string
-	// noted is what was last recorded in the state about this session. The server's lock guards it.
-	noted note
+	// noted is the last sighting of this session that was recorded in the state. Server.mu guards it.
+	noted recordedSighting
 	// retired is closed when the root of the agent's identity is no longer trusted.
 	retired chan struct{}
 }
 
-// open registers an agent's stream. trusts are the roots of the system CA that the agent trusts.
-func (s *Server) open(c caller, trusts [][]byte) (*session, error) {
+// openSession registers an agent's stream. trusts are the roots of the system CA that the agent trusts.
+func (s *Server) openSession(c caller, trusts [][]byte) (*session, error) {
 	var id [12]byte
 	if _, err := rand.Read(id[:]); err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "no-randomness", "cannot read random bytes")
@@ -68,8 +68,8 @@ var errClosing = fault.New(fault.Unavailable, "closing", "this controller is goi
 
 var errAway = fault.New(fault.Unavailable, "no-quorum", "this controller has heard of no leader for a while").Do("connect to another")
 
-// SendAway ends all open streams and returns their number. A controller without a quorum has no updates to send, and
-// agents can reconnect only once it can write again.
+// SendAway ends all open streams and returns their number. Call it when this controller has lost its quorum: it then
+// has no updates to send, and it accepts no stream until it can write again.
 func (s *Server) SendAway() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +81,7 @@ func (s *Server) SendAway() int {
 	return n
 }
 
-// closeSession unregisters a stream. If no new stream follows within farewellDelay, it records the disconnect.
+// closeSession unregisters a stream. If no new stream follows within disconnectDelay, it records the disconnect.
 func (s *Server) closeSession(x *session, connected bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,20 +91,20 @@ func (s *Server) closeSession(x *session, connected bool) {
 	if !connected || s.closed {
 		return
 	}
-	s.farewell.Go(func() {
-		t := s.Clock.NewTimer(farewellDelay)
+	s.background.Go(func() {
+		t := s.Clock.NewTimer(disconnectDelay)
 		defer t.Stop()
 		select {
 		case <-t.Chan():
 		case <-s.stop:
 			return
 		}
-		s.lost(fleet.Link{Node: x.Node, UID: x.UID, Incarnation: x.Incarnation, Stream: x.stream})
+		s.recordDisconnect(fleet.Link{Node: x.Node, UID: x.UID, Incarnation: x.Incarnation, Stream: x.stream})
 	})
 }
 
-// lost records that a stream has ended, unless the node has another one here.
-func (s *Server) lost(l fleet.Link) {
+// recordDisconnect records that a stream has ended, unless the node has another one here.
+func (s *Server) recordDisconnect(l fleet.Link) {
 	if _, back := s.LastSeen(l.Node); back {
 		return
 	}
@@ -115,13 +115,13 @@ func (s *Server) lost(l fleet.Link) {
 	}
 }
 
-// afterlife is how long agents have to reconnect after their controller restarts.
-const afterlife = time.Minute
+// reconnectGrace is how long agents have to reconnect after their controller restarts.
+const reconnectGrace = time.Minute
 
-// forgetFormerLife records the end of streams that this controller held before its restart, if their agents have not
+// endStaleStreams records the end of streams that this controller held before its restart, if their agents have not
 // reconnected.
-func (s *Server) forgetFormerLife() {
-	t := s.Clock.NewTimer(afterlife)
+func (s *Server) endStaleStreams() {
+	t := s.Clock.NewTimer(reconnectGrace)
 	defer t.Stop()
 	select {
 	case <-t.Chan():
@@ -134,12 +134,12 @@ func (s *Server) forgetFormerLife() {
 		return
 	}
 	for _, l := range links {
-		s.lost(l)
+		s.recordDisconnect(l)
 	}
 }
 
-// waits notes that a node's claim was refused because the wave was busy, and whether the claim named a plan.
-func (s *Server) waits(node string, planned bool) {
+// noteWaveBusy tells a node's stream that its claim was refused with wave-busy, and whether the claim named a plan.
+func (s *Server) noteWaveBusy(node string, planned bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if x, ok := s.sessions[node]; ok {

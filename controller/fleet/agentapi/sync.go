@@ -37,9 +37,9 @@ type pusher struct {
 	x      *session
 	stream agentv1.AgentService_SyncServer
 
-	// watches.wave is nil unless the node waits for its turn: every move in the cluster fires it.
+	// watches.wave is nil unless the node is waiting for its turn, because every move in the cluster fires it.
 	watches struct{ target, proofs, agent, wave *state.Watch }
-	leaves  []string // certificates that the watch of the target covers
+	leaves  []string // certificates that watches.target covers
 	timer   clockwork.Timer
 
 	// resumed is true if the stream took over a recorded one.
@@ -54,7 +54,7 @@ type pusher struct {
 	lastPlaces sum
 	tasks      map[string]bool
 	results    uint64
-	waits      waiting
+	waits      claimWait
 	reported   sum
 	pending    *clusterv1.AgentReported
 	answered   uint64 // the newest health request that the agent answered
@@ -64,7 +64,7 @@ type pusher struct {
 	at map[string]time.Time
 }
 
-// sum is the hash of a message that is only compared. It saves keeping a full message for each of 10,000 streams.
+// A sum is the hash of a message. Comparing hashes saves keeping a full message for each of 10,000 streams.
 type sum [sha256.Size]byte
 
 func sumOf(m proto.Message) sum {
@@ -75,7 +75,7 @@ func sumOf(m proto.Message) sum {
 	return sha256.Sum256(b)
 }
 
-// Sync holds the agent's stream: Hello first, then pushes until either side ends it.
+// Sync serves the agent's stream. It receives Hello, then pushes updates until either side ends the stream.
 func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	ctx := stream.Context()
 	c := callerOf(ctx)
@@ -90,7 +90,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if hello == nil {
 		return fault.New(fault.Invalid, "no-hello", "a stream begins with Hello")
 	}
-	if err := s.sameTime(hello.GetAgent().GetClock()); err != nil {
+	if err := s.checkClock(hello.GetAgent().GetClock()); err != nil {
 		return err
 	}
 	if v := hello.GetAgent().GetProtocol(); v > Protocol {
@@ -105,7 +105,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	if err := s.checkGeneration(ctx, c.Node, hello.HighestGeneration); err != nil {
 		return err
 	}
-	x, err := s.open(c, hello.Trusts)
+	x, err := s.openSession(c, hello.Trusts)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	defer func() { s.closeSession(x, connected) }()
 	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOfReport(report), reportedAt: s.Clock.Now(),
 		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256}
-	p.watch(certificates(c.Node, hello.Stores))
+	p.watchTarget(leafNames(c.Node, hello.Stores))
 	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
 	defer p.close()
 	if err := p.connect(ctx, report); err != nil {
@@ -173,10 +173,10 @@ func (p *pusher) receive(ctx context.Context) <-chan received {
 
 func (p *pusher) run(ctx context.Context) error {
 	in := p.receive(ctx)
-	if err := p.send(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true}); err != nil {
+	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true}); err != nil {
 		return err
 	}
-	for _, push := range []func(context.Context) error{p.agent, p.system, p.target, p.proofs, p.controllers} {
+	for _, push := range []func(context.Context) error{p.checkIdentity, p.pushSystemCA, p.pushTarget, p.pushProofs, p.pushControllers} {
 		if err := push(ctx); err != nil {
 			return err
 		}
@@ -185,25 +185,25 @@ func (p *pusher) run(ctx context.Context) error {
 		var err error
 		select {
 		case r := <-in:
-			err = p.received(ctx, r)
+			err = p.handleMessage(ctx, r)
 		case <-p.watches.target.C():
-			err = p.target(ctx)
+			err = p.pushTarget(ctx)
 		case <-p.watches.proofs.C():
-			err = p.proofs(ctx)
+			err = p.pushProofs(ctx)
 		case <-p.watches.agent.C():
-			err = p.agent(ctx)
+			err = p.checkIdentity(ctx)
 		case <-p.moveEnded():
-			err = p.wave(ctx)
+			err = p.checkWave(ctx)
 		case <-p.x.wave:
-			err = p.refused(ctx)
+			err = p.startWaiting(ctx)
 		case <-p.x.system:
-			err = p.system(ctx)
+			err = p.pushSystemCA(ctx)
 		case <-p.x.places:
-			err = p.controllers(ctx)
+			err = p.pushControllers(ctx)
 		case <-p.x.retired:
-			return p.s.withNode(ctx, errRetired(), p.x.UID, p.x.Incarnation)
-		case <-p.due():
-			err = p.timed(ctx)
+			return p.s.withRejoinRemedy(ctx, errRetired(), p.x.UID, p.x.Incarnation)
+		case <-p.nextTimer():
+			err = p.runDueActions(ctx)
 		case <-p.x.ended:
 			return fault.New(fault.Unavailable, "replaced", "the node opened another stream").
 				Do("an agent may have only one stream; check whether its state folder was copied")
@@ -223,7 +223,7 @@ func (p *pusher) run(ctx context.Context) error {
 	}
 }
 
-func (p *pusher) received(ctx context.Context, r received) error {
+func (p *pusher) handleMessage(ctx context.Context, r received) error {
 	if r.err != nil {
 		return r.err
 	}
@@ -232,7 +232,7 @@ func (p *pusher) received(ctx context.Context, r received) error {
 	if m == nil {
 		return fault.New(fault.Invalid, "bad-message", "after Hello only reports are sent")
 	}
-	if err := p.s.sameTime(m.GetAgent().GetClock()); err != nil {
+	if err := p.s.checkClock(m.GetAgent().GetClock()); err != nil {
 		return err
 	}
 	p.x.trusts.Store(&m.Trusts)
@@ -252,19 +252,19 @@ func (p *pusher) received(ctx context.Context, r received) error {
 		return nil
 	}
 	p.pending = report
-	if look := m.GetInstance().GetHealth().GetLook(); look > p.answered { // a wave waits for it
+	if look := m.GetInstance().GetHealth().GetLook(); look > p.answered { // record it at once: a wave waits for it
 		p.answered, p.reportedAt = look, time.Time{}
 	}
 	if step := m.GetInstance().GetMigration().GetStep(); step > p.finished &&
-		m.Instance.Migration.Phase == agentv1.StepPhase_STEP_PHASE_DONE { // the next restart waits for it
+		m.Instance.Migration.Phase == agentv1.StepPhase_STEP_PHASE_DONE { // record it at once: the next restart waits for it
 		p.finished, p.reportedAt = step, time.Time{}
 	}
-	return p.report(ctx)
+	return p.flushReport(ctx)
 }
 
-// report records the newest facts, at most once per reportPause. Without a quorum it retries later, because keeping the
+// flushReport records the newest facts, at most once per reportPause. Without a quorum it retries later, because keeping the
 // stream matters more than one report.
-func (p *pusher) report(ctx context.Context) error {
+func (p *pusher) flushReport(ctx context.Context) error {
 	if p.pending == nil {
 		return nil
 	}
@@ -288,18 +288,18 @@ func (p *pusher) report(ctx context.Context) error {
 	return nil
 }
 
-func (p *pusher) send(c *agentv1.Control) error {
+func (p *pusher) sendControl(c *agentv1.Control) error {
 	return p.stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Control{Control: c}})
 }
 
-// target pushes the node's target if it differs from the last one pushed.
-func (p *pusher) target(ctx context.Context) error {
+// pushTarget pushes the node's target if it differs from the last one pushed.
+func (p *pusher) pushTarget(ctx context.Context) error {
 	t, recheck, err := p.s.Fleet.Target(ctx, p.x.Node)
 	if err != nil {
 		return err
 	}
-	if now := certificates(p.x.Node, t.Stores); slices.ContainsFunc(now, func(c string) bool { return !slices.Contains(p.leaves, c) }) {
-		p.watch(now)
+	if now := leafNames(p.x.Node, t.Stores); slices.ContainsFunc(now, func(c string) bool { return !slices.Contains(p.leaves, c) }) {
+		p.watchTarget(now)
 		if t, recheck, err = p.s.Fleet.Target(ctx, p.x.Node); err != nil { // read again: a leaf may have been revoked before the watch began
 			return err
 		}
@@ -312,22 +312,22 @@ func (p *pusher) target(ctx context.Context) error {
 	held := bytes.Equal(p.heldTarget, now[:])
 	p.lastTarget, p.generation, p.heldTarget = now, t.Generation, nil
 	if held {
-		return p.send(&agentv1.Control{TargetUnchanged: true})
+		return p.sendControl(&agentv1.Control{TargetUnchanged: true})
 	}
 	return p.stream.Send(&agentv1.SyncResponse{Message: &agentv1.SyncResponse_Target{Target: t}})
 }
 
-// watch wakes the stream when the node's target may have changed. That includes the revocation of one of these
-// certificates, which the target reports.
-func (p *pusher) watch(leaves []string) {
+// watchTarget wakes the stream when the node's target may have changed. That includes the revocation of one of the leaves,
+// which the target reports.
+func (p *pusher) watchTarget(leaves []string) {
 	if p.watches.target != nil {
 		p.watches.target.Close()
 	}
 	p.watches.target, p.leaves = p.s.Store.Watch(append(record.TargetSignals(p.x.Node), leaves...)...), leaves
 }
 
-// certificates returns the resource names of the leaves in a node's stores.
-func certificates[S interface{ GetLeafSha256() []byte }](node string, stores []S) (names []string) {
+// leafNames returns the resource names of the leaves in a node's stores.
+func leafNames[S interface{ GetLeafSha256() []byte }](node string, stores []S) (names []string) {
 	for _, s := range stores {
 		if leaf := s.GetLeafSha256(); len(leaf) > 0 {
 			names = append(names, resource.Certificate(resource.Segment(node, "tenants"), hex.EncodeToString(leaf)))
@@ -336,8 +336,8 @@ func certificates[S interface{ GetLeafSha256() []byte }](node string, stores []S
 	return names
 }
 
-// proofs pushes the agent's proof tasks, and the results of other nodes' probes of it.
-func (p *pusher) proofs(ctx context.Context) error {
+// pushProofs pushes the agent's proof tasks, and the results of other nodes' probes of it.
+func (p *pusher) pushProofs(ctx context.Context) error {
 	tasks, err := p.s.Fleet.OpenTasks(ctx, p.x.Node)
 	if err != nil {
 		return err
@@ -369,8 +369,8 @@ func (p *pusher) proofs(ctx context.Context) error {
 	return nil
 }
 
-// agent ends the stream if the agent's identity is no longer valid.
-func (p *pusher) agent(ctx context.Context) error {
+// checkIdentity ends the stream if the agent's identity is no longer valid.
+func (p *pusher) checkIdentity(ctx context.Context) error {
 	c, err := p.s.Fleet.Caller(ctx, p.x.UID, p.x.Incarnation)
 	if err != nil {
 		return err
@@ -378,15 +378,15 @@ func (p *pusher) agent(ctx context.Context) error {
 	if err := c.Allowed(); err != nil {
 		return p.s.dismiss(p.stream, c, err)
 	}
-	// The agent may have been suspended and resumed between two checks. Only a new stream counts as connected then.
+	// The agent may have been suspended and resumed between two checks. It then needs a new stream to count as connected.
 	if c.Ended == p.x.stream || p.resumed && c.Open != p.x.stream {
 		return fault.New(fault.Unavailable, "stream-ended", "the state records this stream as ended").Do("connect again")
 	}
 	return nil
 }
 
-// due returns a channel that fires when the earliest scheduled action is due, or nil if there is none.
-func (p *pusher) due() <-chan time.Time {
+// nextTimer returns a channel that fires when the earliest scheduled action is due, or nil if there is none.
+func (p *pusher) nextTimer() <-chan time.Time {
 	var first time.Time
 	for _, t := range p.at {
 		if !t.IsZero() && (first.IsZero() || t.Before(first)) {
@@ -400,16 +400,16 @@ func (p *pusher) due() <-chan time.Time {
 	if first.IsZero() {
 		return nil
 	}
-	// A millisecond late rather than early: times in the state are whole milliseconds.
+	// Fire a millisecond late rather than early, because times in the state are whole milliseconds.
 	p.timer = p.s.Clock.NewTimer(first.Sub(p.s.Clock.Now()) + time.Millisecond)
 	return p.timer.Chan()
 }
 
-// timed runs the scheduled actions that are due.
-func (p *pusher) timed(ctx context.Context) error {
+// runDueActions runs the scheduled actions that are due.
+func (p *pusher) runDueActions(ctx context.Context) error {
 	now := p.s.Clock.Now()
-	for what, do := range map[string]func(context.Context) error{"report": p.report, "freeze": p.target, "wave": p.wave,
-		"return": p.goBack} {
+	for what, do := range map[string]func(context.Context) error{"report": p.flushReport, "freeze": p.pushTarget, "wave": p.checkWave,
+		"return": p.sendHome} {
 		t := p.at[what]
 		if t.IsZero() || now.Before(t) {
 			continue

@@ -15,44 +15,45 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// SystemCA is what this port needs of package systemca; *systemca.Rotations is one.
+// SystemCA is the part of *systemca.Rotations that this package needs.
 type SystemCA interface {
 	DesiredRoots(ctx context.Context) (systemca.DesiredRoots, error)
 	Saw(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
 }
 
-// told records what was sent on a stream about the system CA, so that it is sent only once. Only the stream's goroutine
-// uses it.
-type told struct {
+// sentRoots records what a stream has sent about the system CA, so that it sends it only once. Only the stream's
+// goroutine uses it.
+type sentRoots struct {
 	bundle [sha256.Size]byte
 	signer string
 }
 
-// note is what was recorded in the state about a session: the roots that the agent reported, and during which rotation.
-type note struct {
+// A recordedSighting is what the state has recorded about a session: the roots that the agent reported, and during
+// which rotation.
+type recordedSighting struct {
 	rotation string
 	trusts   *[][]byte
 	at       time.Time
 }
 
-// noteAgain is the interval at which a session is reported again, in case the state has lost the record.
-const noteAgain = 30 * time.Second
+// sightingInterval is the interval at which a session is reported again, in case the state has lost the record.
+const sightingInterval = 30 * time.Second
 
-// renewalPause is the time per agent in the span over which all agents renew. It allows 50 renewals a second.
+// renewalPause times the number of agents is the period over which they all renew. That is 50 renewals a second.
 const renewalPause = 20 * time.Millisecond
 
-// shortestSpan is the minimum length of that span.
+// shortestSpan is the minimum length of that period.
 const shortestSpan = 2 * time.Second
 
-// Succeed does this port's part of a system CA rotation. It records the status of the agents connected here, wakes the
-// streams that need an update, and ends those whose root is retired.
+// Succeed does the agent port's part of a system CA rotation. It records the status of the agents connected here, wakes
+// the streams that need an update, and ends those whose root is retired.
 func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
 	s.mu.Lock()
 	var seen []systemca.Sighting
-	noted := map[*session]note{}
+	noted := map[*session]recordedSighting{}
 	now := s.Clock.Now()
 	for node, x := range s.sessions {
-		if x.checked != w.Signers && s.current(x.cert) != nil {
+		if x.checked != w.Signers && s.checkNotRetired(x.cert) != nil {
 			close(x.retired)
 			delete(s.sessions, node)
 			continue
@@ -60,11 +61,11 @@ func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
 		x.checked = w.Signers
 		said := x.trusts.Load()
 		trusts := *said
-		if w.Running && (x.noted.rotation != w.Rotation || x.noted.trusts != said || now.Sub(x.noted.at) > noteAgain) {
-			noted[x] = note{w.Rotation, said, now}
+		if w.Running && (x.noted.rotation != w.Rotation || x.noted.trusts != said || now.Sub(x.noted.at) > sightingInterval) {
+			noted[x] = recordedSighting{w.Rotation, said, now}
 			seen = append(seen, systemca.Sighting{Identity: x.id.String(), Leaf: sha256.Sum256(x.cert.Raw), Trusts: trusts})
 		}
-		if !same(trusts, w.Sums) || asked(x, w) {
+		if !sameRoots(trusts, w.Sums) || mustRenew(x, w) {
 			poke(x.system)
 		}
 	}
@@ -83,8 +84,8 @@ func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
 	return nil
 }
 
-// system tells the agent which roots to trust, and asks it to renew when the signing root changes.
-func (p *pusher) system(ctx context.Context) error {
+// pushSystemCA tells the agent which roots to trust, and asks it to renew when the signing root changes.
+func (p *pusher) pushSystemCA(ctx context.Context) error {
 	if p.s.SystemCA == nil {
 		return nil
 	}
@@ -93,33 +94,33 @@ func (p *pusher) system(ctx context.Context) error {
 		return err
 	}
 	c, send := &agentv1.Control{}, false
-	if !same(*p.x.trusts.Load(), w.Sums) {
+	if !sameRoots(*p.x.trusts.Load(), w.Sums) {
 		h := sha256.New()
 		for _, i := range w.Bundle {
 			c.Bundle = append(c.Bundle, i.Certificate.Raw)
 			h.Write(i.Certificate.Raw)
 		}
 		sum := [sha256.Size]byte(h.Sum(nil))
-		send = sum != p.x.told.bundle
-		p.x.told.bundle = sum
+		send = sum != p.x.sent.bundle
+		p.x.sent.bundle = sum
 	}
-	if asked(p.x, w) && p.x.told.signer != w.Signing.Name {
-		p.x.told.signer, send = w.Signing.Name, true
+	if mustRenew(p.x, w) && p.x.sent.signer != w.Signing.Name {
+		p.x.sent.signer, send = w.Signing.Name, true
 		c.RenewWithinMs = max(shortestSpan, time.Duration(w.Agents)*renewalPause).Milliseconds()
 	}
 	if !send {
 		return nil
 	}
-	return p.send(c)
+	return p.sendControl(c)
 }
 
-// asked reports whether an agent must renew now.
-func asked(x *session, w systemca.DesiredRoots) bool {
+// mustRenew reports whether an agent must renew now.
+func mustRenew(x *session, w systemca.DesiredRoots) bool {
 	return w.Moves(systemca.Agents) && w.Due(x.id.String(), x.cert)
 }
 
-// same reports whether an agent trusts exactly the wanted roots.
-func same(trusts, wanted [][]byte) bool {
+// sameRoots reports whether an agent trusts exactly the wanted roots.
+func sameRoots(trusts, wanted [][]byte) bool {
 	if len(trusts) != len(wanted) {
 		return false
 	}
@@ -131,9 +132,9 @@ func same(trusts, wanted [][]byte) bool {
 	return true
 }
 
-// current refuses a leaf whose root is no longer trusted. The handshake accepted it only so that the agent can learn
+// checkNotRetired refuses a leaf whose root is no longer trusted. The handshake accepted it only so that the agent can learn
 // why.
-func (s *Server) current(leaf *x509.Certificate) error {
+func (s *Server) checkNotRetired(leaf *x509.Certificate) error {
 	if len(s.RetiredRoots()) == 0 {
 		return nil
 	}
@@ -150,8 +151,8 @@ func errRetired() *fault.Error {
 		"the identity of this agent is of a root of the system CA that is trusted no more")
 }
 
-// withNode adds the remedy to err, with the node's name if it is known.
-func (s *Server) withNode(ctx context.Context, err error, uid string, incarnation uint64) error {
+// withRejoinRemedy adds the remedy to err, with the node's name if it is known.
+func (s *Server) withRejoinRemedy(ctx context.Context, err error, uid string, incarnation uint64) error {
 	name := "NODE"
 	if c, known := s.Fleet.Caller(ctx, uid, incarnation); known == nil {
 		name = resource.Last(c.Cluster) + "/" + resource.Last(c.Node)

@@ -14,9 +14,9 @@ const (
 	// turnPause staggers the waiting nodes of a cluster. If 1,000 of them were woken whenever a move ends, all would
 	// claim and all but one would be refused.
 	turnPause = 125 * time.Millisecond
-	// plannedPause is the retry delay, without a signal, for a node whose wave is open but whose claim a gate refused.
+	// plannedPause is the retry delay for a node whose wave is open but whose claim a gate refused, unless a move ends first.
 	plannedPause = 5 * time.Second
-	// wavePause is the delay after which a waiting node checks again without a signal.
+	// wavePause is how long any other waiting node waits before it checks again, unless a move ends first.
 	wavePause = 20 * time.Second
 )
 
@@ -40,19 +40,19 @@ func (t *turns) next(cluster string, now time.Time) time.Time {
 	return turn
 }
 
-// waiting is a stream's record of a claim that was refused because the wave was busy.
-type waiting struct {
-	is bool
-	// planned is true if the node is in an open wave of a plan. Other gates then apply than for an individual move, and
-	// no more nodes wait at once than the wave's width.
+// claimWait is a stream's state after a claim was refused with wave-busy.
+type claimWait struct {
+	active bool
+	// planned is true if the node is in an open wave of a rollout. It then needs no turn: the rollout's gates apply, and at
+	// most the wave's width of nodes wait at once.
 	planned bool
 	// turn is when the node may check the wave, or zero if it has no turn yet.
 	turn time.Time
 }
 
-// refused starts waiting after a refused claim.
-func (p *pusher) refused(ctx context.Context) error {
-	p.waits.is, p.waits.planned = true, p.x.planned.Load()
+// startWaiting starts waiting after a refused claim.
+func (p *pusher) startWaiting(ctx context.Context) error {
+	p.waits.active, p.waits.planned = true, p.x.planned.Load()
 	if p.watches.wave == nil {
 		p.watches.wave = p.s.Store.Watch(record.WaveSignal(p.x.Cluster))
 	}
@@ -60,13 +60,13 @@ func (p *pusher) refused(ctx context.Context) error {
 		p.at["wave"] = p.s.Clock.Now().Add(plannedPause)
 		return nil
 	}
-	return p.wave(ctx)
+	return p.checkWave(ctx)
 }
 
-// wave tells a refused node when it may claim again.
-func (p *pusher) wave(ctx context.Context) error {
+// checkWave tells a refused node when it may claim again.
+func (p *pusher) checkWave(ctx context.Context) error {
 	delete(p.at, "wave")
-	if !p.waits.is {
+	if !p.waits.active {
 		return nil
 	}
 	if !p.waits.planned {
@@ -92,10 +92,10 @@ func (p *pusher) wave(ctx context.Context) error {
 		}
 	}
 	p.stopWaiting()
-	return p.send(&agentv1.Control{ClaimsOpen: true, ServerTime: timestamppb.New(p.s.Clock.Now())})
+	return p.sendControl(&agentv1.Control{ClaimsOpen: true, ServerTime: timestamppb.New(p.s.Clock.Now())})
 }
 
-// moveEnded fires when a move in the cluster ends while the node waits.
+// moveEnded returns a channel that fires when a move in the cluster ends. It is nil unless the node is waiting.
 func (p *pusher) moveEnded() <-chan struct{} {
 	if p.watches.wave == nil {
 		return nil
@@ -107,5 +107,5 @@ func (p *pusher) stopWaiting() {
 	if p.watches.wave != nil {
 		p.watches.wave.Close()
 	}
-	p.waits, p.watches.wave = waiting{}, nil
+	p.waits, p.watches.wave = claimWait{}, nil
 }

@@ -26,18 +26,18 @@ type newcomer struct {
 	// and formerID that of the node's previous incarnation. Both may be empty.
 	running          bool
 	hostID, formerID string
-	// asked lists the nodes whose view of the ring counts. For each address, seenBy counts those that see the newcomer
-	// there, and held is any other member that they see there.
+	// asked lists the nodes whose view of the ring counts. seenBy maps each address to the number of those nodes that see
+	// the newcomer there. held maps an address to another member that they see there, if any.
 	asked  []string
 	seenBy map[string]int
 	held   map[string]ring.Peer
 }
 
-// judge returns how the join was confirmed, or the doubts that an operator must decide on. It is pure.
+// confirm returns how the join was confirmed, or the doubts that an operator must decide on. It is pure.
 //
 // The token alone decides if fewer than two nodes report a view of the ring. It also decides if Cassandra has not
 // started yet and no member has its address, because no peer can know such a node.
-func (n newcomer) judge() (confirmation string, doubts []string) {
+func (n newcomer) confirm() (confirmation string, doubts []string) {
 	if len(n.asked) < nodenames.EnoughPeers {
 		return fmt.Sprintf("by the token alone: %d peers can be asked, %d are needed", len(n.asked), nodenames.EnoughPeers), nil
 	}
@@ -60,18 +60,18 @@ func (n newcomer) judge() (confirmation string, doubts []string) {
 		}
 	}
 	if n.running {
-		return "by the gossip of " + strings.Join(shorts(n.asked), ", "), doubts
+		return "by the gossip of " + strings.Join(shortNames(n.asked), ", "), doubts
 	}
 	return "by the token alone: its Cassandra has not run yet, and no peer sees another one there", doubts
 }
 
-// is reports whether a member at one of the newcomer's addresses is the newcomer itself.
-func (n newcomer) is(m ring.Peer) bool {
+// isMember reports whether a member at one of the newcomer's addresses is the newcomer itself.
+func (n newcomer) isMember(m ring.Peer) bool {
 	switch {
 	case n.hostID != "":
 		return m.HostID == n.hostID
 	case n.running:
-		return true // it does not know its host id yet
+		return true // it does not know its host ID yet
 	}
 	return n.formerID != "" && m.HostID == n.formerID
 }
@@ -83,14 +83,14 @@ func upOrDown(up bool) string {
 	return "down"
 }
 
-func shorts(names []string) (out []string) {
+func shortNames(names []string) (out []string) {
 	for _, n := range names {
 		out = append(out, resource.Last(n))
 	}
 	return out
 }
 
-// newcomerOf reads the facts that judge needs.
+// newcomerOf reads the facts about a node that joins with a token.
 func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodenames.Names, i *agentv1.InstanceFacts) (n newcomer, err error) {
 	n = newcomer{addresses: names.IPs, running: i.Running, hostID: i.HostId, seenBy: map[string]int{}, held: map[string]ring.Peer{}}
 	if n.formerID, err = ring.HostIDOf(ctx, q, t.node); err != nil {
@@ -107,7 +107,7 @@ func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodename
 			continue
 		}
 		there := func(m ring.Peer) bool { return m.Address == a.Unmap() }
-		known := func(m ring.Peer) bool { return n.is(m) || n.running && a.IsLoopback() }
+		known := func(m ring.Peer) bool { return n.isMember(m) || n.running && a.IsLoopback() }
 		see, _ := ring.Witnesses(views, t.node, func(m ring.Peer) bool { return there(m) && known(m) })
 		n.seenBy[s] = len(see)
 		for _, v := range views {
@@ -120,9 +120,10 @@ func newcomerOf(ctx context.Context, q state.Querier, t tokenRow, names nodename
 	return n, nil
 }
 
-// tokenAsking converts a token join to the form that the queue stores. The names are those of the token's node.
-func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t tokenRow) (x petition, names nodenames.Names, err error) {
-	x = petition{method: MethodToken, cluster: t.cluster, node: t.node, token: t.name, attested: "{}", key: c.KeySha256,
+// tokenAttempt converts a token join to the form that the queue stores. The names are those of the token's node.
+func tokenAttempt(ctx context.Context, q state.Querier, c *clusterv1.JoinNode,
+	t tokenRow) (x joinAttempt, names nodenames.Names, err error) {
+	x = joinAttempt{method: MethodToken, cluster: t.cluster, node: t.node, token: t.name, attested: "{}", key: c.KeySha256,
 		cassandraKey: []byte{}, peer: c.Peer, instance: c.Instance, id: c.Id}
 	if err := q.QueryRowContext(ctx, `SELECT names FROM nodes WHERE name = ?`, t.node).Scan(&x.names); err != nil {
 		return x, names, err
@@ -131,10 +132,11 @@ func tokenAsking(ctx context.Context, q state.Querier, c *clusterv1.JoinNode, t 
 	return x, names, err
 }
 
-// confirmed returns how a token join was confirmed. If an operator must decide, it returns the reply in waits instead.
-func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow,
+// confirmTokenJoin returns how a token join was confirmed. If an operator must decide, it queues the request and returns the
+// reply in waits instead.
+func confirmTokenJoin(a *state.Apply, c *clusterv1.JoinNode, t tokenRow,
 	i *agentv1.InstanceFacts) (how string, waits *clusterv1.JoinNodeReply, err error) {
-	x, names, err := tokenAsking(a.Context(), a.Querier(), c, t)
+	x, names, err := tokenAttempt(a.Context(), a.Querier(), c, t)
 	if err != nil {
 		return "", nil, err
 	}
@@ -143,7 +145,7 @@ func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow,
 	case err != nil:
 		return "", nil, err
 	case asked && r.state == requestDenied:
-		return "", nil, r.denied()
+		return "", nil, r.errDenied()
 	case asked && r.approves(x, a.Now):
 		return "by " + r.decider, nil, nil
 	}
@@ -151,18 +153,18 @@ func confirmed(a *state.Apply, c *clusterv1.JoinNode, t tokenRow,
 	if err != nil {
 		return "", nil, err
 	}
-	how, why := n.judge()
+	how, why := n.confirm()
 	if len(why) == 0 {
 		return how, nil, nil
 	}
-	waits, err = queue(a, x, r, why)
+	waits, err = queueRequest(a, x, r, why)
 	return "", waits, err
 }
 
 // approvedToken reports whether an operator approved this key and token. An approval stays valid after the token
 // expires.
 func approvedToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (bool, error) {
-	x, _, err := tokenAsking(a.Context(), a.Querier(), c, t)
+	x, _, err := tokenAttempt(a.Context(), a.Querier(), c, t)
 	if err != nil {
 		return false, err
 	}
@@ -170,7 +172,7 @@ func approvedToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (bool, err
 	return asked && r.approves(x, a.Now), err
 }
 
-// heldByAnother refuses a key if requests of other keys already hold the token's remaining uses.
+// heldByAnother refuses a key if queued requests of other keys have reserved the token's remaining uses.
 func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var n int
 	if err := a.QueryRow(`SELECT count(*) FROM join_requests WHERE token = ? AND key_sha256 <> ? AND state IN (?, ?)`,
@@ -183,14 +185,15 @@ func heldByAnother(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 
-// tokenWaits answers an unchanged retry of a queued join without proposing a command.
-func (j *Joining) tokenWaits(ctx context.Context, c *clusterv1.JoinNode) error {
+// answerTokenRetry returns the error for an unchanged retry of a queued join, so that the retry needs no command. Otherwise
+// it returns nil.
+func (j *Joining) answerTokenRetry(ctx context.Context, c *clusterv1.JoinNode) error {
 	waits, err := state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (error, error) {
 		t, known, err := tokenOf(ctx, q, c.TokenSha256)
 		if err != nil || !known {
 			return nil, err
 		}
-		x, names, err := tokenAsking(ctx, q, c, t)
+		x, names, err := tokenAttempt(ctx, q, c, t)
 		if err != nil {
 			return nil, err
 		}
@@ -200,7 +203,7 @@ func (j *Joining) tokenWaits(ctx context.Context, c *clusterv1.JoinNode) error {
 				return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 			}
 			n, err := newcomerOf(ctx, q, t, names, &instance)
-			_, why := n.judge()
+			_, why := n.confirm()
 			return why, err
 		})
 	})

@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// uncovered returns the names that the rule does not cover.
-func uncovered(r nodenames.Rule, n nodenames.Names) (out nodenames.Names) {
+// uncoveredNames returns the names that the rule does not cover.
+func uncoveredNames(r nodenames.Rule, n nodenames.Names) (out nodenames.Names) {
 	for _, d := range n.DNS {
-		if !slices.ContainsFunc(r.DNS, func(p string) bool { return matches(p, d) }) {
+		if !slices.ContainsFunc(r.DNS, func(p string) bool { return matchesDNS(p, d) }) {
 			out.DNS = append(out.DNS, d)
 		}
 	}
@@ -30,8 +30,8 @@ func uncovered(r nodenames.Rule, n nodenames.Names) (out nodenames.Names) {
 	return out
 }
 
-// matches compares label by label: a star never spans a dot.
-func matches(pattern, name string) bool {
+// matchesDNS reports whether a DNS name matches a pattern. It compares label by label, so a star never spans a dot.
+func matchesDNS(pattern, name string) bool {
 	p, n := strings.Split(pattern, "."), strings.Split(name, ".")
 	if len(p) != len(n) {
 		return false
@@ -46,12 +46,12 @@ func matches(pattern, name string) bool {
 
 // claimant holds the facts for judging a join by possession.
 type claimant struct {
-	// names are requested, attested are in Cassandra's current certificate, and recorded were set by an operator, if
-	// any.
+	// names are the requested names, attested those in Cassandra's current certificate, and recorded those that an operator
+	// set, if any.
 	names, attested, recorded nodenames.Names
 	// peer is the source address of the request.
 	peer string
-	// incarnation belongs to the existing node of that name. It is 0 if none has joined.
+	// incarnation is that of the existing node with this name, or 0 if none has joined.
 	incarnation uint64
 	// sharedWith is another node that joined with the same Cassandra key.
 	sharedWith string
@@ -62,9 +62,9 @@ type claimant struct {
 	seenBy   map[string]int
 }
 
-// doubts returns the reasons why an operator must decide. There are none if the rule and the peers cover the join. It
+// possessionDoubts returns the reasons why an operator must decide. There are none if the rule and the peers cover the join. It
 // is pure.
-func doubts(rule nodenames.Rule, c claimant) (out []string) {
+func possessionDoubts(rule nodenames.Rule, c claimant) (out []string) {
 	say := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if c.incarnation > 0 {
 		say("a node of this name has joined before (incarnation %d): approving replaces it and revokes its identity", c.incarnation)
@@ -76,12 +76,12 @@ func doubts(rule nodenames.Rule, c claimant) (out []string) {
 		say("the node names no address of its own, so its peers cannot confirm it")
 	}
 	for _, n := range slices.Concat(c.names.DNS, c.names.IPs) {
-		if other := c.taken[n]; other != "" && !loopback(n) {
+		if other := c.taken[n]; other != "" && !isLoopback(n) {
 			say("%s is a name of %s", n, resource.Short(other))
 		}
 	}
 	if c.recorded.Empty() {
-		for _, n := range uncovered(rule, c.names).All() {
+		for _, n := range uncoveredNames(rule, c.names).All() {
 			say("the rule does not cover %s", n)
 		}
 		for _, d := range without(c.names.DNS, c.attested.DNS) {
@@ -109,9 +109,9 @@ func doubts(rule nodenames.Rule, c claimant) (out []string) {
 	return out
 }
 
-// loopback reports whether name is a loopback address. Such an address identifies no single host: nodes on one machine
+// isLoopback reports whether name is a loopback address. Such an address identifies no single host: nodes on one machine
 // share it.
-func loopback(name string) bool {
+func isLoopback(name string) bool {
 	a, err := netip.ParseAddr(name)
 	return err == nil && a.IsLoopback()
 }

@@ -44,9 +44,9 @@ type Joined struct {
 	Repeated    bool
 }
 
-// Join redeems a token for a key. Repeating the same token and key returns the same result. If the ring has enough
-// views and does not confirm the addresses, Join returns the fault "approval-pending", and the agent retries until an
-// operator decides.
+// Join redeems a token for a key. Repeating the same token and key returns the same result. If enough nodes report a
+// view of the ring and they do not confirm the addresses, Join returns the fault "approval-pending". The agent then
+// retries until an operator decides.
 func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	sum, err := HashToken(s.Token)
 	if err != nil {
@@ -56,13 +56,13 @@ func (j *Joining) Join(ctx context.Context, s JoinSpec) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	id, err := j.id()
+	id, err := j.newID()
 	if err != nil {
 		return Joined{}, err
 	}
 	c := &clusterv1.JoinNode{TokenSha256: sum[:], KeySha256: s.Key[:], Cluster: s.Cluster, Method: MethodToken, Agent: agent,
 		Instance: instance, Peer: s.Peer, Id: id}
-	if err := j.tokenWaits(ctx, c); err != nil {
+	if err := j.answerTokenRetry(ctx, c); err != nil {
 		return Joined{}, err
 	}
 	r, err := state.ReplyAs[*clusterv1.JoinNodeReply](j.propose(ctx, "", "joining:"+s.Peer, "", c))
@@ -122,7 +122,7 @@ func applyJoinNode(a *state.Apply, c *clusterv1.JoinNode) (*clusterv1.JoinNodeRe
 	if held, err := heldByAnother(a, c, t); held != nil || err != nil {
 		return held, err
 	}
-	return burn(a, c, t)
+	return redeemToken(a, c, t)
 }
 
 // UnknownToken returns the error for a token that does not exist here.
@@ -159,8 +159,8 @@ func alarmReused(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(refused)}, err
 }
 
-// burn redeems the token. It starts the node's next incarnation and revokes the previous identity.
-func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
+// redeemToken redeems the token. It starts the node's next incarnation and revokes the previous identity.
+func redeemToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	var instance agentv1.InstanceFacts
 	if err := proto.Unmarshal(c.Agent, &agent); err != nil {
@@ -181,13 +181,13 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 		return nil, fault.New(fault.Refused, "node-joined", "the node %s has joined already by another token", resource.Short(t.node)).
 			Do("use `csm node rejoin %s` if its host was replaced", resource.Short(t.node))
 	}
-	if err := sameHost(a, t, instance.HostId); err != nil {
+	if err := checkHostID(a, t, instance.HostId); err != nil {
 		return nil, err
 	}
 	if err := RequireNewKey(a, c.KeySha256); err != nil {
 		return nil, err
 	}
-	how, waits, err := confirmed(a, c, t, &instance)
+	how, waits, err := confirmTokenJoin(a, c, t, &instance)
 	if waits != nil || err != nil {
 		return waits, err
 	}
@@ -212,7 +212,7 @@ func burn(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.JoinNod
 	return reply, nil
 }
 
-func keyReused() error {
+func errKeyReused() error {
 	return fault.New(fault.Refused, "key-reused", "this key is already the identity of another agent").
 		Do("let the agent make a new key: one state folder for each Cassandra")
 }
@@ -222,7 +222,7 @@ func RequireNewKey(a *state.Apply, key []byte) error {
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM agents WHERE key_sha256 = ?`, key).Scan(&n)
 	if err == nil && n > 0 {
-		return keyReused()
+		return errKeyReused()
 	}
 	return err
 }

@@ -34,7 +34,7 @@ func (j *Joining) propose(ctx context.Context, name, actor, reason string, c pro
 	return fleet.Propose(ctx, j.log, name, actor, reason, c)
 }
 
-func (j *Joining) id() (string, error) { return fleet.NewID(j.rand) }
+func (j *Joining) newID() (string, error) { return fleet.NewID(j.rand) }
 
 // Module returns the commands of this package. Migrations 500 and 510 of package fleet create its tables.
 func Module() state.Module {

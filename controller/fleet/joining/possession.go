@@ -38,15 +38,15 @@ type PossessionSpec struct {
 	// Node and Names are what the agent asks for.
 	Node  string
 	Names nodenames.Names
-	// Agent, Instance and Peer as in JoinSpec.
+	// Agent, Instance and Peer are as in JoinSpec.
 	Agent    *agentv1.AgentFacts
 	Instance *agentv1.InstanceFacts
 	Peer     string
 }
 
-// JoinByPossession creates an identity for the holder of Cassandra's key, if the anchor's rule and the gossip of two
-// peers cover the names, or if an operator approved the join. Otherwise it returns the fault "approval-pending" with
-// the reasons, and the agent retries.
+// JoinByPossession creates an identity for the holder of Cassandra's key. Either the anchor's rule and the gossip of
+// two peers must cover the names, or an operator must approve the join. Otherwise it returns the fault
+// "approval-pending" with the reasons, and the agent retries.
 func (j *Joining) JoinByPossession(ctx context.Context, s PossessionSpec) (Joined, error) {
 	c, err := j.possessionCommand(s)
 	if err != nil {
@@ -54,7 +54,7 @@ func (j *Joining) JoinByPossession(ctx context.Context, s PossessionSpec) (Joine
 	}
 	// An agent that waits for approval retries often. Answer without a command while nothing has changed.
 	waits, err := state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (error, error) {
-		return possessionWaits(ctx, q, c, j.clock.Now())
+		return answerPossessionRetry(ctx, q, c, j.clock.Now())
 	})
 	if err != nil {
 		return Joined{}, err
@@ -88,11 +88,11 @@ func (j *Joining) possessionCommand(s PossessionSpec) (*clusterv1.JoinByPossessi
 	if err != nil {
 		return nil, err
 	}
-	id, err := j.id()
+	id, err := j.newID()
 	if err != nil {
 		return nil, err
 	}
-	uid, err := j.id()
+	uid, err := j.newID()
 	if err != nil {
 		return nil, err
 	}
@@ -107,14 +107,14 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 	if err != nil {
 		return nil, err
 	}
-	if again, err := possessedBefore(a, c); again != nil || err != nil {
+	if again, err := joinedByPossessionBefore(a, c); again != nil || err != nil {
 		return again, err
 	}
 	if refused, err := useChallenge(a, c); refused != nil || err != nil {
 		return refused, err
 	}
 	if c.NotAfterMs <= a.Now.UnixMilli() {
-		return nil, leafExpired(state.Time(c.NotAfterMs))
+		return nil, errLeafExpired(state.Time(c.NotAfterMs))
 	}
 	var instance agentv1.InstanceFacts
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
@@ -135,9 +135,9 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 		return nil, err
 	}
 	if asked && req.state == requestDenied {
-		return nil, req.denied()
+		return nil, req.errDenied()
 	}
-	x, err := possessionAsking(c)
+	x, err := possessionAttempt(c)
 	if err != nil {
 		return nil, err
 	}
@@ -147,15 +147,15 @@ func applyJoinByPossession(a *state.Apply, c *clusterv1.JoinByPossession) (*clus
 			return nil, err
 		}
 		if len(why) > 0 {
-			return queue(a, x, req, why)
+			return queueRequest(a, x, req, why)
 		}
 	}
-	return possess(a, c, &instance)
+	return enrolByPossession(a, c, &instance)
 }
 
-// possessionWaits returns the answer to a retry that would change nothing.
-func possessionWaits(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, now time.Time) (error, error) {
-	x, err := possessionAsking(c)
+// answerPossessionRetry returns the answer to a retry that would change nothing.
+func answerPossessionRetry(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, now time.Time) (error, error) {
+	x, err := possessionAttempt(c)
 	if err != nil {
 		return nil, err
 	}
@@ -183,25 +183,25 @@ func anchorInForce(a *state.Apply, c *clusterv1.JoinByPossession) (nodenames.Rul
 	case !ok:
 		return nodenames.Rule{}, trust.NoAnchor(c.Anchor)
 	case expires <= a.Now.UnixMilli():
-		return nodenames.Rule{}, anchorEnded(c.Anchor, state.Time(expires))
+		return nodenames.Rule{}, errAnchorExpired(c.Anchor, state.Time(expires))
 	}
 	return nodenames.RuleFromColumn(rule)
 }
 
-func anchorEnded(name string, end time.Time) error {
+func errAnchorExpired(name string, end time.Time) error {
 	return fault.New(fault.Refused, "anchor-expired", "the registration of the anchor %.12s ended at %s",
 		resource.Last(name), end.Format(time.RFC3339)).
 		Do("register it again with `csm trust anchor-add`, or join by a token")
 }
 
-func leafExpired(end time.Time) error {
+func errLeafExpired(end time.Time) error {
 	return fault.New(fault.Refused, "leaf-expired", "the certificate that Cassandra uses expired at %s, so it proves nothing",
 		end.Format(time.RFC3339)).
 		Do("join this node by a token: `csm cluster join-command`")
 }
 
-// possessedBefore answers a retry whose first reply was lost. A retry has the same new key and the same Cassandra key.
-func possessedBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.JoinNodeReply, error) {
+// joinedByPossessionBefore answers a retry whose first reply was lost. A retry has the same new key and the same Cassandra key.
+func joinedByPossessionBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.JoinNodeReply, error) {
 	var uid, node, st string
 	var incarnation uint64
 	var key []byte
@@ -211,7 +211,7 @@ func possessedBefore(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.
 	case err != nil || !ok:
 		return nil, err
 	case !bytes.Equal(key, c.CassandraKeySha256):
-		return nil, keyReused()
+		return nil, errKeyReused()
 	case st != record.Active:
 		return nil, fault.New(fault.Refused, "agent-"+st, "the identity that this key got for %s is %s", resource.Short(node), st).
 			Do("see `csm node get %s`", resource.Short(node))
@@ -247,7 +247,7 @@ func useChallenge(a *state.Apply, c *clusterv1.JoinByPossession) (*clusterv1.Joi
 	return nil, err
 }
 
-// doubtsOf reads the facts that doubts needs and calls it.
+// doubtsOf reads the facts about a join by possession, and returns the reasons why an operator must decide.
 func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossession, rule nodenames.Rule) ([]string, error) {
 	node := c.Cluster + "/nodes/" + c.Node
 	w := claimant{names: nodenames.FromWire(c.Names), attested: nodenames.FromWire(c.Attested), peer: c.Peer, taken: map[string]string{}}
@@ -277,7 +277,7 @@ func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossessio
 	if w.enrolled, w.seenBy, err = ring.Gossip(ctx, q, c.Cluster, node, instance.HostId, w.names.IPs); err != nil {
 		return nil, err
 	}
-	return doubts(rule, w), nil
+	return possessionDoubts(rule, w), nil
 }
 
 func takenNames(ctx context.Context, q state.Querier, cluster, node string, taken map[string]string) error {
@@ -302,8 +302,8 @@ func takenNames(ctx context.Context, q state.Querier, cluster, node string, take
 	return rows.Err()
 }
 
-// possess creates the identity. It also creates the node if it is new, and closes the agent's join request.
-func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.InstanceFacts) (*clusterv1.JoinNodeReply, error) {
+// enrolByPossession creates the identity. It also creates the node if it is new, and closes the agent's join request.
+func enrolByPossession(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.InstanceFacts) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	if err := proto.Unmarshal(c.Agent, &agent); err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the agent's facts cannot be read")
@@ -322,7 +322,7 @@ func possess(a *state.Apply, c *clusterv1.JoinByPossession, instance *agentv1.In
 		_, err = a.Exec(`INSERT INTO nodes (name, cluster, uid, incarnation, names, running, changed, created_ms, updated_ms, revision) VALUES (?,?,?,0,?,0,?,?,?,?)`,
 			node, c.Cluster, uid, column, a.Index, now, now, a.Index)
 		a.Touch(state.Created, node)
-	default: // the requested names are all recorded ones, or an operator approved them
+	default: // the requested names are among the recorded ones, or an operator approved them
 		_, err = a.Exec(`UPDATE nodes SET names = ? WHERE name = ?`, column, node)
 	}
 	if err != nil {

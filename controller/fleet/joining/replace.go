@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Replace returns a node's name to another host. It revokes the old identity now, sets the new host's names if any are
+// Replace gives a node's name to another host. It revokes the old identity now, sets the new host's names if any are
 // given, and creates a token for it. One command does all of this atomically.
 func (j *Joining) Replace(ctx context.Context, node string, names nodenames.Names, ttl time.Duration,
 	reason, actor string) (secret string, t Token, err error) {
@@ -62,11 +62,11 @@ func (j *Joining) tokenCommand(cluster string, spec TokenSpec) (secret string, c
 	}
 	secret = tokenPrefix + base64.RawURLEncoding.EncodeToString(raw)
 	sum := sha256.Sum256([]byte(secret))
-	id, err := j.id()
+	id, err := j.newID()
 	if err != nil {
 		return "", nil, err
 	}
-	uid, err := j.id()
+	uid, err := j.newID()
 	if err != nil {
 		return "", nil, err
 	}
@@ -106,9 +106,9 @@ func applyReplaceNode(a *state.Apply, c *clusterv1.ReplaceNode) (*clusterv1.Empt
 	return &clusterv1.Empty{}, fleet.EndIdentity(a, node, "its host is replaced: "+c.Reason)
 }
 
-// sameHost compares the joining node's host ID with that of the previous incarnation, if both are known. A rejoin must
+// checkHostID compares the joining node's host ID with that of the previous incarnation, if both are known. A rejoin must
 // have the same host ID, and a replacement a different one.
-func sameHost(a *state.Apply, t tokenRow, hostID string) error {
+func checkHostID(a *state.Apply, t tokenRow, hostID string) error {
 	was, err := ring.HostIDOf(a.Context(), a.Querier(), t.node)
 	if err != nil || was == "" || hostID == "" || !t.rejoin {
 		return err

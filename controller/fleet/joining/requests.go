@@ -70,15 +70,15 @@ type requestRow struct {
 	decided, seen                                                                     int64
 }
 
-// petition is a join of either method, as the queue stores it. names and attested are in column format. id is used if a
-// new request is created.
-type petition struct {
+// A joinAttempt is a join of either method, in the form that the queue stores. names and attested are encoded by
+// Names.Column. id is the ID for the request, if a new one is created.
+type joinAttempt struct {
 	method, cluster, node, anchor, token, names, attested, peer, id string
 	key, cassandraKey, instance                                     []byte
 }
 
-func possessionAsking(c *clusterv1.JoinByPossession) (x petition, err error) {
-	x = petition{method: MethodPossession, cluster: c.Cluster, node: c.Cluster + "/nodes/" + c.Node, anchor: c.Anchor,
+func possessionAttempt(c *clusterv1.JoinByPossession) (x joinAttempt, err error) {
+	x = joinAttempt{method: MethodPossession, cluster: c.Cluster, node: c.Cluster + "/nodes/" + c.Node, anchor: c.Anchor,
 		key: c.KeySha256, cassandraKey: c.CassandraKeySha256,
 		peer: c.Peer, instance: c.Instance, id: c.Id}
 	if x.names, err = nodenames.FromWire(c.Names).Column(); err != nil {
@@ -100,24 +100,24 @@ func requestOfKey(ctx context.Context, q state.Querier, key []byte) (requestRow,
 	return scanRequest(q.QueryRowContext(ctx, requestColumns+` WHERE key_sha256 = ?`, key))
 }
 
-// same reports whether the agent still asks for what the request records.
-func (r requestRow) same(x petition) bool {
+// matchesAttempt reports whether the agent still asks for what the request records.
+func (r requestRow) matchesAttempt(x joinAttempt) bool {
 	return r.method == x.method && r.cluster == x.cluster && r.node == x.node && r.anchor == x.anchor && r.token == x.token &&
 		r.names == x.names && bytes.Equal(r.cassandraKey, x.cassandraKey)
 }
 
 // approves reports whether an unexpired approval covers exactly this join.
-func (r requestRow) approves(x petition, now time.Time) bool {
-	return r.state == requestApproved && r.same(x) && now.UnixMilli() < r.decided+ApprovalTTL.Milliseconds()
+func (r requestRow) approves(x joinAttempt, now time.Time) bool {
+	return r.state == requestApproved && r.matchesAttempt(x) && now.UnixMilli() < r.decided+ApprovalTTL.Milliseconds()
 }
 
-func (r requestRow) denied() error {
+func (r requestRow) errDenied() error {
 	return fault.New(fault.Refused, "join-denied", "%s denied this join at %s: %s", r.decider,
 		state.Time(r.decided).Format(time.RFC3339), r.reason).
 		Do("ask them; to ask anew, remove the agent's state folder, so that it makes a new key")
 }
 
-func (r requestRow) pending(why []string) error {
+func (r requestRow) errPending(why []string) error {
 	return fault.New(fault.Unavailable, "approval-pending", "a person must approve this join (request %s): %s",
 		resource.Last(r.name), strings.Join(clipped(why, 4), "; ")).
 		Do("`csm request get %s`, then `csm node approve %s`; the agent asks again by itself", resource.Last(r.name),
@@ -133,13 +133,13 @@ func clipped(all []string, n int) []string {
 
 // stillPending returns the answer to a retry that would change nothing, or nil if a command is needed. doubts computes
 // the current doubts.
-func stillPending(ctx context.Context, q state.Querier, x petition, now time.Time, doubts func() ([]string, error)) (error, error) {
+func stillPending(ctx context.Context, q state.Querier, x joinAttempt, now time.Time, doubts func() ([]string, error)) (error, error) {
 	r, ok, err := requestOfKey(ctx, q, x.key)
-	if err != nil || !ok || !r.same(x) {
+	if err != nil || !ok || !r.matchesAttempt(x) {
 		return nil, err
 	}
 	if r.state == requestDenied {
-		return r.denied(), nil
+		return r.errDenied(), nil
 	}
 	// Record an attempt once a day, so that the request is not deleted while its agent still retries.
 	if r.state != requestPending || now.Sub(state.Time(r.seen)) > 24*time.Hour {
@@ -152,11 +152,11 @@ func stillPending(ctx context.Context, q state.Querier, x petition, now time.Tim
 	if encoded, err := json.Marshal(why); err != nil || string(encoded) != r.doubts {
 		return nil, err
 	}
-	return r.pending(why), nil
+	return r.errPending(why), nil
 }
 
-// queue stores the request for an operator. The refusal is part of the reply, so that the request is committed.
-func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv1.JoinNodeReply, error) {
+// queueRequest stores the request for an operator. The refusal is part of the reply, so that the request is committed.
+func queueRequest(a *state.Apply, x joinAttempt, held requestRow, why []string) (*clusterv1.JoinNodeReply, error) {
 	encoded, err := json.Marshal(why)
 	if err != nil {
 		return nil, err
@@ -165,7 +165,7 @@ func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv
 	r := requestRow{name: held.name, node: x.node}
 	if r.name == "" {
 		r.name = resource.JoinRequest(resource.Segment(x.cluster, "tenants"), x.id)
-		if err := roomFor(a, x.cluster, now); err != nil {
+		if err := makeRoom(a, x.cluster, now); err != nil {
 			return nil, err
 		}
 	}
@@ -178,11 +178,11 @@ func queue(a *state.Apply, x petition, held requestRow, why []string) (*clusterv
 		return nil, err
 	}
 	a.Touch(state.Updated, r.name)
-	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(fault.From(r.pending(why)))}, nil
+	return &clusterv1.JoinNodeReply{Refused: state.EncodeFault(fault.From(r.errPending(why)))}, nil
 }
 
-// roomFor deletes abandoned requests and limits the queue.
-func roomFor(a *state.Apply, cluster string, now int64) error {
+// makeRoom deletes up to ten abandoned or old requests, and refuses a new one if the cluster's queue is full.
+func makeRoom(a *state.Apply, cluster string, now int64) error {
 	if _, err := a.Exec(`DELETE FROM join_requests WHERE name IN (SELECT name FROM join_requests WHERE cluster = ? AND (state = ? AND seen_ms < ? OR state <> ? AND decided_ms < ?) ORDER BY seen_ms, name LIMIT 10)`,
 		cluster, requestPending, now-PendingTTL.Milliseconds(), requestPending, now-record.HistoryKept.Milliseconds()); err != nil {
 		return err
@@ -230,7 +230,7 @@ func applyDecideJoinRequest(a *state.Apply, c *clusterv1.DecideJoinRequest) (*cl
 	case err != nil:
 		return nil, err
 	case !ok:
-		return nil, noRequest(c.Name)
+		return nil, errNoRequest(c.Name)
 	case r.state != requestPending:
 		e := fault.New(fault.Conflict, "request-decided", "this join was %s by %s at %s", r.state, r.decider,
 			state.Time(r.decided).Format(time.RFC3339))
@@ -253,15 +253,15 @@ func applyDecideJoinRequest(a *state.Apply, c *clusterv1.DecideJoinRequest) (*cl
 	return &clusterv1.Empty{}, nil
 }
 
-func noRequest(name string) error {
+func errNoRequest(name string) error {
 	return fault.New(fault.NotFound, "no-request", "there is no request %.200q", name).Do("see `csm request list`")
 }
 
 // GetJoinRequest reads one request.
 func (j *Joining) GetJoinRequest(ctx context.Context, name string) (JoinRequest, error) {
-	list, err := j.joinRequests(ctx, `name = ?`, name)
+	list, err := j.readJoinRequests(ctx, `name = ?`, name)
 	if err == nil && len(list) == 0 {
-		err = noRequest(name)
+		err = errNoRequest(name)
 	}
 	if err != nil {
 		return JoinRequest{}, err
@@ -275,10 +275,10 @@ func (j *Joining) ListJoinRequests(ctx context.Context, tenant string) ([]JoinRe
 	if tenant == "-" {
 		p = "tenants/"
 	}
-	return j.joinRequests(ctx, `substr(name, 1, length(?1)) = ?1`, p)
+	return j.readJoinRequests(ctx, `substr(name, 1, length(?1)) = ?1`, p)
 }
 
-func (j *Joining) joinRequests(ctx context.Context, where string, args ...any) ([]JoinRequest, error) {
+func (j *Joining) readJoinRequests(ctx context.Context, where string, args ...any) ([]JoinRequest, error) {
 	now := j.clock.Now()
 	return state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) ([]JoinRequest, error) {
 		return state.Collect(ctx, q, func(r state.Scanner) (j JoinRequest, err error) {

@@ -27,7 +27,7 @@ const tokenPrefix = "csmt_"
 const tokenBytes = 32
 
 // TokenSpec describes a join token to create. Node is the short name of the node that the token is bound to. Names are
-// the names of that node's certificates. A new node needs them; for an existing node they must be empty or equal the
+// the names of that node's certificates. A new node needs them. For an existing node they must be empty or equal the
 // recorded ones.
 type TokenSpec struct {
 	Node  string
@@ -100,12 +100,12 @@ func HashToken(secret string) ([sha256.Size]byte, error) {
 // GetToken reads one token.
 func (j *Joining) GetToken(ctx context.Context, name string) (Token, error) {
 	return state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) (Token, error) {
-		ts, err := j.tokens(ctx, q, `t.name = ?`, name)
+		ts, err := j.readTokens(ctx, q, `t.name = ?`, name)
 		if err != nil {
 			return Token{}, err
 		}
 		if len(ts) == 0 {
-			return Token{}, noToken(name)
+			return Token{}, errNoToken(name)
 		}
 		return ts[0], nil
 	})
@@ -114,11 +114,11 @@ func (j *Joining) GetToken(ctx context.Context, name string) (Token, error) {
 // ListTokens reads the tokens of a cluster, newest first.
 func (j *Joining) ListTokens(ctx context.Context, cluster string) ([]Token, error) {
 	return state.Read(ctx, j.read, func(ctx context.Context, q state.Querier) ([]Token, error) {
-		return j.tokens(ctx, q, `t.cluster = ?`, cluster)
+		return j.readTokens(ctx, q, `t.cluster = ?`, cluster)
 	})
 }
 
-func (j *Joining) tokens(ctx context.Context, q state.Querier, where string, args ...any) ([]Token, error) {
+func (j *Joining) readTokens(ctx context.Context, q state.Querier, where string, args ...any) ([]Token, error) {
 	now := j.clock.Now().UnixMilli()
 	return state.Collect(ctx, q, func(r state.Scanner) (t Token, err error) {
 		var names string
@@ -154,7 +154,7 @@ func (j *Joining) TokenKnown(ctx context.Context, sum [sha256.Size]byte) (bool, 
 	})
 }
 
-func noToken(name string) error {
+func errNoToken(name string) error {
 	return fault.New(fault.NotFound, "no-token", "there is no join token %.300q", name)
 }
 
@@ -167,7 +167,7 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 		return nil, record.NoCluster(c.Cluster)
 	}
 	node, now := c.Cluster+"/nodes/"+c.Node, a.Now.UnixMilli()
-	if err := tokenNode(a, c, node); err != nil {
+	if err := ensureTokenNode(a, c, node); err != nil {
 		return nil, err
 	}
 	name := resource.JoinToken(c.Cluster, c.Id)
@@ -176,7 +176,7 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 		now+c.TtlMs, a.Envelope.GetActor(), now, a.Index); err != nil {
 		return nil, err
 	}
-	// Expired and used tokens are deleted, a few at a time.
+	// Delete a few tokens that expired long ago.
 	if _, err := a.Exec(`DELETE FROM node_tokens WHERE name IN (SELECT name FROM node_tokens WHERE expires_ms < ? ORDER BY expires_ms, name LIMIT 10)`,
 		now-record.HistoryKept.Milliseconds()); err != nil {
 		return nil, err
@@ -189,8 +189,8 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 	return &clusterv1.Empty{}, nil
 }
 
-// tokenNode creates the token's node, or checks that the existing node may get a token.
-func tokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error {
+// ensureTokenNode creates the token's node, or checks that the existing node may get a token.
+func ensureTokenNode(a *state.Apply, c *clusterv1.CreateNodeToken, node string) error {
 	names := nodenames.FromWire(c.Names)
 	column, err := names.Column()
 	if err != nil {
@@ -232,7 +232,7 @@ func applyRevokeNodeToken(a *state.Apply, c *clusterv1.RevokeNodeToken) (*cluste
 		if err != nil {
 			return nil, err
 		}
-		return nil, noToken(c.Name)
+		return nil, errNoToken(c.Name)
 	}
 	a.Touch(state.Updated, c.Name)
 	return &clusterv1.Empty{}, nil

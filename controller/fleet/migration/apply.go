@@ -35,7 +35,7 @@ const maxAllowed = 1024
 
 func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.MigrationReply, error) {
 	s := specOf(c.Spec)
-	r, p, err := planned(a.Context(), a.Querier(), s, a.Now)
+	r, p, err := planFromState(a.Context(), a.Querier(), s, a.Now)
 	switch {
 	case err != nil:
 		return nil, err
@@ -47,7 +47,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 		return nil, fault.New(fault.Stale, "plan-stale", "the nodes or their settings have changed since the plan").
 			Do("check it again with `csm migration plan`")
 	}
-	if err := prune(a, s.Cluster); err != nil {
+	if err := pruneOldest(a, s.Cluster); err != nil {
 		return nil, err
 	}
 	r.name = s.Cluster + "/migrations/" + s.Goal + "-" + strconv.FormatUint(a.Index, 10)
@@ -55,7 +55,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 	r.setState(Running, "", a.Now)
 	a.Touch(state.Created, r.name)
 	a.Record(started.On(r.name).With("goal", s.Goal).With("planHash", p.Hash))
-	return r.apply(a, func(facts) error { return nil })
+	return r.advanceAndStore(a, func(facts) error { return nil })
 }
 
 func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.MigrationReply, error) {
@@ -65,7 +65,7 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.Mig
 		return &clusterv1.MigrationReply{Migration: c.Migration}, err
 	}
 	a.Touch(state.Updated, r.name)
-	return r.apply(a, func(facts) error { return nil })
+	return r.advanceAndStore(a, func(facts) error { return nil })
 }
 
 func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationReply, error) {
@@ -73,38 +73,38 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 	if err != nil {
 		return nil, err
 	}
-	// A cluster that was forgotten and created again is another ring.
+	// A cluster that was forgotten and created again is a different ring.
 	var superseded bool
 	if err := a.QueryRow(`SELECT EXISTS (SELECT 1 FROM ring_migrations WHERE cluster = ?1 AND started > (SELECT started FROM ring_migrations WHERE name = ?2))
 		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
 		return nil, err
 	}
 	if superseded && r.Ended != 0 {
-		return nil, r.refuse(c.Verb, "it is not the newest migration of the cluster")
+		return nil, r.errWrongState(c.Verb, "it is not the newest migration of the cluster")
 	}
 	a.Touch(state.Updated, r.name)
 	a.Record(controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
 		With("restart", strings.Join(c.Restart, " ")))
-	return r.apply(a, func(f facts) error { return r.set(f, c) })
+	return r.advanceAndStore(a, func(f facts) error { return r.applyVerb(f, c) })
 }
 
-func (r *run) refuse(verb, why string) error {
+func (r *run) errWrongState(verb, why string) error {
 	return fault.New(fault.Refused, "migration-state", "%.16s is not possible for %s: %s", verb, resource.Last(r.name), why).
 		Do("see `csm migration status`")
 }
 
-// set carries out an operator's command.
-func (r *run) set(f facts, c *clusterv1.SetMigration) error {
+// applyVerb applies an operator's command.
+func (r *run) applyVerb(f facts, c *clusterv1.SetMigration) error {
 	r.followMembership(f)
 	switch {
 	case c.Verb == Back && r.Spec.Goal == Restart:
-		return r.refuse(c.Verb, "it changes no settings")
+		return r.errWrongState(c.Verb, "it changes no settings")
 	case c.Verb == Back && r.Back && r.State != Aborted:
-		return r.refuse(c.Verb, "it was already sent back")
+		return r.errWrongState(c.Verb, "it was already sent back")
 	case c.Verb == Back:
-		r.turn(f)
+		r.beginRollback(f)
 	case r.Ended != 0 || c.Verb == Pause && r.State != Running:
-		return r.refuse(c.Verb, "it is "+r.State)
+		return r.errWrongState(c.Verb, "it is "+r.State)
 	case c.Verb == Pause:
 		r.setState(Paused, c.Reason, f.now)
 	case c.Verb == Abort:
@@ -117,10 +117,11 @@ func (r *run) set(f facts, c *clusterv1.SetMigration) error {
 	return nil
 }
 
-// turn abandons the current pass. A restart that may have begun keeps its step, so that the next one waits for it.
-func (r *run) turn(f facts) {
-	if r.Back { // an aborted way back goes on where it stopped
-		r.retry(f)
+// beginRollback abandons the current pass and starts the rollback. A node that may be restarting keeps its step, so that the
+// next restart waits for it.
+func (r *run) beginRollback(f facts) {
+	if r.Back { // an aborted rollback continues where it stopped
+		r.retryFailed(f)
 		return
 	}
 	r.Back, r.Turning, r.Handshake, r.Watched, r.Listed, r.Allowed = true, true, false, 0, 0, nil
@@ -129,15 +130,15 @@ func (r *run) turn(f facts) {
 			m.Step = 0
 		}
 	}
-	r.proceed(f)
+	r.setRunning(f)
 }
 
 func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 	if r.State == Running && len(c.AllowClients)+len(c.Restart) == 0 {
-		return r.refuse(c.Verb, "it is running")
+		return r.errWrongState(c.Verb, "it is running")
 	}
 	if r.Turning && len(c.Restart) > 0 {
-		return r.refuse("--restart", "the first pass back has not begun")
+		return r.errWrongState("--restart", "the first pass back has not begun")
 	}
 	for _, client := range c.AllowClients {
 		network, err := networkOf(client)
@@ -160,24 +161,24 @@ func (r *run) resume(f facts, c *clusterv1.SetMigration) error {
 			m.Done, m.Force, m.Step = false, true, 0
 		}
 	}
-	r.retry(f)
+	r.retryFailed(f)
 	return nil
 }
 
-// retry gives a new step to each node that failed or drifted.
-func (r *run) retry(f facts) {
+// retryFailed gives a new step to each node that failed or drifted.
+func (r *run) retryFailed(f facts) {
 	for _, m := range r.members {
-		if n := f.node(m.node); m.Done && r.drifted(m, n) || phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_FAILED {
+		if n := f.node(m.node); m.Done && r.hasDrifted(m, n) || phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_FAILED {
 			m.Done, m.Step, m.Until = false, 0, 0
 		}
 	}
-	r.proceed(f)
+	r.setRunning(f)
 }
 
-func (r *run) proceed(f facts) {
+func (r *run) setRunning(f facts) {
 	r.setState(Running, "", f.now)
 	r.Progress = f.now.UnixMilli()
-	r.ask(f)
+	r.requestHealth(f)
 }
 
 func networkOf(client string) (string, error) {
@@ -194,8 +195,8 @@ func networkOf(client string) (string, error) {
 	return p.Masked().String(), nil
 }
 
-// apply lets change alter the run, advances it, and stores the result.
-func (r *run) apply(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
+// advanceAndStore calls change, advances the run, records audit events and stores the result.
+func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
 	f, err := readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
 	if err != nil {
 		return nil, err
@@ -204,12 +205,12 @@ func (r *run) apply(a *state.Apply, change func(facts) error) (*clusterv1.Migrat
 	if err := change(f); err != nil {
 		return nil, err
 	}
-	before, leave := r.progress(), map[string]int64{}
+	before, leave := r.auditValues(), map[string]int64{}
 	for _, m := range r.members {
 		leave[m.node] = m.Until
 	}
 	r.advance(f)
-	if after := r.progress(); after["state"] != before["state"] || after["level"] != before["level"] {
+	if after := r.auditValues(); after["state"] != before["state"] || after["level"] != before["level"] {
 		a.Record(advanced.On(r.name).Changed(before, after))
 	}
 	for _, m := range r.members {
@@ -230,14 +231,14 @@ func (r *run) apply(a *state.Apply, change func(facts) error) (*clusterv1.Migrat
 	return &clusterv1.MigrationReply{Migration: r.name}, r.write(a)
 }
 
-func (r *run) progress() events.Values {
+func (r *run) auditValues() events.Values {
 	return events.Values{"state": r.State, "level": strconv.Itoa(r.Level), "note": r.Note}
 }
 
-// forgetUnusedStores stops tracking the stores of plaintext nodes. They would never be renewed, and raise alerts.
+// forgetUnusedStores stops tracking the stores of plaintext nodes. They are never renewed, so they would raise alerts.
 func forgetUnusedStores(a *state.Apply, f facts) error {
 	for i := range f.nodes {
-		if s := inFile(&f.nodes[i]); s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS() {
+		if s := fileSettings(&f.nodes[i]); s != nil && !s.Internode.AcceptsTLS() && !s.Client.AcceptsTLS() {
 			if err := move.ForgetStores(a, f.nodes[i].Node); err != nil {
 				return err
 			}
@@ -249,8 +250,8 @@ func forgetUnusedStores(a *state.Apply, f facts) error {
 // Gate implements move.Gates.
 type Gate struct{}
 
-// MayMove lets the stores of the first pass be written and proved side by side. The ring does not depend on them yet, and
-// they cannot be proved one after the other, because each proof needs a restart.
+// MayMove lets nodes write and prove the stores of the first pass in parallel. The ring does not depend on these stores
+// yet. Proving them one at a time would need a restart between any two.
 func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	runs, err := readRuns(a.Context(), a.Querier(), `cluster = ? AND end_ms = 0`, m.Cluster)
 	if err != nil || len(runs) == 0 || runs[0].Level > tlschange.Accept {

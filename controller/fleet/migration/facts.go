@@ -22,24 +22,26 @@ import (
 // Reason says what a migration waits for.
 type Reason = rollout.Reason
 
-// facts are all that a decision depends on, beside the run.
+// facts holds all inputs of a decision other than the run itself.
 type facts struct {
 	now time.Time
-	// index names the steps and the health request that the decision makes. Outside Apply it is above every real one.
+	// index is the log index, which identifies the steps and the health request that this decision creates. Outside Apply
+	// it is higher than any real index.
 	index uint64
 	// nodes are the nodes with an agent, sorted by name.
 	nodes []move.Standing
-	// strangers are the members without an agent. gated are the closed gates that rollouts have too.
-	strangers, gated []Reason
+	// withoutAgent has a reason for each ring member without an agent. rolloutGates has the reasons from the gates that
+	// migrations share with rollouts.
+	withoutAgent, rolloutGates []Reason
 	// frozen describes the freeze of each frozen node.
 	frozen  map[string]string
 	health  ring.RingHealth
 	clients ring.SeenClients
 	// names maps addresses to short node names.
 	names map[string]string
-	// width is how many nodes of a rack may restart at once. If it is 1, narrow says why.
-	width  int
-	narrow string
+	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
+	width     int
+	whyNarrow string
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
@@ -59,7 +61,7 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return f, err
 	}
 	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
-	f.width, f.narrow = rotation.RackWidth(f.nodes, placement)
+	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, placement)
 	return f, err
 }
 
@@ -70,11 +72,11 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 			spec.Aside = append(spec.Aside, n.Node)
 		}
 	}
-	if f.gated, err = rollout.Gated(ctx, q, spec, f.nodes, f.now); err != nil {
+	if f.rolloutGates, err = rollout.Gated(ctx, q, spec, f.nodes, f.now); err != nil {
 		return err
 	}
-	for i := range f.gated {
-		r := &f.gated[i]
+	for i := range f.rolloutGates {
+		r := &f.rolloutGates[i]
 		r.Message = strings.Replace(r.Message, ", and not by this rollout", "", 1)
 		r.Message = strings.Replace(r.Message, ", not by this rollout,", "", 1)
 		if r.Code == "member-down" {
@@ -96,7 +98,7 @@ func (f *facts) nameMembers(cluster string) {
 		if f.node(m.Node) != nil {
 			f.names[m.Address] = resource.Last(m.Node)
 		} else if m.Address != "" {
-			f.strangers = append(f.strangers, Reason{Code: "no-agent", Message: "the ring member " + m.Address + " has no agent",
+			f.withoutAgent = append(f.withoutAgent, Reason{Code: "no-agent", Message: "the ring member " + m.Address + " has no agent",
 				Remedy: fmt.Sprintf("enrol it: `csm cluster join-command %s/NODE --ip %s`", resource.Last(cluster), m.Address)})
 		}
 	}
@@ -105,33 +107,35 @@ func (f *facts) nameMembers(cluster string) {
 // storesOutOfUse reports whether the node's Cassandra has a port without TLS. A store for that port cannot be proved
 // before the restart, so the restart must not wait for its proof.
 func storesOutOfUse(n move.Standing) bool {
-	s := running(&n)
+	s := runningSettings(&n)
 	return s != nil && !(s.Internode.AcceptsTLS() && s.Client.AcceptsTLS())
 }
 
 func (f facts) node(name string) *move.Standing { return move.StandingOf(f.nodes, name) }
 
-// peer names an address by its node, if it is that of a member.
-func (f facts) peer(address string) string {
+// describePeer formats an address for a message, with the name of its node if it belongs to a member.
+func (f facts) describePeer(address string) string {
 	if name := f.names[address]; name != "" {
 		return name + " (" + address + ")"
 	}
 	return address
 }
 
-// answered reports whether each connected agent has answered a health request.
-func (f facts) answered(look uint64) bool {
+// allAnswered reports whether every connected agent has answered the given health request or a later one.
+func (f facts) allAnswered(look uint64) bool {
 	return !slices.ContainsFunc(f.nodes, func(n move.Standing) bool { return n.Connected && n.Migration.GetLinks().GetLook() < look })
 }
 
-func inFile(n *move.Standing) *tlschange.Settings { return tlschange.FromProto(n.Migration.GetFile()) }
+func fileSettings(n *move.Standing) *tlschange.Settings {
+	return tlschange.FromProto(n.Migration.GetFile())
+}
 
-func running(n *move.Standing) *tlschange.Settings {
+func runningSettings(n *move.Standing) *tlschange.Settings {
 	return tlschange.FromProto(n.Migration.GetRunning())
 }
 
-// unfit returns why a node cannot take a step now.
-func unfit(n *move.Standing) []Reason {
+// unfitReasons returns why a node cannot take a step now.
+func unfitReasons(n *move.Standing) []Reason {
 	r := Reason{Code: "agent", Node: n.Node, Message: rollout.Unable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
 	switch {
 	case r.Message != "" && n.Mode != "manage":

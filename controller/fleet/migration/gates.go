@@ -13,45 +13,45 @@ import (
 )
 
 const (
-	// allClients in run.Allowed opens the gate for clients.
+	// allClients in run.Allowed turns off the check for clients.
 	allClients = "all"
-	// maxBlind is the longest gap in the listing of clients that does not start the quiet period again. It allows for a
-	// restart of a node or a change of leader.
-	maxBlind = 10 * time.Minute
-	// maxConnections is how many CQL connections an agent reads (agent/survey).
+	// maxListingGap is the longest gap in the agents' client lists that does not restart the quiet period. It is long enough for
+	// a node's restart or a change of leader.
+	maxListingGap = 10 * time.Minute
+	// maxConnections is the most CQL connections that an agent reads (see agent/survey).
 	maxConnections = 10_000
 )
 
-// gate returns why the pass to a level must not begin.
-func (r *run) gate(f facts, next int) []Reason {
+// gateReasons returns the reasons why the pass to level next must not begin.
+func (r *run) gateReasons(f facts, next int) []Reason {
 	if r.Spec.Goal == Restart {
 		return nil
 	}
 	var waits []Reason
 	if !r.Back {
-		waits = slices.Clone(f.strangers)
+		waits = slices.Clone(f.withoutAgent)
 		for i := range f.nodes {
-			waits = append(waits, unfit(&f.nodes[i])...)
+			waits = append(waits, unfitReasons(&f.nodes[i])...)
 		}
 	}
-	internode := !r.Back && r.changes(r.Level, next, internodeDiffers)
+	internode := !r.Back && r.anyDiffers(r.Level, next, internodeDiffers)
 	if internode && next == tlschange.Encrypt {
 		if !r.Handshake {
 			r.Handshake = true
-			r.ask(f)
+			r.requestHealth(f)
 		}
 		waits = append(waits, failedHandshakes(f)...)
 	}
 	if internode && next == tlschange.Require {
-		waits = append(waits, openLinks(f)...)
+		waits = append(waits, unencryptedLinks(f)...)
 	}
-	c := r.cutOff(r.Level, next)
-	clients := c != cut{} && !slices.Contains(r.Allowed, allClients)
+	c := r.impactOnClients(r.Level, next)
+	clients := c != clientImpact{} && !slices.Contains(r.Allowed, allClients)
 	if clients {
 		waits = append(waits, r.clientsAtRisk(f, c, next)...)
 	}
-	if len(waits) == 0 && (clients || internode && next > tlschange.Accept) && !(r.looked(f) && f.answered(r.Look)) {
-		return []Reason{checking}
+	if len(waits) == 0 && (clients || internode && next > tlschange.Accept) && !(r.hasRecentRequest(f) && f.allAnswered(r.Look)) {
+		return []Reason{checkingReason}
 	}
 	return waits
 }
@@ -64,8 +64,9 @@ func failedHandshakes(f facts) (out []Reason) {
 		switch c := n.Migration.GetLinks(); {
 		case c.GetHandshakeError() != "":
 			out = append(out, Reason{Code: "handshake-failed", Node: n.Node,
-				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", resource.Last(n.Node), f.peer(c.HandshakePeer), c.HandshakeError),
-				Remedy:  "compare the stores of both nodes with `csm-agent doctor`"})
+				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", resource.Last(n.Node), f.describePeer(c.HandshakePeer),
+					c.HandshakeError),
+				Remedy: "compare the stores of both nodes with `csm-agent doctor`"})
 		case c.GetHandshakePeer() == "" && len(f.nodes) > 1:
 			out = append(out, Reason{Code: "handshake-missing", Node: n.Node,
 				Message: resource.Last(n.Node) + " has not reported a handshake with a neighbour yet"})
@@ -74,9 +75,9 @@ func failedHandshakes(f facts) (out []Reason) {
 	return out
 }
 
-// openLinks returns a reason for each link that is not known to be encrypted. Each link is reported by the node that
+// unencryptedLinks returns a reason for each link that is not known to be encrypted. Each link is reported by the node that
 // accepted it.
-func openLinks(f facts) (out []Reason) {
+func unencryptedLinks(f facts) (out []Reason) {
 	for _, n := range f.nodes {
 		c, name := n.Migration.GetLinks(), resource.Last(n.Node)
 		say := func(code, remedy, format string, args ...any) {
@@ -86,7 +87,7 @@ func openLinks(f facts) (out []Reason) {
 		redial := "`csm migration resume --restart " + name + "` makes its peers dial again"
 		for _, peer := range c.GetPlaintextPeers() {
 			say("plaintext-link", "find what cuts TLS handshakes between them; then "+redial,
-				"the link from %s to %s is in plaintext", f.peer(peer), name)
+				"the link from %s to %s is in plaintext", f.describePeer(peer), name)
 		}
 		switch {
 		case c.GetUnseen() != "":
@@ -101,13 +102,14 @@ func openLinks(f facts) (out []Reason) {
 	return out
 }
 
-// cut holds the remedy for each kind of client that a pass may cut off. It is empty for a kind that the pass leaves alone.
-type cut struct{ plaintext, tls string }
+// A clientImpact holds the remedy for each kind of client that a pass may cut off. A field is empty if the pass does
+// not affect that kind.
+type clientImpact struct{ plaintext, tls string }
 
-// cutOff returns what the change between two levels does to clients.
-func (r *run) cutOff(from, to int) (c cut) {
+// impactOnClients returns what the change between two levels does to clients.
+func (r *run) impactOnClients(from, to int) (c clientImpact) {
 	for _, m := range r.members {
-		a, b := r.settings(m, from), r.settings(m, to)
+		a, b := r.settingsAt(m, from), r.settingsAt(m, to)
 		if a.Client.AcceptsPlaintext() && !b.Client.AcceptsPlaintext() {
 			c.plaintext = "move it to TLS with a certificate"
 		}
@@ -126,15 +128,15 @@ func (r *run) cutOff(from, to int) (c cut) {
 	return c
 }
 
-// clientsAtRisk names the clients of the quiet period that the pass would cut off, and waits until the whole period was
-// watched.
-func (r *run) clientsAtRisk(f facts, c cut, next int) (out []Reason) {
+// clientsAtRisk returns a reason for each client that was seen in the quiet period and that the pass would cut off. It
+// adds a reason until the agents have listed their clients for the whole period.
+func (r *run) clientsAtRisk(f facts, c clientImpact, next int) (out []Reason) {
 	for _, x := range r.recentClients(f) {
 		code, how, remedy := "plaintext-client", "in plaintext", c.plaintext
 		if x.TLS != "" {
 			code, how, remedy = "tls-client", "with TLS", c.tls
 		}
-		if remedy != "" && !r.allows(x.Address) {
+		if remedy != "" && !r.allowsClient(x.Address) {
 			out = append(out, Reason{Code: code, Since: x.First,
 				Message: fmt.Sprintf("client %s (user %q, driver %q) connects %s", x.Address, x.User,
 					strings.TrimSpace(x.Driver+" "+x.DriverVersion), how),
@@ -144,15 +146,15 @@ func (r *run) clientsAtRisk(f facts, c cut, next int) (out []Reason) {
 	if blind := blindNodes(f, c); len(blind) > 0 {
 		return append(out, blind...)
 	}
-	if r.looked(f) && f.answered(r.Look) {
-		if r.Asked-r.Listed > maxBlind.Milliseconds() {
+	if r.hasRecentRequest(f) && f.allAnswered(r.Look) {
+		if r.Asked-r.Listed > maxListingGap.Milliseconds() {
 			r.Watched = r.Asked
 		}
 		r.Listed = r.Asked
 	}
 	switch {
-	case r.Listed == 0 || f.now.Sub(time.UnixMilli(r.Listed)) > maxBlind:
-		return append(out, checking)
+	case r.Listed == 0 || f.now.Sub(time.UnixMilli(r.Listed)) > maxListingGap:
+		return append(out, checkingReason)
 	case r.Listed-r.Watched < r.Spec.Quiet.Milliseconds():
 		return append(out, Reason{Code: "quiet-period", Until: time.UnixMilli(r.Watched).Add(r.Spec.Quiet).UTC(),
 			Message: fmt.Sprintf("watching the clients for %s before pass %d", r.Spec.Quiet, r.passTo(next))})
@@ -160,14 +162,14 @@ func (r *run) clientsAtRisk(f facts, c cut, next int) (out []Reason) {
 	return out
 }
 
-// recentClients returns the clients that were seen in the quiet period before the last health request, or since.
+// recentClients returns the clients that were seen since one quiet period before the last health request.
 func (r *run) recentClients(f facts) []ring.Client {
 	since := time.UnixMilli(r.Asked).Add(-r.Spec.Quiet)
 	return slices.DeleteFunc(slices.Clone(f.clients.Clients), func(c ring.Client) bool { return c.Last.Before(since) })
 }
 
-// blindNodes returns a reason for each node that cannot list all the clients that matter.
-func blindNodes(f facts, c cut) (out []Reason) {
+// blindNodes returns a reason for each node that cannot list all the clients that the pass may cut off.
+func blindNodes(f facts, c clientImpact) (out []Reason) {
 	for _, l := range f.clients.Looks {
 		n, why := f.node(l.Node), l.Unseen
 		switch {
@@ -187,7 +189,7 @@ func blindNodes(f facts, c cut) (out []Reason) {
 	return out
 }
 
-func (r *run) allows(address string) bool {
+func (r *run) allowsClient(address string) bool {
 	a, err := netip.ParseAddr(address)
 	return err == nil && slices.ContainsFunc(r.Allowed, func(network string) bool {
 		p, err := netip.ParsePrefix(network)

@@ -56,7 +56,7 @@ const MaxQuiet = 30 * 24 * time.Hour
 type Spec struct {
 	Cluster, Goal           string
 	VerifyEndpoints, ByRack bool
-	// Quiet is how long no client may have been seen that a pass would cut off.
+	// Quiet is the quiet period. A pass waits until no client that it would cut off has been seen for this long.
 	Quiet time.Duration
 	// Windows are the times when nodes may restart.
 	Windows []string
@@ -77,7 +77,7 @@ func (s Spec) lastPass() int {
 	return map[string]int{Restart: 1, MutualTLS: tlschange.Require, Logins: tlschange.Logins}[s.Goal]
 }
 
-func (s Spec) title(pass int) string {
+func (s Spec) passTitle(pass int) string {
 	if s.Goal == Restart {
 		return "restart"
 	}
@@ -102,20 +102,20 @@ func (m Migrations) propose(ctx context.Context, name, actor, reason string, c p
 	return r.GetMigration(), err
 }
 
-// Start starts a migration and returns its name. It refuses a hash that the state no longer produces.
+// Start starts a migration and returns its name. It returns fault.Stale if hash is not that of the current plan.
 func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, actor string) (string, error) {
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
 			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows}})
 }
 
-// Set pauses, resumes, turns around or aborts a migration.
+// Set pauses, resumes, rolls back or aborts a migration.
 func (m Migrations) Set(ctx context.Context, c *clusterv1.SetMigration, actor string) error {
 	_, err := m.propose(ctx, c.Migration, actor, c.Reason, c)
 	return err
 }
 
-// Watch advances each migration that can take a step. The leader calls it after reports, and as time passes.
+// Watch advances each migration that can take a step. The leader calls it after agents' reports and periodically.
 func (m Migrations) Watch(ctx context.Context) error {
 	if !m.Store.InForce(nodetarget.Since) {
 		return nil
@@ -142,7 +142,7 @@ func (m Migrations) Watch(ctx context.Context) error {
 	return err
 }
 
-func noMigration(name string) error {
+func errNoMigration(name string) error {
 	return fault.New(fault.NotFound, "no-migration", "there is no migration %.200q", strings.TrimPrefix(name, "tenants/")).
 		Do("see `csm migration list`")
 }

@@ -21,7 +21,7 @@ import (
 type MigrationPlan struct {
 	Cluster string `json:"cluster"`
 	Goal    string `json:"goal"`
-	// Passes leaves out those that change nothing.
+	// Passes omits the passes that change nothing.
 	Passes   []PlannedPass `json:"passes" doc:"empty if the ring has reached the goal"`
 	Blockers []Reason      `json:"blockers,omitempty" doc:"the migration cannot start until these are corrected"`
 	Hash     string        `json:"planHash"`
@@ -43,18 +43,18 @@ type PlannedNode struct {
 	Changes    []tlschange.KeyChange `json:"changes,omitempty"`
 }
 
-// safeLogins is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
-var safeLogins = release.Release{Major: 5, Patch: 7}
+// safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
+var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
 
-// Plan builds a plan from this controller's state. While a migration runs, it returns the plan of that one.
+// Plan builds a plan from this controller's state. While a migration runs, it returns that migration's plan.
 func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (MigrationPlan, error) {
-		_, p, err := planned(ctx, q, s, m.Clock.Now())
+		_, p, err := planFromState(ctx, q, s, m.Clock.Now())
 		return p, err
 	})
 }
 
-func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run, MigrationPlan, error) {
+func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run, MigrationPlan, error) {
 	if err := s.check(); err != nil {
 		return nil, MigrationPlan{}, err
 	}
@@ -74,64 +74,65 @@ func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run,
 	if len(live) > 0 {
 		r := live[0]
 		r.followMembership(f)
-		return r, r.plan(f, []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
+		return r, r.buildPlan(f, []Reason{{Code: "migration-runs", Remedy: "see `csm migration status`",
 			Message: fmt.Sprintf("this is the plan of %s, which is %s", resource.Last(r.name), r.State)}}), nil
 	}
 	r := &run{Spec: s}
 	for i := range f.nodes {
 		m := &member{node: f.nodes[i].Node, Done: true}
-		if settings := inFile(&f.nodes[i]); settings != nil {
+		if settings := fileSettings(&f.nodes[i]); settings != nil {
 			m.Origin = *settings
 		}
 		r.members = append(r.members, m)
 	}
-	return r, r.plan(f, blockers(s, f)), nil
+	return r, r.buildPlan(f, startBlockers(s, f)), nil
 }
 
-// blockers returns why a migration cannot start.
-func blockers(s Spec, f facts) []Reason {
+// startBlockers returns why a migration cannot start.
+func startBlockers(s Spec, f facts) []Reason {
 	if len(f.nodes) == 0 {
 		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
 	}
-	out := slices.Clone(f.strangers)
+	out := slices.Clone(f.withoutAgent)
 	for i := range f.nodes {
 		n := &f.nodes[i]
-		if why := unfit(n); why != nil {
+		if why := unfitReasons(n); why != nil {
 			out = append(out, why...)
-		} else if message, remedy := unsuited(s, n); message != "" {
+		} else if message, remedy := whyUnsuited(s, n); message != "" {
 			out = append(out, Reason{Code: "node-problem", Node: n.Node, Message: resource.Last(n.Node) + ": " + message, Remedy: remedy})
 		}
 	}
-	if s.ByRack && f.narrow != "" {
-		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + f.narrow, Remedy: "leave out --by-rack"})
+	if s.ByRack && f.whyNarrow != "" {
+		out = append(out, Reason{Code: "rack-unsafe", Message: "a rack cannot restart at once: " + f.whyNarrow,
+			Remedy: "leave out --by-rack"})
 	}
 	return out
 }
 
-// unsuited says why a node that works is no starting point for the goal.
-func unsuited(s Spec, n *move.Standing) (message, remedy string) {
+// whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
+func whyUnsuited(s Spec, n *move.Standing) (message, remedy string) {
 	version, known := release.Parse(n.Version)
-	switch file := inFile(n); {
-	case n.Version == "" && running(n) == nil:
+	switch file := fileSettings(n); {
+	case n.Version == "" && runningSettings(n) == nil:
 		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
 	case s.Goal == Restart:
-	case !tlschange.Same(file, running(n)):
+	case !tlschange.Same(file, runningSettings(n)):
 		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
 			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
 	case s.Goal != Logins || file.Authenticator == tlschange.Certificates:
-	case !known || version.Before(safeLogins):
-		return "logins by certificate need Cassandra " + safeLogins.String() + " or later", "upgrade it, or use --goal mutual-tls"
+	case !known || version.Before(safeLoginsRelease):
+		return "logins by certificate need Cassandra " + safeLoginsRelease.String() + " or later", "upgrade it, or use --goal mutual-tls"
 	case file.Authenticator != tlschange.Passwords:
 		return "logins by certificate start from " + tlschange.Passwords, "turn on passwords and create the roles first"
 	}
 	return "", ""
 }
 
-func (r *run) plan(f facts, blockers []Reason) MigrationPlan {
+func (r *run) buildPlan(f facts, blockers []Reason) MigrationPlan {
 	p := MigrationPlan{Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, Passes: []PlannedPass{}, Blockers: blockers}
 	waves := rollout.Waves(f.nodes)
 	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
-		planned := PlannedPass{Number: pass, Title: r.Spec.title(pass), Gates: r.describeGates(pass)}
+		planned := PlannedPass{Number: pass, Title: r.Spec.passTitle(pass), Gates: r.describeGates(pass)}
 		for _, w := range waves {
 			for _, x := range w.Nodes {
 				if n, takesPart := r.planNode(f.node(x.Node), pass); takesPart {
@@ -143,7 +144,7 @@ func (r *run) plan(f facts, blockers []Reason) MigrationPlan {
 			p.Passes = append(p.Passes, planned)
 		}
 	}
-	sum := sha256.Sum256([]byte(encode(r.Spec) + encode(p.Passes)))
+	sum := sha256.Sum256([]byte(toJSON(r.Spec) + toJSON(p.Passes)))
 	p.Hash = hex.EncodeToString(sum[:])
 	return p
 }
@@ -154,23 +155,23 @@ func (r *run) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart boo
 	if r.Spec.Goal == Restart || m == nil || m.Origin == (tlschange.Settings{}) {
 		return p, r.Spec.Goal == Restart
 	}
-	p.Changes = tlschange.Changes(*r.settings(m, pass-1), *r.settings(m, pass), pathsOf(n))
+	p.Changes = tlschange.Changes(*r.settingsAt(m, pass-1), *r.settingsAt(m, pass), pathsOf(n))
 	return p, len(p.Changes) > 0
 }
 
-// describeGates says in words what gate checks before a pass.
+// describeGates describes, for the plan, what gateReasons checks before a pass.
 func (r *run) describeGates(pass int) (out []string) {
 	if r.Spec.Goal == Restart {
 		return nil
 	}
-	internode := r.changes(pass-1, pass, internodeDiffers)
+	internode := r.anyDiffers(pass-1, pass, internodeDiffers)
 	if internode && pass == tlschange.Encrypt {
 		out = append(out, "every node completes a mutual handshake with a neighbour")
 	}
 	if internode && pass == tlschange.Require {
 		out = append(out, "every link between nodes is encrypted")
 	}
-	c := r.cutOff(pass-1, pass)
+	c := r.impactOnClients(pass-1, pass)
 	if c.plaintext != "" {
 		out = append(out, fmt.Sprintf("no plaintext client is seen for %s", r.Spec.Quiet))
 	}

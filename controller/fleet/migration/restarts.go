@@ -13,10 +13,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// restartNext prepares nodes, and lets the next ones restart if the ring is healthy. It returns what it waits for.
+// restartNext prepares nodes and, if the ring is healthy, lets the next ones restart. It returns what the run waits for.
 func (r *run) restartNext(f facts) []Reason {
 	next := r.nextMembers(f)
-	// One node tries new settings first. The others are then prepared together, so that only restarts take turns.
+	// One node tries the new settings first. The others are then prepared together, and only their restarts take turns.
 	tried := r.Back || slices.ContainsFunc(r.members, func(m *member) bool { return m.Done && m.Step != 0 })
 	for _, m := range r.members {
 		if !m.Done && m.Step == 0 && (tried || slices.Contains(next, m)) {
@@ -25,12 +25,12 @@ func (r *run) restartNext(f facts) []Reason {
 	}
 	var waits []Reason
 	for _, m := range next {
-		waits = append(waits, r.unprepared(f, m)...)
+		waits = append(waits, r.unpreparedReasons(f, m)...)
 	}
-	if waits = slices.Concat(waits, f.strangers, f.gated); len(waits) > 0 {
+	if waits = slices.Concat(waits, f.withoutAgent, f.rolloutGates); len(waits) > 0 {
 		return waits
 	}
-	if waits := r.unhealthy(f, next); len(waits) > 0 {
+	if waits := r.healthReasons(f, next); len(waits) > 0 {
 		return waits
 	}
 	for _, m := range next {
@@ -38,13 +38,13 @@ func (r *run) restartNext(f facts) []Reason {
 			waits = append(waits, Reason{Code: "restart-by-hand", Node: m.node, Message: resource.Last(m.node) + " is ready for its restart",
 				Remedy: "on that node, run `nodetool drain` and restart Cassandra"})
 		} else {
-			m.Until = f.now.Add(leaveFor).UnixMilli()
+			m.Until = f.now.Add(restartPermitTTL).UnixMilli()
 		}
 	}
-	return append(waits, r.restarting(f)...)
+	return append(waits, r.restartReasons(f)...)
 }
 
-// nextMembers returns the members that restart next: as many of the first unfinished wave as may be down together.
+// nextMembers returns the members that restart next: up to f.width nodes of the first unfinished wave.
 func (r *run) nextMembers(f facts) (next []*member) {
 	for _, w := range rollout.Waves(f.nodes) {
 		for _, n := range w.Nodes {
@@ -59,10 +59,10 @@ func (r *run) nextMembers(f facts) (next []*member) {
 	return next
 }
 
-// unprepared returns why a member is not ready for its restart.
-func (r *run) unprepared(f facts, m *member) []Reason {
+// unpreparedReasons returns why a member is not ready for its restart.
+func (r *run) unpreparedReasons(f facts, m *member) []Reason {
 	n, name := f.node(m.node), resource.Last(m.node)
-	if why := unfit(n); why != nil {
+	if why := unfitReasons(n); why != nil {
 		return why
 	}
 	switch phase := phaseOf(m, n); {
@@ -72,7 +72,7 @@ func (r *run) unprepared(f facts, m *member) []Reason {
 		return nil
 	case phase == agentv1.StepPhase_STEP_PHASE_EDITING && !n.Migration.ManageYaml:
 		var lines []string
-		for _, c := range r.missing(m, n) {
+		for _, c := range r.missingChanges(m, n) {
 			lines = append(lines, c.String())
 		}
 		return []Reason{{Code: "edit-by-hand", Node: m.node,
@@ -84,9 +84,9 @@ func (r *run) unprepared(f facts, m *member) []Reason {
 	return []Reason{{Code: "preparing", Node: m.node, Message: "preparing " + name}}
 }
 
-// missing returns the changes that the member's cassandra.yaml needs for the current level.
-func (r *run) missing(m *member, n *move.Standing) []tlschange.KeyChange {
-	have, want := inFile(n), r.settings(m, r.Level)
+// missingChanges returns the changes that the member's cassandra.yaml needs for the current level.
+func (r *run) missingChanges(m *member, n *move.Standing) []tlschange.KeyChange {
+	have, want := fileSettings(n), r.settingsAt(m, r.Level)
 	if have == nil || want == nil {
 		return nil
 	}
@@ -97,26 +97,27 @@ func pathsOf(n *move.Standing) tlschange.Paths {
 	return tlschange.Paths{StoreFolder: n.Migration.GetStoreFolder(), ClientTruststore: n.Migration.GetClientTruststore()}
 }
 
-// unhealthy returns what the members report against a restart of these nodes. Only reports since the last restart count.
-func (r *run) unhealthy(f facts, next []*member) (out []Reason) {
-	if !r.looked(f) {
-		return []Reason{checking}
+// healthReasons returns the health problems that block a restart of these nodes. Only reports since the last restart count.
+func (r *run) healthReasons(f facts, next []*member) (out []Reason) {
+	if !r.hasRecentRequest(f) {
+		return []Reason{checkingReason}
 	}
 	weighed := f.health.Weigh(ring.Need{Look: r.Look})
 	for _, m := range next {
 		for _, h := range weighed.Holds(m.node) {
 			x := Reason{Code: h.Code, Message: h.Text}
 			if h.Code == "health-unknown" {
-				x = checking
+				x = checkingReason
 			}
 			if !slices.Contains(out, x) {
 				out = append(out, x)
 			}
 		}
 	}
-	// Two witnesses are enough for a reload. A restart also waits for the others, because each may have begun a repair.
-	if len(out) == 0 && !f.answered(r.Look) {
-		return []Reason{checking}
+	// Reports from two members are enough for a reload. A restart waits for all of them, because any member may have begun
+	// a repair.
+	if len(out) == 0 && !f.allAnswered(r.Look) {
+		return []Reason{checkingReason}
 	}
 	return out
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// run is a migration as the state stores it. Its exported fields are the stored JSON. Times are Unix milliseconds.
+// run is the stored form of a migration. Its exported fields are stored as JSON. Times are Unix milliseconds.
 type run struct {
 	name     string
 	revision uint64
@@ -24,34 +24,36 @@ type run struct {
 	Created, Since  int64
 	Ended           int64
 
-	// Level is the number of passes that the nodes are being taken to: 0 is how the ring was found. It falls on the way back.
+	// Level selects the settings that the nodes should have now: those after pass number Level. Level 0 means the original
+	// settings. Level decreases during a rollback, when Back is true.
 	Level int
 	Back  bool
-	// Turning is true from the command "back" until the first pass back begins. Nodes may then be at two levels.
+	// Turning is true from the command "back" until the first pass of the rollback begins. Nodes may then be at two levels.
 	Turning bool
 	// Progress is when a pass last began or a node last finished.
 	Progress int64
 
-	// Look is the migration's newest health request, made at Asked. Handshake says that it includes handshakes.
+	// Look is the number of the newest health request, and Asked its time. Handshake is true if the agents must also test a
+	// mutual handshake.
 	Look      uint64
 	Asked     int64
 	Handshake bool
-	// Watched is since when all nodes have listed their clients, and Listed when they last did.
+	// All nodes have listed their clients from Watched until Listed, with no gap longer than maxListingGap.
 	Watched, Listed int64
-	// Allowed are the clients that do not block the next pass: networks, or allClients.
+	// Allowed holds the clients that do not block the next pass, as networks or allClients.
 	Allowed []string
 }
 
 // member is a node in a migration.
 type member struct {
 	node string
-	// Origin are the node's settings at level 0.
+	// Origin holds the node's settings at level 0.
 	Origin tlschange.Settings
-	// Step is the step that the node was given in this pass, or 0.
+	// Step identifies the node's step in this pass. It is 0 until the node gets one.
 	Step  uint64
 	Force bool
 	Done  bool
-	// Until is the end of the node's leave to call its hook. It is not 0 while the node may be restarting.
+	// Until is when the node's permission to call its restart hook expires. It stays non-zero while the node may be restarting.
 	Until int64
 }
 
@@ -62,41 +64,41 @@ func (r *run) member(node string) *member {
 	return nil
 }
 
-// settings returns what a member has at a level, or nil if the migration changes no settings.
-func (r *run) settings(m *member, level int) *tlschange.Settings {
+// settingsAt returns a member's settings at a level, or nil if the migration changes no settings.
+func (r *run) settingsAt(m *member, level int) *tlschange.Settings {
 	if r.Spec.Goal == Restart {
 		return nil
 	}
 	return new(m.Origin.After(level, r.Spec.VerifyEndpoints))
 }
 
-// changes reports whether differ holds for the settings of any member at two levels.
-func (r *run) changes(from, to int, differ func(a, b tlschange.Settings) bool) bool {
+// anyDiffers reports whether differ is true for any member's settings at the levels from and to.
+func (r *run) anyDiffers(from, to int, differ func(a, b tlschange.Settings) bool) bool {
 	return r.Spec.Goal != Restart &&
-		slices.ContainsFunc(r.members, func(m *member) bool { return differ(*r.settings(m, from), *r.settings(m, to)) })
+		slices.ContainsFunc(r.members, func(m *member) bool { return differ(*r.settingsAt(m, from), *r.settingsAt(m, to)) })
 }
 
-// needs reports whether a pass restarts any node.
-func (r *run) needs(pass int) bool {
-	return r.Spec.Goal == Restart || r.changes(pass-1, pass, func(a, b tlschange.Settings) bool { return a != b })
+// needsPass reports whether a pass restarts any node.
+func (r *run) needsPass(pass int) bool {
+	return r.Spec.Goal == Restart || r.anyDiffers(pass-1, pass, func(a, b tlschange.Settings) bool { return a != b })
 }
 
 // nextLevel returns the level after the current one. It skips passes that change nothing, and reports false at the end.
 func (r *run) nextLevel() (int, bool) {
 	for pass := r.Level; r.Back && pass > 0; pass-- {
-		if r.needs(pass) {
+		if r.needsPass(pass) {
 			return pass - 1, true
 		}
 	}
 	for pass := r.Level + 1; !r.Back && pass <= r.Spec.lastPass(); pass++ {
-		if r.needs(pass) {
+		if r.needsPass(pass) {
 			return pass, true
 		}
 	}
 	return 0, false
 }
 
-// passTo returns the pass that a change to a level makes or undoes.
+// passTo returns the number of the pass that leads to level, or that a rollback undoes to reach it.
 func (r *run) passTo(level int) int {
 	if r.Back {
 		return level + 1
@@ -111,14 +113,14 @@ func (r *run) setState(to, note string, now time.Time) {
 	}
 }
 
-// target returns what the member's agent is told, or nil after the end.
-func (r *run) target(m *member) *agentv1.MigrationTarget {
+// targetOf returns the target for the member's agent, or nil if the migration has ended.
+func (r *run) targetOf(m *member) *agentv1.MigrationTarget {
 	if r.Ended != 0 {
 		return nil
 	}
 	t := &agentv1.MigrationTarget{Handshake: r.Handshake}
 	if m.Step != 0 {
-		t.Step, t.Settings, t.Force = m.Step, r.settings(m, r.Level).Proto(), m.Force
+		t.Step, t.Settings, t.Force = m.Step, r.settingsAt(m, r.Level).Proto(), m.Force
 	}
 	if m.Until != 0 && r.State == Running && !r.Turning {
 		t.RestartUntil = timestamppb.New(time.UnixMilli(m.Until))

@@ -9,7 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// "run" and "member" are JSON. The table named migrations is the state's own, for its schema.
+// The columns run and member hold JSON. The table is not called migrations, because package state uses that name for
+// schema migrations.
 const schema = `
 CREATE TABLE ring_migrations (
 	name TEXT PRIMARY KEY,
@@ -48,17 +49,17 @@ func Module() state.Module {
 	}
 }
 
-func encode(v any) string {
+func toJSON(v any) string {
 	data, _ := json.Marshal(v) // cannot fail for strings, numbers and booleans
 	return string(data)
 }
 
-// encoded returns all that the state stores of a run, for comparisons.
+// encoded returns the stored form of a run and its members, for comparisons.
 func (r *run) encoded() string {
 	var b strings.Builder
-	b.WriteString(encode(r))
+	b.WriteString(toJSON(r))
 	for _, m := range r.members {
-		b.WriteString(m.node + encode(m))
+		b.WriteString(m.node + toJSON(m))
 	}
 	return b.String()
 }
@@ -97,7 +98,7 @@ func readRun(ctx context.Context, q state.Querier, name string) (*run, error) {
 		return nil, err
 	}
 	if len(runs) == 0 {
-		return nil, noMigration(name)
+		return nil, errNoMigration(name)
 	}
 	return runs[0], nil
 }
@@ -105,7 +106,8 @@ func readRun(ctx context.Context, q state.Querier, name string) (*run, error) {
 // write stores a run, its members and their targets.
 func (r *run) write(a *state.Apply) error {
 	if _, err := a.Exec(`INSERT INTO ring_migrations VALUES (?1, ?2, ?3, ?5, ?4, ?5)
-		ON CONFLICT (name) DO UPDATE SET run = ?3, end_ms = ?4, revision = ?5`, r.name, r.Spec.Cluster, encode(r), r.Ended, a.Index); err != nil {
+		ON CONFLICT (name) DO UPDATE SET run = ?3, end_ms = ?4, revision = ?5`, r.name, r.Spec.Cluster, toJSON(r), r.Ended,
+		a.Index); err != nil {
 		return err
 	}
 	stored, err := state.Collect(a.Context(), a.Querier(), state.Text,
@@ -122,15 +124,15 @@ func (r *run) write(a *state.Apply) error {
 			break
 		}
 		if _, err = a.Exec(`INSERT INTO migration_members VALUES (?1, ?2, ?3)
-			ON CONFLICT DO UPDATE SET member = ?3 WHERE member <> ?3`, r.name, m.node, encode(m)); err == nil {
-			err = nodetarget.Write(a, m.node, r.target(m))
+			ON CONFLICT DO UPDATE SET member = ?3 WHERE member <> ?3`, r.name, m.node, toJSON(m)); err == nil {
+			err = nodetarget.Write(a, m.node, r.targetOf(m))
 		}
 	}
 	return err
 }
 
-// prune deletes the oldest migrations of a cluster, to make room for a new one.
-func prune(a *state.Apply, cluster string) error {
+// pruneOldest deletes the oldest migrations of a cluster, to make room for a new one.
+func pruneOldest(a *state.Apply, cluster string) error {
 	old, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT name FROM ring_migrations WHERE cluster = ? ORDER BY started DESC LIMIT -1 OFFSET ?`, cluster, keepMigrations-1)
 	for _, name := range old {

@@ -22,7 +22,7 @@ type Migration struct {
 	Back    bool            `json:"back" doc:"it undoes its passes"`
 	Note    string          `json:"note,omitempty" doc:"why it is paused, halted or aborted"`
 	Passes  []MigrationPass `json:"passes" doc:"in the order in which they run"`
-	// Nodes, Awaits and PlaintextClients are empty after the end.
+	// Nodes, Awaits and PlaintextClients are empty once the migration has ended.
 	Nodes            []MigrationNode `json:"nodes"`
 	Awaits           []Reason        `json:"awaits"`
 	PlaintextClients []ring.Client   `json:"plaintextClients" doc:"seen during the quiet period"`
@@ -64,35 +64,35 @@ type MigrationLinks struct {
 
 // Get returns one migration.
 func (m Migrations) Get(ctx context.Context, name string) (Migration, error) {
-	all, err := m.read(ctx, nil, `name = ?`, name)
+	all, err := m.readViews(ctx, nil, `name = ?`, name)
 	if err != nil {
 		return Migration{}, err
 	}
 	if len(all) == 0 {
-		return Migration{}, noMigration(name)
+		return Migration{}, errNoMigration(name)
 	}
 	return all[0], nil
 }
 
 // List returns the migrations of the clusters that selected accepts, newest first.
 func (m Migrations) List(ctx context.Context, selected func(cluster string) bool) ([]Migration, error) {
-	return m.read(ctx, selected, `true`)
+	return m.readViews(ctx, selected, `true`)
 }
 
 // Live returns the migrations that have not ended.
 func (m Migrations) Live(ctx context.Context) ([]Migration, error) {
-	return m.read(ctx, nil, `end_ms = 0`)
+	return m.readViews(ctx, nil, `end_ms = 0`)
 }
 
-// read describes the migrations that match a condition. selected may be nil.
-func (m Migrations) read(ctx context.Context, selected func(string) bool, where string, args ...any) ([]Migration, error) {
+// readViews describes the migrations that match a condition. selected may be nil.
+func (m Migrations) readViews(ctx context.Context, selected func(string) bool, where string, args ...any) ([]Migration, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out []Migration, err error) {
 		runs, err := readRuns(ctx, q, where, args...)
 		for _, r := range runs {
 			if selected != nil && !selected(r.Spec.Cluster) {
 				continue
 			}
-			v := r.view()
+			v := r.toMigration()
 			if r.Ended == 0 {
 				f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
 				if err != nil {
@@ -106,22 +106,22 @@ func (m Migrations) read(ctx context.Context, selected func(string) bool, where 
 	})
 }
 
-func (r *run) view() Migration {
+func (r *run) toMigration() Migration {
 	v := Migration{Name: r.name, Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, State: r.State, Back: r.Back, Note: r.Note,
 		Passes: []MigrationPass{}, Nodes: []MigrationNode{}, Awaits: []Reason{}, PlaintextClients: []ring.Client{},
 		AllowedClients: r.Allowed, QuietSeconds: r.Spec.Quiet.Seconds(), Creator: r.Creator, Reason: r.Reason,
 		CreateTime: state.Time(r.Created), StateTime: state.Time(r.Since), EndTime: state.Time(r.Ended), Revision: r.revision}
 	next, more := r.nextLevel()
 	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
-		p := MigrationPass{pass, r.Spec.title(pass), "pending"}
+		p := MigrationPass{pass, r.Spec.passTitle(pass), "pending"}
 		switch {
-		case !r.needs(pass):
+		case !r.needsPass(pass):
 			continue
-		case r.passRuns() && pass == r.passTo(r.Level):
+		case r.passInProgress() && pass == r.passTo(r.Level):
 			p.State = "running"
 		case r.Back == (pass > r.Level):
 			p.State = "done"
-		case !r.passRuns() && more && pass == r.passTo(next):
+		case !r.passInProgress() && more && pass == r.passTo(next):
 			p.State = "gated"
 		}
 		v.Passes = append(v.Passes, p)
@@ -132,7 +132,7 @@ func (r *run) view() Migration {
 	return v
 }
 
-// describeProgress adds what depends on the nodes' reports. It advances this copy of the run.
+// describeProgress adds the fields that depend on the nodes' reports. It advances r, which must be a copy.
 func (r *run) describeProgress(f facts, v *Migration) {
 	r.followMembership(f)
 	for _, w := range rollout.Waves(f.nodes) {
@@ -163,12 +163,12 @@ func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 		v.Phase = "ready"
 	}
 	if !r.Turning {
-		v.Changes = r.missing(m, n)
+		v.Changes = r.missingChanges(m, n)
 	}
 	if c := n.Migration.GetLinks(); c != nil && c.Unseen == "" {
 		v.Links = &MigrationLinks{Encrypted: c.Encrypted, Plaintext: c.Plaintext, Unknown: c.Unknown}
 		for _, peer := range c.PlaintextPeers {
-			v.Links.PlaintextFrom = append(v.Links.PlaintextFrom, f.peer(peer))
+			v.Links.PlaintextFrom = append(v.Links.PlaintextFrom, f.describePeer(peer))
 		}
 	}
 	return v

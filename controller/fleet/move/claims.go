@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// After maxFailures within failureWindow, a store gets no more claims until an operator requests a renewal.
+// After MaxFailures within failureWindow, a store gets no more claims until an operator requests a renewal.
 const (
 	MaxFailures   = 5
 	failureWindow = 24 * time.Hour
@@ -33,7 +33,7 @@ func (g AllGates) ApplyClaimMove(a *state.Apply, c *clusterv1.ClaimMove) (*clust
 		return nil, fault.New(fault.Refused, "not-your-node", "this agent is that of %s, not of %.200q",
 			resource.Short(n.Name), r.GetNode())
 	}
-	if again, err := claimedBefore(a, n, r); again != nil || err != nil {
+	if again, err := existingClaim(a, n, r); again != nil || err != nil {
 		return again, err
 	}
 	s, known, err := record.ReadStore(a, n.Name, r.Store)
@@ -51,16 +51,16 @@ func (g AllGates) ApplyClaimMove(a *state.Apply, c *clusterv1.ClaimMove) (*clust
 	for _, gate := range []func() error{
 		func() error { return mayAct(a, n) },
 		func() error { return trust.CheckTrustFirst(n, s, l, r.Kind) },
-		func() error { return requestFits(n, s, r) },
+		func() error { return checkAgainstStore(n, s, r) },
 		func() error { return trust.Shrinks(a, n, r.Kind) },
-		func() error { return budget(a, n, s) },
-		func() error { return ownClaim(a, n) },
+		func() error { return checkFailureBudget(a, n, s) },
+		func() error { return checkNoOpenClaim(a, n) },
 	} {
 		if err := gate(); err != nil {
 			return nil, err
 		}
 	}
-	alone := !sideBySide(a, n, s, r)
+	alone := !mayRunInParallel(a, n, s, r)
 	owned, err := g.mayMove(a,
 		Moving{Cluster: n.Cluster, Node: n.Name, Incarnation: n.Incarnation, Store: s.Store, Kind: r.Kind,
 			Generation: r.Generation, PlanHash: r.PlanHash})
@@ -68,15 +68,15 @@ func (g AllGates) ApplyClaimMove(a *state.Apply, c *clusterv1.ClaimMove) (*clust
 		return nil, err
 	}
 	if alone && !owned {
-		if err := waveFree(a.Context(), a.Querier(), n.Name, n.Cluster, a.Now.UnixMilli()); err != nil {
+		if err := checkNoBlocker(a.Context(), a.Querier(), n.Name, n.Cluster, a.Now.UnixMilli()); err != nil {
 			return nil, err
 		}
 	}
-	return grant(a, c, n, s, alone)
+	return grantClaim(a, c, n, s, alone)
 }
 
-// claimedBefore returns the existing claim if the request is a retry, and nil if it is new.
-func claimedBefore(a *state.Apply, n record.Node, r *agentv1.ClaimMoveRequest) (*clusterv1.ClaimMoveReply, error) {
+// existingClaim returns the existing claim if the request is a retry, and nil if it is new.
+func existingClaim(a *state.Apply, n record.Node, r *agentv1.ClaimMoveRequest) (*clusterv1.ClaimMoveReply, error) {
 	var claim, st, store string
 	var generation uint64
 	var expires int64
@@ -116,8 +116,8 @@ func mayAct(a *state.Apply, n record.Node) error {
 	return z.Refusal()
 }
 
-// requestFits checks a claim against the store's desired and reported state. It is pure.
-func requestFits(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) error {
+// checkAgainstStore checks a claim against the store's desired and reported state. It is pure.
+func checkAgainstStore(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) error {
 	switch {
 	case r.Generation < s.Generation:
 		return fault.New(fault.Stale, "generation-superseded", "generation %d of store %s was replaced by %d", r.Generation,
@@ -133,7 +133,7 @@ func requestFits(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) err
 		return fault.New(fault.Refused, "store-contested", "another tool writes store %s of %s", s.Store, resource.Short(n.Name)).
 			Do("stop that tool, then restart the agent")
 	}
-	if err := claimFits(n, s, r); err != nil {
+	if err := checkAgainstRequest(n, s, r); err != nil {
 		return err
 	}
 	switch r.Kind {
@@ -151,9 +151,9 @@ func requestFits(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) err
 	return nil
 }
 
-// budget stops a store that keeps failing at the same generation. Moves refused before any write do not count; the
-// limit on issued certificates bounds those.
-func budget(a *state.Apply, n record.Node, s record.Store) error {
+// checkFailureBudget refuses a store that keeps failing at the same generation. Moves that were refused before any write do not
+// count, because the limit on issued certificates bounds those.
+func checkFailureBudget(a *state.Apply, n record.Node, s record.Store) error {
 	failed, err := CountFailures(a.Context(), a.Querier(), n.Name, s.Store, s.Generation, a.Now)
 	if err != nil || failed < MaxFailures {
 		return err
@@ -172,9 +172,9 @@ func CountFailures(ctx context.Context, q state.Querier, node, store string, gen
 	return failed, err
 }
 
-// ownClaim lapses the node's open claim if it has expired or the agent has restarted. Otherwise it refuses a second
-// claim.
-func ownClaim(a *state.Apply, n record.Node) error {
+// checkNoOpenClaim refuses a second claim while the node has an open one. If that claim has expired or the agent has restarted,
+// it marks the claim as lapsed instead.
+func checkNoOpenClaim(a *state.Apply, n record.Node) error {
 	var claim string
 	var counter uint64
 	var expires int64
@@ -191,10 +191,10 @@ func ownClaim(a *state.Apply, n record.Node) error {
 		}
 		why = "the agent started again without a report"
 	}
-	return lapse(a, claim, why)
+	return lapseClaim(a, claim, why)
 }
 
-func lapse(a *state.Apply, claim, why string) error {
+func lapseClaim(a *state.Apply, claim, why string) error {
 	_, err := a.Exec(`UPDATE moves SET state = ?, closed_ms = ?, detail = ? WHERE claim = ?`, record.MoveLapsed,
 		a.Now.UnixMilli(), why, claim)
 	return err
@@ -204,9 +204,9 @@ func lapse(a *state.Apply, claim, why string) error {
 // site was off for months. It changes no table.
 const SchemaParallelAfterAbsence = 557
 
-// sideBySide reports whether an install may run in parallel, outside any wave. That is safe if no running ring depends
+// mayRunInParallel reports whether an install may run in parallel, outside any wave. That is safe if no running ring depends
 // on the store: Cassandra has not started yet, or it is stopped and peers would reject its expired certificate.
-func sideBySide(a *state.Apply, n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) bool {
+func mayRunInParallel(a *state.Apply, n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) bool {
 	if n.Running {
 		return false
 	}
@@ -216,9 +216,9 @@ func sideBySide(a *state.Apply, n record.Node, s record.Store, r *agentv1.ClaimM
 	return r.Kind == agentv1.MoveKind_MOVE_KIND_RENEW && a.InForce(SchemaParallelAfterAbsence) && s.Expired(a.Now)
 }
 
-// waveFree refuses while another node of the cluster is moving, or has moved and is not proved. A lapsed claim that was
+// checkNoBlocker refuses while another node of the cluster is moving, or has moved and is not proved. A lapsed claim that was
 // issued a certificate counts as not proved, because it is unknown what that node serves.
-func waveFree(ctx context.Context, q state.Querier, node, cluster string, now int64) error {
+func checkNoBlocker(ctx context.Context, q state.Querier, node, cluster string, now int64) error {
 	b, err := Blocker(ctx, q, node, cluster, now)
 	if err != nil || b == nil {
 		return err
@@ -248,7 +248,7 @@ func (b *Blocking) refusal() error {
 // Blockers caches the first blocking node of each cluster during one read, because finding none scans the whole ring.
 type Blockers map[string]*Blocking
 
-// Of returns the same result as blocker, using the cache.
+// Of is like Blocker, but uses the cache.
 func (known Blockers) Of(ctx context.Context, q state.Querier, node, cluster string, now int64) (b *Blocking, err error) {
 	b, ok := known[cluster]
 	if !ok {
@@ -287,7 +287,7 @@ func Blocker(ctx context.Context, q state.Querier, node, cluster string, now int
 	return &b, nil
 }
 
-func grant(a *state.Apply, c *clusterv1.ClaimMove, n record.Node, s record.Store, alone bool) (*clusterv1.ClaimMoveReply, error) {
+func grantClaim(a *state.Apply, c *clusterv1.ClaimMove, n record.Node, s record.Store, alone bool) (*clusterv1.ClaimMoveReply, error) {
 	now := a.Now.UnixMilli()
 	expires := now + c.TtlMs
 	r := c.Request
@@ -328,14 +328,14 @@ type OpenClaim struct {
 	Authority   string
 	Region      string
 	TrustDomain string
-	// Due is when the installed leaf expires. It is zero unless the move renews one of our leaves.
+	// Due is when the installed leaf expires. It is zero unless the move is a renewal.
 	Due time.Time
 }
 
 // Default time limits.
 const (
-	// ClaimTTL is how long a move may take before its claim lapses. A node that waits for Cassandra to poll its files
-	// gets longer; see claimTTL.
+	// ClaimTTL is how long a move may take before its claim lapses. Package fleet extends it for a node that waits for
+	// Cassandra to poll its files.
 	ClaimTTL = 15 * time.Minute
 	// ProofTTL is how long a prober has to answer.
 	ProofTTL = 20 * time.Second

@@ -7,7 +7,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Moving is a store about to move, or one that has moved.
+// Moving describes a claimed or finished move of one store.
 type Moving struct {
 	Cluster, Node string
 	Incarnation   uint64
@@ -35,13 +35,13 @@ type Gates interface {
 
 // TrustGates is an optional interface of Gates. It knows which authorities a store must trust by now.
 type TrustGates interface {
-	// TrustToProve returns the authorities whose certificates the store must accept, besides the neighbour's own, on
-	// each port that asks for client certificates. These are the authorities whose anchors came with the wave that
-	// raised the store, or earlier. It returns none if the store's wave has not opened.
+	// TrustToProve returns the authorities whose certificates the store must accept on each port that asks for client
+	// certificates, in addition to the neighbour's own. Their anchors arrived with the store's current wave or earlier. It
+	// returns none if the store's wave has not opened.
 	TrustToProve(a *state.Apply, node, store string) (authorities []string, err error)
 }
 
-// AllGates asks several Gates in order. The first refusal wins.
+// AllGates calls several Gates in order. The first refusal wins.
 type AllGates []Gates
 
 // trustToProve returns the authorities of all gates, sorted and without duplicates.
@@ -72,7 +72,7 @@ func (g AllGates) mayMove(a *state.Apply, m Moving) (owned bool, err error) {
 	return owned, nil
 }
 
-func (g AllGates) moved(a *state.Apply, m Moving) error {
+func (g AllGates) notifyMoved(a *state.Apply, m Moving) error {
 	for _, x := range g {
 		if err := x.Moved(a, m); err != nil {
 			return err

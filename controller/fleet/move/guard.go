@@ -54,7 +54,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if err := namesAllowed(a, n, m.Store, c.Names); err != nil {
 		return err
 	}
-	if err := authorityFits(a, m, c.Issuer); err != nil {
+	if err := checkAuthority(a, m, c.Issuer); err != nil {
 		return err
 	}
 	leaf := sha256.Sum256(c.Der)
@@ -72,7 +72,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	return nil
 }
 
-// identityAllowed refuses to renew an agent that was suspended, revoked or replaced while its request was under way.
+// identityAllowed refuses to renew the identity of an agent that was suspended, revoked or replaced during its request.
 func identityAllowed(a *state.Apply, spiffe string) error {
 	if spiffe == "" {
 		return nil

@@ -49,11 +49,11 @@ func (g AllGates) ApplyCompleteMove(a *state.Apply, c *clusterv1.CompleteMove) (
 		return nil, err
 	}
 	if c.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN {
-		if err := g.proved(a, n, c, m, s, facts); err != nil {
+		if err := g.checkProofs(a, n, c, m, s, facts); err != nil {
 			return nil, err
 		}
 	}
-	after, err := outcome(n, m, s, c)
+	after, err := resultOfMove(n, m, s, c)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (g AllGates) ApplyCompleteMove(a *state.Apply, c *clusterv1.CompleteMove) (
 	if err := closeMove(a, n, c, m, s, facts, after); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, g.moved(a,
+	return &clusterv1.Empty{}, g.notifyMoved(a,
 		Moving{Cluster: n.Cluster, Node: n.Name, Incarnation: n.Incarnation, Store: m.Store, Kind: m.Kind, Generation: m.Generation,
 			PlanHash: m.Plan, Outcome: c.Outcome, Detail: c.Detail})
 }
@@ -94,8 +94,8 @@ func movedFacts(c *clusterv1.CompleteMove, m record.Move) (*agentv1.StoreFacts, 
 	return &s, nil
 }
 
-// settled is the state of a store after a move.
-type settled struct {
+// storeResult is the state of a store after a move.
+type storeResult struct {
 	state     agentv1.InstallState
 	installed uint64
 	wanted    []byte
@@ -106,15 +106,15 @@ type settled struct {
 	keptDone  bool
 }
 
-// outcome computes the state of a store from a move's report. It is pure.
-func outcome(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove) (settled, error) {
-	t := settled{state: s.State, installed: s.Installed, wanted: s.Wanted, proven: s.Proven, unproved: m.UnprovedBefore,
+// resultOfMove computes the state of a store from a move's report. It is pure.
+func resultOfMove(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove) (storeResult, error) {
+	t := storeResult{state: s.State, installed: s.Installed, wanted: s.Wanted, proven: s.Proven, unproved: m.UnprovedBefore,
 		keptDone: s.KeptDone}
 	if m.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK || s.Back() && trust.ChangesOnlyTrust(m.Kind) {
-		return givenBack(n, m, s, c, t)
+		return resultOfGiveBack(n, m, s, c, t)
 	}
 	if trust.ChangesOnlyTrust(m.Kind) && len(s.Wanted) == 0 { // CSM never issued a leaf for this store
-		return trusted(n, m, s, c, t)
+		return resultOfTrustFirst(n, m, s, c, t)
 	}
 	switch c.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN:
@@ -145,8 +145,8 @@ func outcome(n record.Node, m record.Move, s record.Store, c *clusterv1.Complete
 	return t, nil
 }
 
-// stillContested keeps a store contested if the agent reported that before or with a move's report. A contested store
-// gets no claim, so the move is older than the conflict. The state failed takes precedence.
+// stillContested keeps a store contested if the agent reported a conflict before or with a move's report. A contested
+// store gets no claim, so the move must be older than the conflict. The state failed takes precedence.
 func stillContested(to agentv1.InstallState, s record.Store, facts *agentv1.StoreFacts) agentv1.InstallState {
 	const contested = agentv1.InstallState_INSTALL_STATE_CONTESTED
 	if to != agentv1.InstallState_INSTALL_STATE_FAILED && (s.State == contested || facts.GetState() == contested) {
@@ -156,11 +156,11 @@ func stillContested(to agentv1.InstallState, s record.Store, facts *agentv1.Stor
 }
 
 func closeMove(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m record.Move, s record.Store,
-	facts *agentv1.StoreFacts, t settled) error {
+	facts *agentv1.StoreFacts, t storeResult) error {
 	now := a.Now.UnixMilli()
 	if facts != nil && facts.Age >= s.Age() { // a report saved across a restart arrives after newer facts
 		if c.Outcome == agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED {
-			t.state = stillContested(believable(facts, s), s, facts) // nothing was written, so use the state that the agent reports
+			t.state = stillContested(reportableState(facts, s), s, facts) // nothing was written, so use the state that the agent reports
 		}
 		if err := writeFacts(a, n, facts, c.Store, t.state); err != nil {
 			return err
@@ -180,7 +180,7 @@ func closeMove(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m recor
 		if p.GetProber() != "" && p.GetProber() != n.Name {
 			continue // other probers report their own proofs
 		}
-		if err := recordOwn(a, n, m, i, p, c.AfterSha256); err != nil {
+		if err := recordOwnProof(a, n, m, i, p, c.AfterSha256); err != nil {
 			return err
 		}
 	}
@@ -191,7 +191,7 @@ func closeMove(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m recor
 		n.Name); err != nil {
 		return err
 	}
-	if err := forgetMoves(a, n.Cluster); err != nil {
+	if err := pruneMoves(a, n.Cluster); err != nil {
 		return err
 	}
 	a.Touch(state.Updated, n.Name)
@@ -200,8 +200,8 @@ func closeMove(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m recor
 	return nil
 }
 
-// forgetMoves deletes a few moves that ended more than HistoryKept ago.
-func forgetMoves(a *state.Apply, cluster string) error {
+// pruneMoves deletes up to ten moves that ended more than record.HistoryKept ago.
+func pruneMoves(a *state.Apply, cluster string) error {
 	old := a.Now.Add(-record.HistoryKept).UnixMilli()
 	const which = `SELECT claim FROM moves WHERE cluster = ? AND closed_ms > 0 AND closed_ms < ? ORDER BY closed_ms, claim LIMIT 10`
 	if _, err := a.Exec(`DELETE FROM proof_tasks WHERE claim IN (`+which+`)`, cluster, old); err != nil {

@@ -14,13 +14,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// PreviousLeaf is the certificate of another CA that a take-over replaced in a store, and what the node's agent reports of its copy.
+// PreviousLeaf describes another CA's certificate that a take-over replaced, and the copy that the node's agent keeps.
 type PreviousLeaf struct {
 	// Leaf is the SHA-256 that was recorded when the take-over was claimed.
 	Leaf []byte
 	// Held is the SHA-256 of the agent's copy. It is empty if the agent has no intact copy.
 	Held []byte
-	// Until is the latest time at which the agent restores the copy, some days before it expires.
+	// Until is the latest time at which the agent will restore the copy. It is some days before the leaf expires.
 	Until time.Time
 	// Anchor is the SHA-256 of the anchor that the leaf chains to.
 	Anchor []byte
@@ -75,9 +75,9 @@ func ForgetPreviousLeaves(a *state.Apply, cluster string) error {
 	return trust.ClusterMoved(a, cluster)
 }
 
-// givenBack computes the state of a store after a give-back move. On success the store is foreign again and holds its
+// resultOfGiveBack computes the state of a store after a give-back move. On success the store is foreign again and holds its
 // previous leaf. It is pure.
-func givenBack(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove, t settled) (settled, error) {
+func resultOfGiveBack(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove, t storeResult) (storeResult, error) {
 	switch c.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN:
 		if len(s.Kept) == 0 || !bytes.Equal(c.AfterSha256, s.Kept) {

@@ -27,7 +27,7 @@ type ProbeTask struct {
 	Names       nodenames.Names
 }
 
-// probeAllowed guards probe certificates. One must be short-lived, belong to an open task of the prober, come from the
+// probeAllowed checks a probe certificate. It must be short-lived, belong to an open task of the prober, come from the
 // task's authority and carry only the prober's names. It needs no claim, because it changes nothing on any node.
 func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	t, ok, err := readTask(a, c.Task)

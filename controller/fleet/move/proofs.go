@@ -16,16 +16,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Present reports whether the stream of a node's agent is open, as far as the caller knows. controller holds the stream
-// according to the state, and is empty if none does.
+// Present reports whether a node's agent has an open stream, as far as the caller knows. controller is the holder of
+// the stream according to the state, or empty.
 type Present func(node, controller string) bool
 
 // MaxPresent limits the candidate probers in a command.
 const MaxPresent = 16
 
-// Neighbours is the SQL that selects the other nodes of a cluster that can act as probers. A neighbour's agent is
-// active and in mode manage. It has a certificate to probe with: ours or, in an onboarded cluster, the one in use. It
-// need not be connected, because an offline neighbour is no reason to accept a node's own proof.
+// Neighbours holds the FROM and WHERE clauses that select the other nodes of a cluster that can act as probers. A
+// neighbour's agent is active and in mode manage. It has a certificate to probe with: ours or, in an onboarded cluster,
+// the one in use. It need not be connected, because an offline neighbour is no reason to accept a node's own proof.
 const Neighbours = `FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
 	WHERE n.cluster = ? AND n.name <> ? AND g.state = ? AND g.mode = ? AND EXISTS (SELECT 1 FROM stores s WHERE s.node = n.name AND (s.installed > 0 AND s.wanted_sha256 IS NOT NULL
 		OR s.leaf_sha256 IS NOT NULL AND EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = n.cluster AND l.onboarded_ms > 0)))`
@@ -66,7 +66,7 @@ func (g AllGates) ApplyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clust
 	}
 	prober, err := chooseProber(a, n, c.Claim, c.Present)
 	if err == nil && prober == "" && !exists {
-		prober, err = alone(a, n)
+		prober, err = soleMember(a, n)
 	}
 	if err != nil || prober == "" {
 		return &clusterv1.AskProofsReply{NeighbourExists: exists}, err
@@ -75,35 +75,35 @@ func (g AllGates) ApplyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clust
 	if err != nil {
 		return nil, err
 	}
-	tasks, err := ask(a, asking{node: n, store: m.Store, claim: m.Claim, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
-		ids: c.Tasks, trustDomain: trustDomain, ttl: c.TtlMs})
+	tasks, err := createTasks(a, proofRequest{node: n, store: m.Store, claim: m.Claim, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
+		ids: c.Tasks, authorities: trustDomain, ttl: c.TtlMs})
 	return &clusterv1.AskProofsReply{Prober: prober, Tasks: tasks, NeighbourExists: exists}, err
 }
 
-// asking is a request to one prober.
-type asking struct {
+// proofRequest is a request to one prober.
+type proofRequest struct {
 	node                 record.Node
 	store, claim, prober string
 	leaf                 []byte
 	ports                []*agentv1.Port
-	ids                  []string // one for each port
-	trustDomain          []string // authorities
+	ids                  []string // one task ID for each port
+	authorities          []string // full names of the authorities whose trust must be proved
 	ttl                  int64    // milliseconds
 }
 
 // maxAuthorities limits the authorities proved on a port at once, not counting the neighbour's own.
 const maxAuthorities = 4
 
-// ask creates a task for each port, and one more for each authority that the port must trust. The ID of such a task is
+// createTasks creates a task for each port, and one more for each authority that the port must trust. The ID of such a task is
 // the port's task ID with a numeric suffix.
-func ask(a *state.Apply, q asking) (tasks []string, err error) {
-	if len(q.trustDomain) > maxAuthorities {
+func createTasks(a *state.Apply, q proofRequest) (tasks []string, err error) {
+	if len(q.authorities) > maxAuthorities {
 		return nil, fault.New(fault.Refused, "too-many-authorities",
-			"%d authorities are to be trusted by store %s of %s, at most %d are proved at once", len(q.trustDomain),
+			"%d authorities are to be trusted by store %s of %s, at most %d are proved at once", len(q.authorities),
 			q.store, resource.Short(q.node.Name), maxAuthorities).
 			Do("finish a rotation first")
 	}
-	asks, err := asksFor(a, q.node.Name)
+	asks, err := clientAuthOf(a, q.node.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +111,7 @@ func ask(a *state.Apply, q asking) (tasks []string, err error) {
 	for i, p := range q.ports {
 		offered := []string{""}
 		if asks(p.GetKind()) {
-			offered = append(offered, q.trustDomain...)
+			offered = append(offered, q.authorities...)
 		}
 		for k, authority := range offered {
 			id := q.ids[i]
@@ -134,9 +134,9 @@ func ask(a *state.Apply, q asking) (tasks []string, err error) {
 	return tasks, nil
 }
 
-// asksFor returns a function that reports whether a kind of port asks for client certificates, according to the node's
+// clientAuthOf returns a function that reports whether a kind of port asks for client certificates, according to the node's
 // cassandra.yaml. An unknown setting counts as asking, so trust must be proved.
-func asksFor(a *state.Apply, node string) (func(agentv1.PortKind) bool, error) {
+func clientAuthOf(a *state.Apply, node string) (func(agentv1.PortKind) bool, error) {
 	var b []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, node).Scan(&b); err != nil {
 		return nil, err
@@ -145,10 +145,10 @@ func asksFor(a *state.Apply, node string) (func(agentv1.PortKind) bool, error) {
 	if err := proto.Unmarshal(b, &i); err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", node)
 	}
-	return func(k agentv1.PortKind) bool { return asksOf(&i, k) }, nil
+	return func(k agentv1.PortKind) bool { return asksForCertificate(&i, k) }, nil
 }
 
-func asksOf(i *agentv1.InstanceFacts, k agentv1.PortKind) bool {
+func asksForCertificate(i *agentv1.InstanceFacts, k agentv1.PortKind) bool {
 	s := i.GetInternode()
 	if k == agentv1.PortKind_PORT_KIND_CQL {
 		s = i.GetClient()
@@ -193,9 +193,9 @@ func chooseProber(a *state.Apply, n record.Node, claim string, present []string)
 	return best.name, nil
 }
 
-// alone returns the node's name if it reports being the only member of its ring, and "" otherwise. Such a node may
+// soleMember returns the node's name if it reports that it is the only member of its ring, and "" otherwise. Such a node may
 // prove itself: there is no other prober, and no peer that could be cut off.
-func alone(a *state.Apply, n record.Node) (string, error) {
+func soleMember(a *state.Apply, n record.Node) (string, error) {
 	ring, err := ring.Of(a.Context(), a.Querier(), n.Cluster)
 	if err != nil || len(ring.Doubts) > 0 || len(ring.Members) != 1 || ring.Members[0].Node != n.Name {
 		return "", err
@@ -236,7 +236,7 @@ func ApplyRecordProof(a *state.Apply, c *clusterv1.RecordProof) (*clusterv1.Empt
 		return nil, err
 	}
 	if t.claim == "" {
-		if err := judgeAgain(a, c.Task, t, p); err != nil {
+		if err := applyRecheck(a, c.Task, t, p); err != nil {
 			return nil, err
 		}
 	}
@@ -262,8 +262,8 @@ func readTask(a *state.Apply, task string) (t taskRow, ok bool, err error) {
 	return t, ok, err
 }
 
-// recordOwn stores a node's proof of itself next to its neighbours' proofs.
-func recordOwn(a *state.Apply, n record.Node, m record.Move, i int, p *agentv1.Proof, leaf []byte) error {
+// recordOwnProof stores a node's proof of itself next to its neighbours' proofs.
+func recordOwnProof(a *state.Apply, n record.Node, m record.Move, i int, p *agentv1.Proof, leaf []byte) error {
 	_, err := a.Exec(`INSERT INTO proof_tasks (task, claim, node, store, prober, kind, address, port, leaf_sha256, asked, asked_ms, deadline_ms, recorded, verdict, served_sha256, took_ms, detail, time_ms, asks, issuer_sha256, anchor_sha256)
 		VALUES (?,?,?,?,?,?,?,?,?,?,?,0,?,?,?,?,?,?,?,?,?) ON CONFLICT DO NOTHING`, fmt.Sprintf("%s-own-%d", m.Claim, i),
 		m.Claim, n.Name, m.Store, n.Name,
@@ -273,11 +273,11 @@ func recordOwn(a *state.Apply, n record.Node, m record.Move, i int, p *agentv1.P
 	return err
 }
 
-// proved refuses the outcome "proven" if a proof is missing. Each TLS port of the store needs a neighbour's proof of
+// checkProofs refuses the outcome "proven" if a proof is missing. Each TLS port of the store needs a neighbour's proof of
 // this leaf under this claim. A port that asks for client certificates also needs a proof for each authority that it
 // must trust by now. A node without a neighbour proves its own leaf. If it is the whole ring, it also proves its own
 // trust.
-func (g AllGates) proved(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m record.Move, s record.Store,
+func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.CompleteMove, m record.Move, s record.Store,
 	facts *agentv1.StoreFacts) error {
 	ports, err := portsOf(a, s.Name, facts)
 	if err != nil {
@@ -293,7 +293,7 @@ func (g AllGates) proved(a *state.Apply, n record.Node, c *clusterv1.CompleteMov
 	}
 	self := ""
 	if !exists {
-		if self, err = alone(a, n); err != nil {
+		if self, err = soleMember(a, n); err != nil {
 			return err
 		}
 	}
@@ -301,39 +301,39 @@ func (g AllGates) proved(a *state.Apply, n record.Node, c *clusterv1.CompleteMov
 	if err != nil {
 		return err
 	}
-	asks, err := asksFor(a, n.Name)
+	asks, err := clientAuthOf(a, n.Name)
 	if err != nil {
 		return err
 	}
 	for _, p := range ports {
 		switch {
 		case exists:
-			err = servedRight(a, n, m, p, c.AfterSha256)
-		case !selfSaw(c.Proofs, p, c.AfterSha256):
-			err = notProved(n, p, "no accepted proof of this leaf by the node itself")
+			err = checkServedLeaf(a, n, m, p, c.AfterSha256)
+		case !hasOwnProof(c.Proofs, p, c.AfterSha256):
+			err = errNotProved(n, p, "no accepted proof of this leaf by the node itself")
 		}
 		if err != nil {
 			return err
 		}
-		if !asks(p.Kind) || !exists && self == "" { // no neighbour, yet not alone: no prober exists, so gates that need trust stay closed
+		if !asks(p.Kind) || !exists && self == "" { // the ring has other members but no prober, so gates that need trust stay closed
 			continue
 		}
 		for _, authority := range trustDomain {
-			if good, err := saw(a, m, p, c.AfterSha256, authority, self); err != nil {
+			if good, err := hasAcceptedProof(a, m, p, c.AfterSha256, authority, self); err != nil {
 				return err
 			} else if !good {
-				return notProved(n, p, "no accepted proof by a neighbour's certificate of "+authority)
+				return errNotProved(n, p, "no accepted proof by a neighbour's certificate of "+authority)
 			}
 		}
 	}
 	return nil
 }
 
-// servedRight checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer.
-func servedRight(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, leaf []byte) error {
-	if good, err := saw(a, m, p, leaf, "", ""); err != nil || !good {
+// checkServedLeaf checks that a neighbour was served the leaf, with a chain that leads to the leaf's issuer.
+func checkServedLeaf(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, leaf []byte) error {
+	if good, err := hasAcceptedProof(a, m, p, leaf, "", ""); err != nil || !good {
 		if err == nil {
-			err = notProved(n, p, "no accepted proof of this leaf by a neighbour")
+			err = errNotProved(n, p, "no accepted proof of this leaf by a neighbour")
 		}
 		return err
 	}
@@ -346,10 +346,10 @@ func servedRight(a *state.Apply, n record.Node, m record.Move, p *agentv1.Port, 
 		p.Address, p.Port, leaf, int(agentv1.Verdict_VERDICT_ACCEPTED), m.IssuerSum).Scan(&other); err != nil || other == 0 {
 		return err
 	}
-	return notProved(n, p, "its leaf with the chain of another issuer")
+	return errNotProved(n, p, "its leaf with the chain of another issuer")
 }
 
-func notProved(n record.Node, p *agentv1.Port, what string) error {
+func errNotProved(n record.Node, p *agentv1.Port, what string) error {
 	return fault.New(fault.Refused, "not-proved", "%s port %s:%d of %s has %s", record.PortName(p.Kind), p.Address, p.Port,
 		resource.Short(n.Name), what).
 		Do("ask for proofs and wait for them, or report the move as unproven")
@@ -387,15 +387,16 @@ func samePort(x, y *agentv1.Port) bool {
 	return x.GetKind() == y.GetKind() && x.GetAddress() == y.GetAddress() && x.GetPort() == y.GetPort()
 }
 
-// saw reports whether another node was served the leaf. The node's own proof counts only if self names it.
-func saw(a *state.Apply, m record.Move, p *agentv1.Port, leaf []byte, authority, self string) (bool, error) {
+// hasAcceptedProof reports whether the claim has an accepted proof of the leaf on port p, made with a certificate of authority. An
+// empty authority means the prober's own certificate. The node's proof of itself counts only if self is its name.
+func hasAcceptedProof(a *state.Apply, m record.Move, p *agentv1.Port, leaf []byte, authority, self string) (bool, error) {
 	var n int
 	err := a.QueryRow(`SELECT count(*) FROM proof_tasks WHERE claim = ? AND (prober <> ? OR prober = ?) AND kind = ? AND address = ? AND port = ? AND leaf_sha256 = ? AND verdict = ? AND authority = ?`,
 		m.Claim, m.Node, self, int(p.Kind), p.Address, p.Port, leaf, int(agentv1.Verdict_VERDICT_ACCEPTED), authority).Scan(&n)
 	return n > 0, err
 }
 
-func selfSaw(proofs []*agentv1.Proof, p *agentv1.Port, leaf []byte) bool {
+func hasOwnProof(proofs []*agentv1.Proof, p *agentv1.Port, leaf []byte) bool {
 	for _, x := range proofs {
 		if samePort(x.GetPort(), p) && x.Verdict == agentv1.Verdict_VERDICT_ACCEPTED && bytes.Equal(x.ServedSha256, leaf) {
 			return true

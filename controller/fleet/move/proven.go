@@ -17,9 +17,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ProvenSchema holds the current proofs of each port, with the hash of the truststore at the time. authority issued the
-// offered certificate; it is empty for the prober's own. marker means that the leaf was new in this proof, so Cassandra
-// has read both files since they were written.
+// ProvenSchema creates the table of each port's current proofs, with the hash of the truststore at the time. The column
+// authority names the issuer of the offered certificate, and is empty for the prober's own. The column marker means
+// that the leaf was new in this proof, so Cassandra has read both files since they were written.
 const ProvenSchema = `
 CREATE TABLE port_proofs (
 	node TEXT NOT NULL,
@@ -46,8 +46,8 @@ type Proven struct {
 	Incarnation uint64
 	// Generation is the installed generation.
 	Generation uint64
-	// Leaf is the installed leaf if every port was seen to serve it, and nil otherwise. Authority issued the installed
-	// leaf according to our records; it is empty for another CA's leaf.
+	// Leaf is the installed leaf if every port was seen to serve it, and nil otherwise. Authority is the authority that
+	// issued the installed leaf. It is empty for another CA's leaf.
 	Leaf      []byte
 	Authority string
 	Ports     []PortProven
@@ -70,7 +70,7 @@ type PortProven struct {
 	// Marker is true if the leaf was new when it was seen with the current truststore. That shows that Cassandra has
 	// read this truststore.
 	Marker bool
-	// Accepted holds, by authority, the proof that the port accepted its certificate with the current truststore.
+	// Accepted maps an authority to the proof that the port accepted its certificate with the current truststore.
 	Accepted map[string]Accepted
 }
 
@@ -96,7 +96,7 @@ func ProvenOf(ctx context.Context, q state.Querier, node, store string) (Proven,
 			return p, nil
 		}
 	}
-	return Proven{Node: node, Store: store}, noStore(node, store)
+	return Proven{Node: node, Store: store}, errNoStore(node, store)
 }
 
 // ProvenIn reads the current proofs of every store of a cluster, keyed by the store's full name.
@@ -142,7 +142,7 @@ func readProven(ctx context.Context, q state.Querier, first, last string) ([]Pro
 		}
 		for _, port := range f.Ports {
 			x.Ports = append(x.Ports,
-				PortProven{Kind: port.Kind, Address: port.Address, Port: port.Port, Asks: asksOf(&i, port.Kind),
+				PortProven{Kind: port.Kind, Address: port.Address, Port: port.Port, Asks: asksForCertificate(&i, port.Kind),
 					Accepted: map[string]Accepted{}})
 		}
 		return x, nil
@@ -162,7 +162,7 @@ func readProven(ctx context.Context, q state.Querier, first, last string) ([]Pro
 		err := r.Scan(&k.node, &k.store, &x.port.Kind, &x.port.Address, &x.port.Port, &x.authority, &x.generation, &x.leaf,
 			&x.anchor, &x.marker, &x.prober, &x.revision, &x.ms)
 		if s := at[k]; s != nil && err == nil {
-			s.take(x, s.leaf)
+			s.addProof(x, s.leaf)
 		}
 		return struct{}{}, err
 	}, `SELECT p.node, p.store, p.kind, p.address, p.port, p.authority, p.generation, p.leaf_sha256, p.anchor_sha256, p.marker, p.prober, p.proved, p.proved_ms
@@ -190,7 +190,7 @@ type proofRow struct {
 	ms                   int64
 }
 
-func (p *Proven) take(x proofRow, leaf []byte) {
+func (p *Proven) addProof(x proofRow, leaf []byte) {
 	for i := range p.Ports {
 		at := &p.Ports[i]
 		switch {
@@ -303,7 +303,7 @@ func AskAgain(a *state.Apply, node, store string, authorities []string) (prober 
 		return "", err
 	}
 	if !known {
-		return "", noStore(node, store)
+		return "", errNoStore(node, store)
 	}
 	if len(s.Leaf) == 0 {
 		return "", nil
@@ -318,12 +318,13 @@ func AskAgain(a *state.Apply, node, store string, authorities []string) (prober 
 		return "", err
 	}
 	if prober, err = chooseProber(a, n, "", connected); err == nil && prober == "" && len(connected) == 0 {
-		prober, err = alone(a, n)
+		prober, err = soleMember(a, n)
 	}
 	if err != nil || prober == "" {
 		return "", err
 	}
-	q := asking{node: n, store: store, prober: prober, leaf: s.Leaf, ports: ports, trustDomain: authorities, ttl: ProofTTL.Milliseconds()}
+	q := proofRequest{node: n, store: store, prober: prober, leaf: s.Leaf, ports: ports, authorities: authorities,
+		ttl: ProofTTL.Milliseconds()}
 	for i := range ports {
 		q.ids = append(q.ids, fmt.Sprintf("again-%d-%.12s-%d", a.Index, n.UID, i))
 	}
@@ -331,12 +332,12 @@ func AskAgain(a *state.Apply, node, store string, authorities []string) (prober 
 		a.Now.Add(-record.HistoryKept).UnixMilli()); err != nil {
 		return "", err
 	}
-	_, err = ask(a, q)
+	_, err = createTasks(a, q)
 	return prober, err
 }
 
-// judgeAgain applies the result of a task that was created outside a move.
-func judgeAgain(a *state.Apply, task string, t taskRow, p *agentv1.Proof) error {
+// applyRecheck applies the result of a task that was created outside a move.
+func applyRecheck(a *state.Apply, task string, t taskRow, p *agentv1.Proof) error {
 	s, known, err := record.ReadStore(a, t.node, t.store)
 	if err != nil || !known || !bytes.Equal(s.Leaf, t.leaf) {
 		return err // the files have changed since the task was created

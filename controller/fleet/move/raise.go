@@ -7,7 +7,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// RaiseTargets returns every node's target a new generation without changing its content. A restore needs this: the
+// RaiseTargets gives every node's target a new generation without changing its content. A restore needs this: the
 // restored state is older than the agents' targets, and an agent refuses a generation below the highest it has seen.
 func RaiseTargets(ctx context.Context, log state.Log, actor, reason string) error {
 	_, err := log.Propose(ctx, state.Proposal{Command: &clusterv1.RaiseTargets{}, Actor: actor, Reason: reason})

@@ -11,7 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxReloadDelay is the longest delay between a write and its effect that a node may report: Cassandra checks its files every ten minutes.
+// MaxReloadDelay caps the delay that a node may report between a write and its effect. Cassandra polls its files every
+// ten minutes.
 const MaxReloadDelay = 30 * time.Minute
 
 // Reload describes how a node's Cassandra reloads its stores.
@@ -35,7 +36,7 @@ func ReloadOf(i *agentv1.InstanceFacts) *Reload {
 	return r
 }
 
-// ReloadDelay is how long the node's Cassandra may take to load written files; zero if a command loads them in seconds.
+// ReloadDelay returns how long the node's Cassandra may take to load written files. It is zero if a command reloads them.
 func ReloadDelay(i *agentv1.InstanceFacts) time.Duration {
 	return min(max(i.GetReload().GetWithin().AsDuration(), 0), MaxReloadDelay)
 }

@@ -14,7 +14,7 @@ import (
 type Request struct {
 	// Node is the node's full name. Store is the store's short name.
 	Node, Store string
-	// Move is the kind of move; unspecified: the agent decides by what the store lacks.
+	// Move is the kind of move. If it is unspecified, the agent decides from what the store lacks.
 	Move agentv1.MoveKind
 	// Authority is the full name of the authority that signs the store's leaves, until another request changes it.
 	// Empty keeps the current authority.
@@ -44,7 +44,7 @@ func SetAuthority(a *state.Apply, node, store, authority string) error {
 	if k, err := res.RowsAffected(); err != nil || k > 0 {
 		return err
 	}
-	return noStore(node, store)
+	return errNoStore(node, store)
 }
 
 // Withdraw cancels an unclaimed move request and restores the store's previous generation and authority. It returns
@@ -59,10 +59,10 @@ func Withdraw(a *state.Apply, node, store string, generation, before uint64, aut
 	if k, err := res.RowsAffected(); err != nil || k == 0 {
 		return false, err
 	}
-	return true, nodeMoved(a, node)
+	return true, signalNewTarget(a, node)
 }
 
-// Raise returns a store a new generation without asking the gates.
+// Raise gives a store a new generation without checking the gates.
 func Raise(a *state.Apply, w Request) error {
 	if w.TakeOver {
 		s, _, err := record.ReadStore(a, w.Node, w.Store)
@@ -85,13 +85,13 @@ func Raise(a *state.Apply, w Request) error {
 		if err != nil {
 			return err
 		}
-		return noStore(w.Node, w.Store)
+		return errNoStore(w.Node, w.Store)
 	}
-	return nodeMoved(a, w.Node)
+	return signalNewTarget(a, w.Node)
 }
 
-// nodeMoved signals a node's agent that its target changed.
-func nodeMoved(a *state.Apply, node string) error {
+// signalNewTarget signals a node's agent that its target changed.
+func signalNewTarget(a *state.Apply, node string) error {
 	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index,
 		a.Now.UnixMilli(), a.Index, node); err != nil {
 		return err
@@ -101,13 +101,13 @@ func nodeMoved(a *state.Apply, node string) error {
 	return nil
 }
 
-func noStore(node, store string) error {
+func errNoStore(node, store string) error {
 	return fault.New(fault.NotFound, "no-store", "%s has no store %.63q", resource.Short(node), store).
 		Do("its agent reports stores when it has connected: `csm node get %s`", resource.Short(node))
 }
 
-// claimFits refuses a claim that differs from the store's pending request. It is pure.
-func claimFits(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) error {
+// checkAgainstRequest refuses a claim that differs from the store's pending request. It is pure.
+func checkAgainstRequest(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) error {
 	pending := s.Installed < s.Generation
 	first := r.Kind == agentv1.MoveKind_MOVE_KIND_FIRST && s.Installed == 0
 	switch {
@@ -130,8 +130,8 @@ func claimFits(n record.Node, s record.Store, r *agentv1.ClaimMoveRequest) error
 // AuthorityOf is the SQL expression for the authority that signs the next leaf of store s in cluster c.
 const AuthorityOf = `coalesce(nullif(s.wish_authority, ''), c.authority)`
 
-// authorityFits refuses a leaf that was not signed by the store's authority.
-func authorityFits(a *state.Apply, m record.Move, issuer string) error {
+// checkAuthority refuses a leaf that was not signed by the store's authority.
+func checkAuthority(a *state.Apply, m record.Move, issuer string) error {
 	var want string
 	if err := a.QueryRow(`SELECT `+AuthorityOf+
 		` FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster WHERE s.name = ?`,

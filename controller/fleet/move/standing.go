@@ -20,7 +20,7 @@ import (
 type Standing struct {
 	Node        string
 	Incarnation uint64
-	// Agent is Active, Suspended, Revoked or Pending; Mode and Hold as it last reported.
+	// Agent is record.Active, Suspended, Revoked or Pending. Mode and Hold come from the agent's last report.
 	Agent, Mode, Hold string
 	Connected         bool
 	// Running is true if the agent reports that Cassandra is running.
@@ -35,10 +35,10 @@ type Standing struct {
 	Migration *agentv1.MigrationFacts
 	// Connections counts the CQL clients at the last health check.
 	Connections uint32
-	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
+	// Waits is the time until which the node's move waits for Cassandra to poll its files, or zero.
 	Waits  time.Time
 	Stores []StoreStanding
-	// Claim is its open move, nil without one.
+	// Claim is the node's open move, or nil.
 	Claim *ClaimStanding
 }
 

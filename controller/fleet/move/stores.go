@@ -17,7 +17,7 @@ import (
 // ReportStores records a node's stores. A new store gets its first generation. A store that cassandra.yaml no longer
 // names is deleted, unless it is moving.
 //
-// Facts that are older than those in a move's report are ignored, except in the first report of a stream.
+// ReportStores ignores facts that are older than the stored ones, unless begins marks the first report of a stream.
 func ReportStores(a *state.Apply, n record.Node, encoded [][]byte, begins bool) error {
 	if len(encoded) == 0 {
 		return nil
@@ -58,7 +58,7 @@ func StoresRecorded(ctx context.Context, q state.Querier, node string, encoded [
 		var facts []byte
 		var s agentv1.StoreFacts
 		err := r.Scan(&facts, &held.State, &held.Proven)
-		return record.Contains(encoded, facts) && proto.Unmarshal(facts, &s) == nil && believable(&s, held) == held.State, err
+		return record.Contains(encoded, facts) && proto.Unmarshal(facts, &s) == nil && reportableState(&s, held) == held.State, err
 	}, `SELECT facts, state, proven_sha256 FROM stores WHERE node = ?`, node)
 	return len(same) == len(encoded) && !slices.Contains(same, false), err
 }
@@ -74,11 +74,11 @@ func reportStore(a *state.Apply, n record.Node, s *agentv1.StoreFacts, facts []b
 			return false, err
 		}
 	}
-	return !known, writeFacts(a, n, s, facts, believable(s, held))
+	return !known, writeFacts(a, n, s, facts, reportableState(s, held))
 }
 
-// believable returns the state that a report may set. Only a move can make a store proven, never a report alone.
-func believable(s *agentv1.StoreFacts, held record.Store) agentv1.InstallState {
+// reportableState returns the state that a report may set. Only a move can make a store proven, never a report alone.
+func reportableState(s *agentv1.StoreFacts, held record.Store) agentv1.InstallState {
 	if s.State == agentv1.InstallState_INSTALL_STATE_PROVEN && (len(held.Proven) == 0 || !bytes.Equal(held.Proven, s.LeafSha256)) {
 		return agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN
 	}
@@ -95,11 +95,11 @@ func writeFacts(a *state.Apply, n record.Node, s *agentv1.StoreFacts, facts []by
 	return err
 }
 
-// ForgetStores deletes the stores of a node whose cassandra.yaml names none. A report without stores does not do that,
-// because an agent that cannot read the file sends one too.
+// ForgetStores deletes the stores of a node whose cassandra.yaml names none. ReportStores cannot do that, because an
+// agent that fails to read the file also reports no stores.
 func ForgetStores(a *state.Apply, node string) error {
 	gone, err := forgetStores(a, record.Node{Name: node}, nil)
-	if gone { // the generation of the node's target must not fall
+	if gone { // the generation of the node's target must not decrease
 		_, err = a.Exec(`UPDATE nodes SET changed = ? WHERE name = ?`, a.Index, node)
 	}
 	return err

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// trusted computes the state of a store after a trust-first move. The store stays foreign, and its leaf must be
+// resultOfTrustFirst computes the state of a store after a trust-first move. The store stays foreign, and its leaf must be
 // unchanged. It is pure.
-func trusted(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove, t settled) (settled, error) {
+func resultOfTrustFirst(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove, t storeResult) (storeResult, error) {
 	t.state = agentv1.InstallState_INSTALL_STATE_FOREIGN
 	switch c.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN:

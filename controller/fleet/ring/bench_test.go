@@ -10,16 +10,16 @@ import (
 )
 
 // large returns a ring of n members that all see each other, except that the last does not see the first yet.
-func large(n int) (views []View, known []enrolledNode, all map[string]told) {
+func large(n int) (views []View, known []enrolledNode, all map[string]healthReport) {
 	var members []Peer
-	all = map[string]told{}
+	all = map[string]healthReport{}
 	for i := range n {
 		id := hostIDText([]byte(fmt.Sprintf("%016d", i)))
 		members = append(members,
 			Peer{HostID: id, Address: netip.AddrFrom4([4]byte{10, 0, byte(i >> 8), byte(i)}), Up: true,
 				state: agentv1.RingState_RING_STATE_NORMAL})
 	}
-	most, few := sightOf(members), sightOf(members[1:])
+	most, few := newSharedView(members), newSharedView(members[1:])
 	for i, m := range members {
 		name := fmt.Sprintf("tenants/default/clusters/c/nodes/n%05d", i)
 		v := View{Node: name, hostID: m.HostID, Counts: true, shared: most, Members: members}
@@ -34,20 +34,20 @@ func large(n int) (views []View, known []enrolledNode, all map[string]told) {
 				&agentv1.RangeProbe{HostId: []byte(fmt.Sprintf("%016d", (i+k+1)%n)),
 					Answers: []*agentv1.ProbeAnswer{{Consistency: "QUORUM", Ok: true}}})
 		}
-		all[name] = told{node: name, look: 7, seen: time.Unix(int64(i), 0), counts: true, facts: f}
+		all[name] = healthReport{node: name, look: 7, seen: time.Unix(int64(i), 0), counts: true, facts: f}
 	}
 	return views, known, all
 }
 
-func witnessed(views []View, known []enrolledNode, all map[string]told) []MemberHealth {
+func witnessed(views []View, known []enrolledNode, all map[string]healthReport) []MemberHealth {
 	var names []string
 	for _, e := range known {
 		names = append(names, e.name)
 	}
 	members := membersOf(views, names)
-	tell := tellersOf(views, all)
+	tell := indexWitnesses(views, all)
 	for i := range members {
-		members[i].Witnesses = tell.of(members[i])
+		members[i].Witnesses = tell.witnessesOf(members[i])
 	}
 	return members
 }

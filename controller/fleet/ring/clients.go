@@ -18,20 +18,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Limits on stored clients: each node keeps only its newest ones, and none that was last seen long ago.
+// Limits on stored clients. Each node keeps its newest maxClientsPerNode, for at most clientKept after they were last seen.
 const (
 	maxClientsPerNode = 400
 	clientKept        = 30 * 24 * time.Hour
 )
 
-// Client is one or more applications that connect to a cluster over CQL from one address with the same settings.
+// Client stands for all CQL connections to a cluster from one address with the same user, driver and protocol versions.
 type Client struct {
 	// Address has no port.
 	Address       string `json:"address"`
 	User          string `json:"user,omitempty" doc:"role that it logged in as; anonymous without a login"`
 	Driver        string `json:"driver,omitempty"`
 	DriverVersion string `json:"driverVersion,omitempty"`
-	// TLS is the version, as in TLSv1.3; empty in plaintext.
+	// TLS is the TLS version, such as TLSv1.3. It is empty for plaintext.
 	TLS string `json:"tls,omitempty" doc:"version of TLS; absent in plaintext"`
 	// Protocol is the version of the native protocol.
 	Protocol int `json:"protocol"`
@@ -42,7 +42,7 @@ type Client struct {
 	// First and Last are when the client was first and last seen, by the state's clock.
 	First time.Time `json:"firstSeenTime"`
 	Last  time.Time `json:"lastSeenTime"`
-	// Sights holds the observations per node, for gates.
+	// Sights holds each node's observation. Only gates use it.
 	Sights []ClientSight `json:"-"`
 }
 
@@ -50,8 +50,8 @@ type Client struct {
 type ClientSight struct {
 	Node string
 	Last time.Time
-	// FreshLeaf is the SHA-256 of the newest leaf of the node under which the client was seen to open a connection. It
-	// is empty if no such connection was seen.
+	// FreshLeaf is the SHA-256 of the node's newest leaf under which the client opened a connection. It is empty if the
+	// node saw no such connection.
 	FreshLeaf []byte
 }
 
@@ -146,7 +146,7 @@ type clientRow struct {
 	first       time.Time
 }
 
-// clientRows has one slice for each node: a driver connects to every node, so there are hundreds of times as many rows as nodes.
+// clientRows groups the rows by node. A driver connects to every node, so there can be hundreds of rows for each.
 var clientRows = derived.List[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string {
 	return (*r)[0].Node
 },

@@ -1,12 +1,13 @@
 package ring
 
-// Gone returns the former members that at least two views lack and no view contains, each with up to three witnesses. A
-// node that sees itself in its ring is not gone. Gone is pure.
+// Gone returns the nodes whose host ID is missing from at least two views and present in none. It maps each to up to
+// three of those witnesses. hosts maps node names to host IDs. A node that sees itself in its ring is not gone. Gone is
+// pure.
 func Gone(views []View, hosts map[string]string) map[string][]string {
 	out := map[string][]string{}
-	sights := sightsOf(views)
+	sights := groupViews(views)
 	for node, id := range hosts {
-		see, lack := sights.witnesses(id, "")
+		see, lack := sights.splitByMember(id, "")
 		if len(see) > 0 || len(lack) < 2 {
 			continue
 		}
@@ -18,8 +19,8 @@ func Gone(views []View, hosts map[string]string) map[string][]string {
 	return out
 }
 
-// SeesAll reports whether the view counts and contains all these hosts. If so, Gone finds none, regardless of other
-// views.
+// SeesAll reports whether the view counts and contains all these hosts. If so, Gone returns none of them, whatever the
+// other views say.
 func (v View) SeesAll(hosts map[string]string) bool {
 	if !v.Counts {
 		return false

@@ -7,8 +7,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Gossip counts a cluster's active nodes other than besides and, for each address, how many of them see a member there.
-// If hostID is not empty, the member must also have that host ID.
+// Gossip returns the number of a cluster's active nodes and, for each address, how many of them see a member there. It
+// ignores the node besides. If hostID is not empty, the member must also have that host ID, unless the address is a
+// loopback address.
 func Gossip(ctx context.Context, q state.Querier, cluster, besides, hostID string,
 	addresses []string) (enrolled int, seenBy map[string]int, err error) {
 	if err := q.QueryRowContext(ctx,

@@ -25,13 +25,13 @@ type RingHealth struct {
 
 // MemberHealth holds what other nodes report about a member, and the operations that its own agent reports.
 type MemberHealth struct {
-	// Node is the full name; empty when it is not enrolled.
+	// Node is the node's full name, or empty if the member is not enrolled.
 	Node string `json:"node,omitempty"`
 	// HostID and Address come from the ring. They are empty if no node sees the member.
 	HostID  string `json:"hostId,omitempty"`
 	Address string `json:"address,omitempty"`
-	// Witnesses are other nodes whose view counts, sorted by name. The list has every node that reports a problem with
-	// this member or probed one of its ranges. Of the rest it has only the few that reported last.
+	// Witnesses holds reports from other nodes whose views count, sorted by name. It includes every node that reports a
+	// problem with this member or probed one of its ranges, and only the most recent few of the rest.
 	Witnesses []Witness `json:"witnesses"`
 	// Works lists the operations running on the member, as its agent reports them. Unseen explains why they are
 	// unknown. Look and Seen belong to that report.
@@ -91,7 +91,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 		return h, err
 	}
 	h.Asked = state.Time(asked)
-	all, err := toldOf(ctx, q, cluster)
+	all, err := healthReportsOf(ctx, q, cluster)
 	if err != nil {
 		return h, err
 	}
@@ -109,7 +109,7 @@ func Health(ctx context.Context, q state.Querier, cluster string) (RingHealth, e
 }
 
 // membersHealth joins the views of a cluster's nodes with the given health reports.
-func membersHealth(ctx context.Context, q state.Querier, cluster string, all map[string]told) ([]MemberHealth, error) {
+func membersHealth(ctx context.Context, q state.Querier, cluster string, all map[string]healthReport) ([]MemberHealth, error) {
 	views, err := Views(ctx, q, cluster)
 	if err != nil {
 		return nil, err
@@ -118,11 +118,11 @@ func membersHealth(ctx context.Context, q state.Querier, cluster string, all map
 	if err != nil {
 		return nil, err
 	}
-	members, tell := membersOf(views, enrolled), tellersOf(views, all)
+	members, tell := membersOf(views, enrolled), indexWitnesses(views, all)
 	for i := range members {
 		m := &members[i]
-		m.Witnesses = tell.of(*m)
-		m.Outside = left.is(*m)
+		m.Witnesses = tell.witnessesOf(*m)
+		m.Outside = left.isOutside(*m)
 		if own, ok := all[m.Node]; ok && own.counts {
 			m.Works, m.Unseen, m.Look, m.Seen = worksOf(own.facts), own.facts.WorksUnseen, own.look, own.seen
 		} else if m.Node != "" {
@@ -146,7 +146,7 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 			byID[v.hostID] = m
 		}
 	}
-	for _, s := range sightsOf(views) {
+	for _, s := range groupViews(views) {
 		for _, x := range s.members {
 			m := byID[x.HostID]
 			if m == nil {
@@ -169,29 +169,30 @@ func membersOf(views []View, enrolled []string) []MemberHealth {
 	return members
 }
 
-// enoughContent limits the listed witnesses that report no problem with a member. Gates need two. Without a limit, a
-// ring of 1,000 nodes would have a million entries.
-const enoughContent = 6
+// maxHealthyWitnesses limits how many witnesses of one view are listed if they report no problem with a member. Gates need
+// two. Without a limit, a ring of 1,000 nodes would have a million entries.
+const maxHealthyWitnesses = 6
 
-// tellers indexes the witnesses, so that the cost per member depends on the reports about it, not on the ring's size.
-type tellers struct {
-	sights ringSights
-	self   map[string]string // host id of each node
-	// sightOf maps each node to its index in sights.
-	sightOf map[string]int
-	all     map[string]told
+// witnessIndex finds the witnesses of a member. Its cost per member depends on the reports about that member, not on
+// the ring's size.
+type witnessIndex struct {
+	groups viewGroups
+	self   map[string]string // host ID of each node
+	// groupOf maps each node to the index of its view in groups.
+	groupOf map[string]int
+	all     map[string]healthReport
 	// newest lists the nodes of each view, most recent report first.
 	newest [][]string
 	// probed holds the range probes, by the member's host ID and then by the probing node.
 	probed map[string]map[string]*agentv1.RangeProbe
 }
 
-func tellersOf(views []View, all map[string]told) tellers {
-	t := tellers{sights: sightsOf(views), self: make(map[string]string, len(views)), sightOf: make(map[string]int, len(views)),
+func indexWitnesses(views []View, all map[string]healthReport) witnessIndex {
+	t := witnessIndex{groups: groupViews(views), self: make(map[string]string, len(views)), groupOf: make(map[string]int, len(views)),
 		all: all, probed: map[string]map[string]*agentv1.RangeProbe{}}
 	for _, v := range views {
 		t.self[v.Node] = v.hostID
-		x := t.told(v.Node)
+		x := t.reportOf(v.Node)
 		if !v.Counts || !x.counts {
 			continue
 		}
@@ -204,13 +205,13 @@ func tellersOf(views []View, all map[string]told) tellers {
 			}
 		}
 	}
-	for i, s := range t.sights {
+	for i, s := range t.groups {
 		for _, n := range s.nodes {
-			t.sightOf[n] = i
+			t.groupOf[n] = i
 		}
 		newest := slices.Clone(s.nodes)
 		slices.SortStableFunc(newest, func(a, b string) int {
-			x, y := t.told(a), t.told(b)
+			x, y := t.reportOf(a), t.reportOf(b)
 			return cmp.Or(cmp.Compare(y.look, x.look), y.seen.Compare(x.seen))
 		})
 		t.newest = append(t.newest, newest)
@@ -218,23 +219,23 @@ func tellersOf(views []View, all map[string]told) tellers {
 	return t
 }
 
-func (t tellers) told(node string) told {
+func (t witnessIndex) reportOf(node string) healthReport {
 	if x := t.all[node]; x.counts {
 		return x
 	}
-	return told{}
+	return healthReport{}
 }
 
-// of returns the witnesses of a member. It is pure.
-func (t tellers) of(m MemberHealth) (out []Witness) {
-	for i, s := range t.sights {
+// witnessesOf returns the witnesses of a member. It is pure.
+func (t witnessIndex) witnessesOf(m MemberHealth) (out []Witness) {
+	for i, s := range t.groups {
 		x, sees := s.byID[m.HostID]
 		sees = sees && m.HostID != ""
 		names := t.newest[i]
 		if sees && x.Up && x.state == agentv1.RingState_RING_STATE_NORMAL {
-			names = slices.Clip(names[:min(len(names), enoughContent)])
+			names = slices.Clip(names[:min(len(names), maxHealthyWitnesses)])
 			for node := range t.probed[m.HostID] {
-				if t.sightOf[node] == i && !slices.Contains(names, node) {
+				if t.groupOf[node] == i && !slices.Contains(names, node) {
 					names = append(names, node)
 				}
 			}
@@ -242,7 +243,7 @@ func (t tellers) of(m MemberHealth) (out []Witness) {
 		out = slices.Grow(out, len(names))
 		for _, node := range names {
 			if node != m.Node && (m.HostID == "" || t.self[node] != m.HostID) {
-				out = append(out, t.witness(node, x, sees))
+				out = append(out, t.newWitness(node, x, sees))
 			}
 		}
 	}
@@ -253,12 +254,12 @@ func (t tellers) of(m MemberHealth) (out []Witness) {
 	return out
 }
 
-func (t tellers) witness(node string, x Peer, sees bool) Witness {
+func (t witnessIndex) newWitness(node string, x Peer, sees bool) Witness {
 	w := Witness{Node: node, Lacks: !sees}
 	if sees {
 		w.Up, w.State = x.Up, ringStateName(x.state)
 	}
-	if told := t.told(node); told.counts {
+	if told := t.reportOf(node); told.counts {
 		w.Look, w.Seen, w.Unprobed = told.look, told.seen, told.facts.Unprobed
 		if p := t.probed[x.HostID][node]; sees && p != nil {
 			w.Probe = ProbeOf(p)

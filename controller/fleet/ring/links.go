@@ -32,11 +32,12 @@ CREATE INDEX link_wishes_cluster ON link_wishes (cluster, node);
 // CycleFor is how long a node has to cycle its links. A node that streams for longer needs a new request.
 const CycleFor = time.Hour
 
-// NodeLinks are a node's internode connections that still use certificates from before its last reload, as its agent
-// reports them.
+// NodeLinks describes a node's internode connections that still use certificates from before its last reload, as its
+// agent reports them.
 type NodeLinks struct {
 	Node string `json:"-"`
-	// Unseen is empty if and only if Old comes from the kernel. Only then may a gate rely on Old.
+	// Unseen says why the connections are unknown. A gate may rely on Old only if Unseen is empty, which means that the
+	// count comes from the kernel.
 	Unseen     string       `json:"unseen,omitempty" doc:"why they are not known"`
 	Old        uint32       `json:"old" doc:"how many there are, in both directions"`
 	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end"`
@@ -148,7 +149,8 @@ func RequestOf(ctx context.Context, q state.Querier, node string, incarnation ui
 	return &w, nil
 }
 
-// TellWish adds the request to the node's target until it expires. An agent that has completed it ignores it.
+// TellWish adds the node's LinkRequest to its target, unless the request has expired. An agent ignores a request that
+// it has completed.
 func TellWish(ctx context.Context, q state.Querier, t *agentv1.Target, now time.Time) error {
 	w, err := RequestOf(ctx, q, t.Node, t.Incarnation)
 	if err == nil && w != nil && now.Before(w.Until) {

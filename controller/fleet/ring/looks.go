@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// HealthSchema holds each node's latest health report and the clients that it saw.
+// HealthSchema creates the tables of each node's latest health report and the clients that it saw.
 //   - "look" is the log index of the request that the report answers, so freshness can be checked without a clock.
 //   - "seen_ms" is when the report was recorded.
 //   - "fresh_leaf" is the node's newest leaf under which the client was seen to open a connection, at "fresh_ms".
@@ -66,10 +66,11 @@ CREATE TABLE clients_looked (
 ) STRICT, WITHOUT ROWID;
 `
 
-// TakeHealth moves health and clients out of the facts that are stored with the node, because they change with each report.
+// TakeHealth encodes health and clients into the command. They change with each report, so they are kept apart from the
+// facts that are stored with the node.
 func TakeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error) {
 	if i.GetHealth() != nil {
-		if c.Health, err = (proto.MarshalOptions{Deterministic: true}).Marshal(answerable(i.Health)); err != nil {
+		if c.Health, err = (proto.MarshalOptions{Deterministic: true}).Marshal(dropUnsatisfiable(i.Health)); err != nil {
 			return fault.Wrap(err, fault.Invalid, "bad-facts", "the health of the ring cannot be encoded")
 		}
 	}
@@ -81,11 +82,12 @@ func TakeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error
 	return nil
 }
 
-// answerable drops the probe results that say nothing about the ring's health. If every replica of a range answered
-// (ALL), then "unavailable" at a lower level comes from the replication strategy. Agents of the first release read
-// SimpleStrategy tables at LOCAL_QUORUM across data centres, which some ranges can never satisfy. The filter runs
-// before the command is proposed, so that controllers of both releases apply the same data.
-func answerable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
+// dropUnsatisfiable drops the probe results that say nothing about the ring's health. If every replica of a range answered at
+// level ALL, then "unavailable" at a lower level comes from the replication strategy. Agents of the first release read
+// SimpleStrategy tables at LOCAL_QUORUM across data centres, which some ranges can never satisfy.
+//
+// The filter runs before the command is proposed, so that controllers of both releases apply the same data.
+func dropUnsatisfiable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	out := proto.CloneOf(h)
 	for _, p := range out.Probes {
 		if slices.ContainsFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return a.Ok && a.Consistency == "ALL" }) {
@@ -142,8 +144,8 @@ func LookOf(ctx context.Context, q state.Querier, cluster string) (look uint64, 
 	return look, err
 }
 
-// LookAgain is the minimum time between health requests from an operation that waits for the ring. Unrequested reports
-// can be ten minutes old, which is too long to wait for a member that has recovered.
+// LookAgain is the minimum time between the health requests of an operation that waits for the ring. Without a request,
+// reports can be ten minutes old, which is too long to wait for a member that has recovered.
 const LookAgain = time.Minute
 
 // MayLookAgain reports whether a cluster's last health request is at least LookAgain old.
@@ -178,22 +180,23 @@ func Ask(a *state.Apply, cluster string) (look uint64, err error) {
 	return a.Index, err
 }
 
-// told is a node's latest health report.
-type told struct {
+// healthReport is a node's latest health report.
+type healthReport struct {
 	node string
 	look uint64
 	seen time.Time
-	// counts is true if the report is from the current incarnation, whose agent is active and connected and whose
+	// counts is true if the report is evidence: it is from the current incarnation, the agent is active and connected, and
 	// Cassandra is running.
 	counts bool
 	facts  *agentv1.HealthFacts
 }
 
-var toldRows = derived.List[told]{Name: "health", Read: readTold, Child: func(t *told) string { return t.node },
-	From: map[string]string{"nodes": "name", "agents": "node", "ring_health": "node"}}
+var healthReports = derived.List[healthReport]{Name: "health", Read: readHealthReports,
+	Child: func(t *healthReport) string { return t.node },
+	From:  map[string]string{"nodes": "name", "agents": "node", "ring_health": "node"}}
 
-func readTold(ctx context.Context, q state.Querier, first, last string) ([]told, error) {
-	return state.Collect(ctx, q, func(r state.Scanner) (t told, err error) {
+func readHealthReports(ctx context.Context, q state.Querier, first, last string) ([]healthReport, error) {
+	return state.Collect(ctx, q, func(r state.Scanner) (t healthReport, err error) {
 		var body []byte
 		var seen int64
 		if err := r.Scan(&t.node, &t.look, &body, &seen, &t.counts); err != nil {
@@ -209,12 +212,12 @@ func readTold(ctx context.Context, q state.Querier, first, last string) ([]told,
 		first, last)
 }
 
-func toldOf(ctx context.Context, q state.Querier, cluster string) (map[string]told, error) {
-	rows, err := toldRows.Of(ctx, q, cluster)
+func healthReportsOf(ctx context.Context, q state.Querier, cluster string) (map[string]healthReport, error) {
+	rows, err := healthReports.Of(ctx, q, cluster)
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]told, len(rows))
+	out := make(map[string]healthReport, len(rows))
 	for _, t := range rows {
 		out[t.node] = t
 	}

@@ -55,8 +55,8 @@ type Doubt struct {
 	Message string `json:"message"`
 }
 
-// Of reads the members of a cluster's ring as its nodes report them, for gates. If the views that count disagree about
-// a member, Of lists the member and adds a Doubt. Both Apply and readers may call it.
+// Of returns the members of a cluster's ring as its nodes report them. If the views that count disagree about a member,
+// Of lists the member and adds a Doubt. Both Apply and readers may call it.
 //
 // In a derived.Excerpt, Members holds only the nodes of the excerpt and the members without a node, and Witnesses is empty.
 func Of(ctx context.Context, q state.Querier, cluster string) (Membership, error) {
@@ -87,7 +87,7 @@ type indexedMembership struct {
 	byNode map[string][]int
 }
 
-// membershipOf is cached, because a move changes no view.
+// membershipOf returns the membership of the whole ring. Caching it pays off, because a move changes no view.
 func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexedMembership, error) {
 	minds, err := MindsLeavers(ctx, q)
 	if err != nil {
@@ -105,7 +105,7 @@ func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexed
 			}
 			r.Membership, r.byNode = ringFrom(views, known), make(map[string][]int, len(known))
 			if minds {
-				r.Coordinators = coordinators(views, known)
+				r.Coordinators = findCoordinators(views, known)
 			}
 			for i, m := range r.Members {
 				r.byNode[m.Node] = append(r.byNode[m.Node], i)
@@ -154,7 +154,7 @@ func readEnrolled(ctx context.Context, q state.Querier, first, last string) ([]e
 func ringFrom(views []View, known []enrolledNode) Membership {
 	var r Membership
 	seen := make(map[string]netip.Addr, len(views))
-	sights := sightsOf(views)
+	sights := groupViews(views)
 	for _, s := range sights {
 		r.Witnesses = append(r.Witnesses, s.nodes...)
 		for _, m := range s.members {
@@ -163,12 +163,12 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	}
 	slices.Sort(r.Witnesses)
 	if len(r.Witnesses) == 0 {
-		r.Doubts = append(r.Doubts, Doubt{"no-views", "no connected node tells which members the ring has" + failures(views)})
+		r.Doubts = append(r.Doubts, Doubt{"no-views", "no connected node tells which members the ring has" + describeFailures(views)})
 		return r
 	}
 	if len(r.Witnesses) < min(2, len(seen)) {
 		r.Doubts = append(r.Doubts,
-			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortAll(r.Witnesses), len(seen))})
+			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortNameList(r.Witnesses), len(seen))})
 	}
 	r.Members = slices.Grow(r.Members, len(seen))
 	byID := make(map[string][]enrolledNode, len(known))
@@ -183,8 +183,8 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	return r
 }
 
-// failures explains why nodes could not list the ring, quoting only the first node's error.
-func failures(views []View) string {
+// describeFailures explains why nodes could not list the ring, quoting only the first node's error.
+func describeFailures(views []View) string {
 	failed := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.failed == "" })
 	if len(failed) == 0 {
 		return ""
@@ -193,7 +193,7 @@ func failures(views []View) string {
 }
 
 // memberFrom completes a member from the witnesses' views. known are the nodes that claim its host ID.
-func memberFrom(m Member, size int, sights ringSights, known []enrolledNode) (Member, []Doubt) {
+func memberFrom(m Member, size int, sights viewGroups, known []enrolledNode) (Member, []Doubt) {
 	var doubts []Doubt
 	var twins []string
 	for _, e := range known {
@@ -201,28 +201,29 @@ func memberFrom(m Member, size int, sights ringSights, known []enrolledNode) (Me
 		m.Node, m.Incarnation, m.Active, m.Version, m.Datacenter, m.Rack = e.name, e.incarnation, e.active, e.version, e.dc, e.rack
 	}
 	if len(twins) > 1 {
-		doubts = append(doubts, Doubt{"two-of-one", fmt.Sprintf("%s say that they are the member %s", shortAll(twins), m.HostID)})
+		doubts = append(doubts, Doubt{"two-of-one", fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID)})
 	}
-	see, lack := sights.witnesses(m.HostID, m.Node)
+	see, lack := sights.splitByMember(m.HostID, m.Node)
 	if len(lack) > 0 && len(see) > 0 {
 		doubts = append(doubts,
-			Doubt{"views-differ", fmt.Sprintf("%s see the member %s at %s, %s do not", shortAll(see), m.HostID, m.Address, shortAll(lack))})
+			Doubt{"views-differ",
+				fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack))})
 	}
 	if size > 1 && len(see) == 0 {
 		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address)})
 	}
-	m.Up, m.State = gossiped(sights, m, size)
+	m.Up, m.State = worstStatus(sights, m, size)
 	return m, doubts
 }
 
-// gossiped returns the worst status that any witness reports for a member: one report of down or unsettled is enough. A
+// worstStatus returns the worst status that any witness reports for a member: one report of down or unsettled is enough. A
 // member's own view counts only in a ring of one.
-func gossiped(sights ringSights, m Member, size int) (up bool, st string) {
+func worstStatus(sights viewGroups, m Member, size int) (up bool, st string) {
 	st = "unknown"
 	asked := 0
 	for _, v := range sights {
 		x, ok := v.byID[m.HostID]
-		if !ok || size > 1 && !v.any(m.Node) {
+		if !ok || size > 1 && !v.hasNodeBesides(m.Node) {
 			continue
 		}
 		up = x.Up && (asked == 0 || up)
@@ -248,7 +249,7 @@ func ringStateName(s agentv1.RingState) string {
 	return "unknown"
 }
 
-func shortAll(names []string) string {
+func shortNameList(names []string) string {
 	out := make([]string, len(names))
 	for i, n := range names {
 		out[i] = resource.Short(n)

@@ -98,7 +98,7 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 			for _, m := range rapid.SliceOfDistinct(rapid.SampledFrom(ids), rapid.ID[string]).Draw(t, "sees") {
 				v.Members = append(v.Members, normal(m))
 			}
-			v.Counts, v.shared = rapid.Bool().Draw(t, "counts"), sightOf(v.Members)
+			v.Counts, v.shared = rapid.Bool().Draw(t, "counts"), newSharedView(v.Members)
 			views, calm = append(views, v), calm || v.SeesAll(hosts)
 		}
 		if g := Gone(views, hosts); calm && len(g) > 0 {
@@ -106,7 +106,7 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 		}
 	})
 	v := gossipOf("n1", "1", normal("1"), normal("2"))
-	v.shared = sightOf(v.Members)
+	v.shared = newSharedView(v.Members)
 	if !v.SeesAll(knownHosts([]string{"1", "2"})) || v.SeesAll(knownHosts([]string{"1", "3"})) {
 		t.Error("a visible member is not")
 	}

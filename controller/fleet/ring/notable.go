@@ -10,7 +10,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// overview is what a gate needs to know about all views of a ring before it looks at a few nodes only.
+// overview summarises all views of a ring, for gates that then read only a subset of the nodes.
 type overview struct {
 	notable []string
 	// unseen is true if a view lacks a member that has not left the ring.
@@ -40,7 +40,7 @@ func overviewOf(ctx context.Context, q state.Querier, cluster string) (overview,
 		}}.Of(ctx, q, cluster)
 }
 
-// notableMembers returns the nodes that are not up, normal and active, and of the others one for each version.
+// notableMembers returns each node that is down, not normal or not active. It adds one healthy node of each Cassandra version.
 func notableMembers(members []Member) (nodes []string) {
 	versions := map[string]bool{}
 	for _, m := range members {
@@ -55,23 +55,23 @@ func notableMembers(members []Member) (nodes []string) {
 	return nodes
 }
 
-// Notable returns the nodes that a derived.Excerpt needs for gates on the membership. Every other node that has joined
-// is a member that is up, normal and active, and runs the same Cassandra version as one of these.
+// Notable returns the nodes that a derived.Excerpt must include for gates on the membership. Every other joined node is
+// a member that is up, normal and active, and runs the same Cassandra version as one of these.
 func Notable(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
 	o, err := overviewOf(ctx, q, cluster)
 	return slices.Clone(o.notable), err
 }
 
-// Calm reports that Weighed.Holds has none of the reasons member-unseen, quorum-failed and busy, for any node and Need.
-// False means that it may have one.
+// Calm returns true only if Weighed.Holds cannot return member-unseen, quorum-failed or busy, for any node and Need. A
+// result of false proves nothing.
 func Calm(ctx context.Context, q state.Querier, cluster string) (bool, error) {
 	o, err := overviewOf(ctx, q, cluster)
 	if err != nil || o.unseen {
 		return false, err
 	}
-	troubled, err := derived.Index{Name: "troubled", From: toldRows.From,
+	troubled, err := derived.Index{Name: "troubled", From: healthReports.From,
 		Mark: func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
-			reports, err := toldRows.Of(ctx, q, cluster)
+			reports, err := healthReports.Of(ctx, q, cluster)
 			for _, t := range reports {
 				if t.counts && (len(t.facts.Works) > 0 || slices.ContainsFunc(t.facts.Probes, failedQuorum)) {
 					marks = append(marks, derived.Mark{Child: t.node})

@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
-// Leavers is the migration after which gates stop waiting for nodes outside the ring. Until it is in force, gates must
-// decide like controllers of the first release, which wait.
+// Leavers is the schema number from which gates stop waiting for nodes outside the ring. Until it is in force, gates
+// must wait, as controllers of the first release do.
 const Leavers = 556
 
 const LeaversSchema = `CREATE INDEX ring_seen_host ON ring_seen (cluster, host_id);`
@@ -18,9 +18,9 @@ func MindsLeavers(ctx context.Context, q state.Querier) (bool, error) {
 	return state.InForce(ctx, q, Leavers)
 }
 
-// coordinators returns the enrolled nodes that serve clients but own no token (join_ring: false). `nodetool status`
+// findCoordinators returns the enrolled nodes that serve clients but own no token (join_ring: false). `nodetool status`
 // lists nodes by token, so they appear in no view, not even their own. It is pure.
-func coordinators(views []View, known []enrolledNode) (out []Member) {
+func findCoordinators(views []View, known []enrolledNode) (out []Member) {
 	alone := map[string]bool{}
 	for _, v := range views {
 		if v.hostID == "" && v.failed == "" && len(v.Members) > 0 {
@@ -73,10 +73,10 @@ func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []str
 	return names, o, err
 }
 
-// is reports whether a node is outside the ring: no view that counts contains it, not even its own. A former member
+// isOutside reports whether a node is outside the ring: no view that counts contains it, not even its own. A former member
 // must also be missing from two other views, or have been removed by an operator. One view is not enough, because it
 // may come from a partitioned node.
-func (o outsiders) is(m MemberHealth) bool {
+func (o outsiders) isOutside(m MemberHealth) bool {
 	if !o.inForce || m.Node == "" || m.Address != "" {
 		return false
 	}
@@ -86,5 +86,5 @@ func (o outsiders) is(m MemberHealth) bool {
 			lacks++
 		}
 	}
-	return m.unborn() || lacks >= 2 || o.revoked[m.Node]
+	return m.neverStarted() || lacks >= 2 || o.revoked[m.Node]
 }

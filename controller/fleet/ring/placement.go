@@ -19,7 +19,7 @@ type Placement struct {
 // PlacementOf merges the reports of the connected members. It takes the maximum, because a member may have read the
 // keyspaces before a new one was created.
 func PlacementOf(ctx context.Context, q state.Querier, cluster string) (p Placement, err error) {
-	all, err := toldOf(ctx, q, cluster)
+	all, err := healthReportsOf(ctx, q, cluster)
 	if err != nil {
 		return p, err
 	}

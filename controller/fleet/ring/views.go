@@ -68,7 +68,7 @@ type sharedView struct {
 	byID    map[string]Peer
 }
 
-func sightOf(members []Peer) *sharedView {
+func newSharedView(members []Peer) *sharedView {
 	s := &sharedView{members, make(map[string]Peer, len(members))}
 	for _, m := range members {
 		s.byID[m.HostID] = m
@@ -76,27 +76,27 @@ func sightOf(members []Peer) *sharedView {
 	return s
 }
 
-// ringSights lists the distinct views that count, each with the nodes that share it. Even a ring of 1,000 nodes has
+// viewGroups lists the distinct views that count, each with the nodes that share it. Even a ring of 1,000 nodes has
 // only one or two, so work per view is cheap.
-type ringSights []*seenBy
+type viewGroups []*viewGroup
 
-type seenBy struct {
+type viewGroup struct {
 	*sharedView
 	nodes []string
 }
 
-func sightsOf(views []View) (out ringSights) {
-	at := map[*sharedView]*seenBy{}
+func groupViews(views []View) (out viewGroups) {
+	at := map[*sharedView]*viewGroup{}
 	for _, v := range views {
 		if !v.Counts {
 			continue
 		}
 		s := v.shared
 		if s == nil {
-			s = sightOf(v.Members)
+			s = newSharedView(v.Members)
 		}
 		if at[s] == nil {
-			at[s] = &seenBy{sharedView: s}
+			at[s] = &viewGroup{sharedView: s}
 			out = append(out, at[s])
 		}
 		at[s].nodes = append(at[s].nodes, v.Node)
@@ -104,8 +104,8 @@ func sightsOf(views []View) (out ringSights) {
 	return out
 }
 
-// others returns the nodes that share the view, except but.
-func (s *seenBy) others(but string) []string {
+// nodesExcept returns the nodes that share the view, without the node named but.
+func (s *viewGroup) nodesExcept(but string) []string {
 	i, ok := slices.BinarySearch(s.nodes, but)
 	if !ok {
 		return s.nodes
@@ -113,13 +113,13 @@ func (s *seenBy) others(but string) []string {
 	return slices.Concat(s.nodes[:i], s.nodes[i+1:])
 }
 
-// any reports whether a node other than but shares the view.
-func (s *seenBy) any(but string) bool { return len(s.nodes) > 1 || s.nodes[0] != but }
+// hasNodeBesides reports whether the view has a node besides the one named but.
+func (s *viewGroup) hasNodeBesides(but string) bool { return len(s.nodes) > 1 || s.nodes[0] != but }
 
-// witnesses splits the nodes, except but, into those that see a member and those that do not. If no view lacks the
-// member, see has at most one node.
-func (all ringSights) witnesses(id, but string) (see, lack []string) {
-	var with, without []*seenBy
+// splitByMember splits the nodes into those that see the member id and those that do not. It skips the node named but. If
+// no view lacks the member, see has at most one node.
+func (all viewGroups) splitByMember(id, but string) (see, lack []string) {
+	var with, without []*viewGroup
 	for _, s := range all {
 		if _, ok := s.byID[id]; ok {
 			with = append(with, s)
@@ -138,25 +138,25 @@ func (all ringSights) witnesses(id, but string) (see, lack []string) {
 		return nil, nil
 	}
 	for _, s := range with {
-		see = append(see, s.others(but)...)
+		see = append(see, s.nodesExcept(but)...)
 	}
 	for _, s := range without {
-		lack = append(lack, s.others(but)...)
+		lack = append(lack, s.nodesExcept(but)...)
 	}
 	slices.Sort(see)
 	slices.Sort(lack)
 	return see, lack
 }
 
-func (v View) has(match func(Peer) bool) bool { return slices.ContainsFunc(v.Members, match) }
+func (v View) hasPeer(match func(Peer) bool) bool { return slices.ContainsFunc(v.Members, match) }
 
-// Witnesses splits the nodes whose views count, except but, into those that see a matching member and those that do
-// not. It is pure.
+// Witnesses splits the nodes whose views count into those that see a matching member and those that do not. It skips
+// the node named but. It is pure.
 func Witnesses(views []View, but string, match func(Peer) bool) (see, lack []string) {
 	for _, v := range views {
 		switch {
 		case !v.Counts || v.Node == but:
-		case v.has(match):
+		case v.hasPeer(match):
 			see = append(see, v.Node)
 		default:
 			lack = append(lack, v.Node)
@@ -227,7 +227,7 @@ func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, 
 				if err := proto.Unmarshal(encoded, &v); err != nil {
 					return nil, fault.Wrap(err, fault.Internal, "bad-row", "the ring that %s sees cannot be read", x.view.Node)
 				}
-				d = &decoded{sightOf(members(&v)), !v.Truncated && v.Error == "", v.Error}
+				d = &decoded{newSharedView(decodePeers(&v)), !v.Truncated && v.Error == "", v.Error}
 			}
 			known[string(x.sum)] = d
 		}
@@ -242,7 +242,7 @@ func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, 
 	return out, nil
 }
 
-func members(v *agentv1.RingView) []Peer {
+func decodePeers(v *agentv1.RingView) []Peer {
 	out := slices.Grow([]Peer(nil), len(v.GetMembers()))
 	for _, m := range v.GetMembers() {
 		a, _ := netip.AddrFromSlice(m.Address)
@@ -289,8 +289,8 @@ type Reporter struct {
 	Incarnation   uint64
 }
 
-// ReportView stores a node's view of its ring. wanted is true if the report omitted a view that the state no longer
-// has. moved is true if the view changed.
+// ReportView stores a node's view of its ring. wanted is true if the report has only the hash of a view that the state
+// lacks. moved is true if the view changed.
 func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID string) (wanted, moved bool, err error) {
 	var was []byte
 	var wasID string
@@ -328,7 +328,7 @@ func ReportView(a *state.Apply, n Reporter, c *clusterv1.AgentReported, hostID s
 	return false, err == nil, err
 }
 
-// HostIDOf is the host id that a node last said it has; empty when it never did in this incarnation.
+// HostIDOf returns the host ID that a node last reported, or "" if its current incarnation has reported none.
 func HostIDOf(ctx context.Context, q state.Querier, node string) (id string, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx,
 		`SELECT s.host_id FROM ring_seen s JOIN nodes n ON n.name = s.node AND n.incarnation = s.incarnation WHERE s.node = ?`, node).

@@ -28,21 +28,21 @@ type Need struct {
 	Without []string
 }
 
-func (n Need) any() bool { return n.Look > 0 || !n.After.IsZero() || n.Probe }
+func (n Need) isStrict() bool { return n.Look > 0 || !n.After.IsZero() || n.Probe }
 
-// tells reports whether a member is expected to report on the others.
-func (n Need) tells(m *MemberHealth) bool {
-	return !m.unborn() && !m.Outside && !slices.Contains(n.Without, m.HostID)
+// expectsReport reports whether a member is expected to report on the others.
+func (n Need) expectsReport(m *MemberHealth) bool {
+	return !m.neverStarted() && !m.Outside && !slices.Contains(n.Without, m.HostID)
 }
 
 // Weighed is the evaluated health of a ring, computed once for callers that check many nodes.
 type Weighed struct {
-	need  Need
-	nodes map[string]*MemberHealth
-	tell  int // number of members that report on the others
-	ring  []HealthReason
-	// strangers are members without an agent.
-	strangers []string
+	need      Need
+	nodes     map[string]*MemberHealth
+	reporters int // number of members that are expected to report
+	ring      []HealthReason
+	// withoutAgent names the members that have no agent.
+	withoutAgent []string
 }
 
 // Weigh evaluates the reported health against need.
@@ -53,13 +53,13 @@ func (h RingHealth) Weigh(need Need) Weighed {
 		if m.Node != "" {
 			w.nodes[m.Node] = m
 		} else {
-			w.strangers = append(w.strangers, cmp.Or(m.Address, m.HostID))
+			w.withoutAgent = append(w.withoutAgent, cmp.Or(m.Address, m.HostID))
 		}
-		if need.tells(m) {
-			w.tell++
+		if need.expectsReport(m) {
+			w.reporters++
 		}
-		if !m.unborn() && !m.Outside {
-			w.ring = append(w.ring, m.held(need)...)
+		if !m.neverStarted() && !m.Outside {
+			w.ring = append(w.ring, m.findProblems(need)...)
 		}
 	}
 	return w
@@ -74,18 +74,19 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
 		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
 	}
-	self, others, need := w.nodes[node], w.tell, w.need
+	self, others, need := w.nodes[node], w.reporters, w.need
 	if self == nil {
 		say("health-unknown", "%s is not enrolled in this ring", resource.Short(node))
 		return out
 	}
-	if need.tells(self) {
+	if need.expectsReport(self) {
 		others--
 	}
-	wanted := min(2, others) // witnesses
-	fresh := self.fresh(need)
+	wanted := min(2, others)
+	fresh := self.freshWitnesses(need)
 	if len(fresh) < wanted {
-		say("health-unknown", "%d of the %d other nodes asked have told how %s is%s", len(fresh), wanted, resource.Short(node), w.mute())
+		say("health-unknown", "%d of the %d other nodes asked have told how %s is%s", len(fresh), wanted, resource.Short(node),
+			w.agentlessSuffix())
 	}
 	probed := 0
 	for _, x := range fresh {
@@ -95,51 +96,51 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	}
 	if need.Probe && probed < wanted && !self.Outside {
 		say("health-unprobed", "%d of %d other nodes could read a range that %s owns%s", probed, wanted,
-			resource.Short(node), because(fresh))
+			resource.Short(node), unprobedSuffix(fresh))
 	}
-	if need.any() && (self.Look < need.Look || self.Seen.Before(need.After) || self.Seen.IsZero()) {
+	if need.isStrict() && (self.Look < need.Look || self.Seen.Before(need.After) || self.Seen.IsZero()) {
 		say("health-unknown", "%s has not told yet what it is at work on", resource.Short(node))
 	}
 	out = append(out, w.ring...)
 	switch {
 	case self.Outside:
-		out = append(out, self.busy(need)...)
-	case self.unborn():
-		out = append(out, self.held(need)...)
+		out = append(out, self.busyReasons(need)...)
+	case self.neverStarted():
+		out = append(out, self.findProblems(need)...)
 	}
 	return out
 }
 
-// mute names the members that cannot report because they have no agent.
-func (w Weighed) mute() string {
-	if len(w.strangers) == 0 {
+// agentlessSuffix returns the part of a message that names the members without an agent, or "".
+func (w Weighed) agentlessSuffix() string {
+	if len(w.withoutAgent) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("; %s cannot tell: no agent", strings.Join(first(w.strangers, 3), ", "))
+	return fmt.Sprintf("; %s cannot tell: no agent", strings.Join(firstOf(w.withoutAgent, 3), ", "))
 }
 
-// held returns the problems of a member, from its witnesses and its own operations.
-func (m *MemberHealth) held(need Need) (out []HealthReason) {
+// findProblems returns the problems of a member, from its witnesses and from its own running operations.
+func (m *MemberHealth) findProblems(need Need) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
 		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
 	}
-	m.judge(m.fresh(need), say)
-	return append(out, m.busy(need)...)
+	m.reportProblems(m.freshWitnesses(need), say)
+	return append(out, m.busyReasons(need)...)
 }
 
-// busy returns a reason if the member's agent reports running operations.
-func (m *MemberHealth) busy(need Need) []HealthReason {
+// busyReasons returns a reason if the member's agent reports running operations.
+func (m *MemberHealth) busyReasons(need Need) []HealthReason {
 	if len(m.Works) == 0 || need.Look > 0 && m.Look < need.Look {
 		return nil
 	}
-	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.name(), works(m.Works))}}
+	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.displayName(), describeWorks(m.Works))}}
 }
 
-// unborn reports whether a node is enrolled but not yet a member. Its Cassandra has never started, so it has no host ID
+// neverStarted reports whether a node is enrolled but not yet a member. Its Cassandra has never started, so it has no host ID
 // and is in no view.
-func (m MemberHealth) unborn() bool { return m.Node != "" && m.HostID == "" }
+func (m MemberHealth) neverStarted() bool { return m.Node != "" && m.HostID == "" }
 
-func (m MemberHealth) name() string {
+func (m MemberHealth) displayName() string {
 	switch {
 	case m.Node != "":
 		return resource.Short(m.Node)
@@ -149,10 +150,10 @@ func (m MemberHealth) name() string {
 	return m.HostID + " (not enrolled)"
 }
 
-// fresh returns the witnesses whose reports are recent enough for need.
-func (m MemberHealth) fresh(need Need) []Witness {
+// freshWitnesses returns the witnesses whose reports are recent enough for need.
+func (m MemberHealth) freshWitnesses(need Need) []Witness {
 	stale := func(w Witness) bool {
-		return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.any()
+		return w.Look < need.Look || w.Seen.Before(need.After) || w.Seen.IsZero() && need.isStrict()
 	}
 	if !slices.ContainsFunc(m.Witnesses, stale) {
 		return m.Witnesses
@@ -160,8 +161,8 @@ func (m MemberHealth) fresh(need Need) []Witness {
 	return slices.DeleteFunc(slices.Clone(m.Witnesses), stale)
 }
 
-// judge calls say for each problem that the witnesses report about a member.
-func (m MemberHealth) judge(witnesses []Witness, say func(code, text string, args ...any)) {
+// reportProblems calls say for each problem that the witnesses report about a member.
+func (m MemberHealth) reportProblems(witnesses []Witness, say func(code, text string, args ...any)) {
 	var down, lack, moving, failed []string
 	for _, w := range witnesses {
 		switch {
@@ -172,27 +173,27 @@ func (m MemberHealth) judge(witnesses []Witness, say func(code, text string, arg
 		case w.State != "normal":
 			moving = append(moving, fmt.Sprintf("%s says %s", resource.Short(w.Node), w.State))
 		}
-		for _, a := range w.answers() {
+		for _, a := range w.probeAnswers() {
 			if !a.OK && a.Consistency != "ALL" { // ALL is only informational: gossip already reports a member that is down
 				failed = append(failed, fmt.Sprintf("%s at %s: %s", resource.Short(w.Node), a.Consistency, a.Error))
 			}
 		}
 	}
 	if len(down) > 0 {
-		say("replica-down", "%s is down in the eyes of %s", m.name(), strings.Join(first(down, 3), ", "))
+		say("replica-down", "%s is down in the eyes of %s", m.displayName(), strings.Join(firstOf(down, 3), ", "))
 	}
 	if len(lack) > 0 {
-		say("member-unseen", "%s is no member in the eyes of %s", m.name(), strings.Join(first(lack, 3), ", "))
+		say("member-unseen", "%s is no member in the eyes of %s", m.displayName(), strings.Join(firstOf(lack, 3), ", "))
 	}
 	if len(moving) > 0 {
-		say("ring-moving", "%s is not normal: %s", m.name(), strings.Join(first(moving, 3), ", "))
+		say("ring-moving", "%s is not normal: %s", m.displayName(), strings.Join(firstOf(moving, 3), ", "))
 	}
 	if len(failed) > 0 {
-		say("quorum-failed", "a range of %s could not be read: %s", m.name(), strings.Join(first(failed, 3), "; "))
+		say("quorum-failed", "a range of %s could not be read: %s", m.displayName(), strings.Join(firstOf(failed, 3), "; "))
 	}
 }
 
-func because(ws []Witness) string {
+func unprobedSuffix(ws []Witness) string {
 	for _, w := range ws {
 		if w.Unprobed != "" {
 			return fmt.Sprintf(" (%s: %s)", resource.Short(w.Node), w.Unprobed)
@@ -201,22 +202,22 @@ func because(ws []Witness) string {
 	return ""
 }
 
-func (w Witness) answers() []ProbeAnswer {
+func (w Witness) probeAnswers() []ProbeAnswer {
 	if w.Probe == nil {
 		return nil
 	}
 	return w.Probe.Answers
 }
 
-func works(all []Work) string {
+func describeWorks(all []Work) string {
 	var s []string
 	for _, w := range all {
 		s = append(s, strings.TrimSpace(w.Kind+" "+w.Detail))
 	}
-	return strings.Join(first(s, 3), "; ")
+	return strings.Join(firstOf(s, 3), "; ")
 }
 
-func first(all []string, n int) []string {
+func firstOf(all []string, n int) []string {
 	if len(all) > n {
 		return append(slices.Clone(all[:n]), fmt.Sprintf("%d more", len(all)-n))
 	}

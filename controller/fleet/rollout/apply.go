@@ -34,7 +34,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartRollout) (*clusterv1.RolloutRe
 			"the plan is no longer what would be done: nodes, stores or their generations are others by now").
 			Do("make it again with `csm rollout plan`, look at it, then start that")
 	}
-	name, err := begin(a, p)
+	name, err := insertRollout(a, p)
 	return &clusterv1.RolloutReply{Rollout: name}, err
 }
 
@@ -48,7 +48,7 @@ func Begin(a *state.Apply, s Spec) (name string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return begin(a, p)
+	return insertRollout(a, p)
 }
 
 func planOf(a *state.Apply, s Spec) (Plan, error) {
@@ -59,19 +59,19 @@ func planOf(a *state.Apply, s Spec) (Plan, error) {
 		return Plan{}, err
 	} else if r != nil {
 		return Plan{}, fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring, and there is one rollout at a time",
-			short(r.name), r.state).
-			Do("wait for its end, or `csm rollout abort %s`", short(r.name))
+			shortName(r.name), r.state).
+			Do("wait for its end, or `csm rollout abort %s`", shortName(r.name))
 	}
-	nodes, err := plannable(a.Context(), a.Querier(), s.Cluster, a.Now)
+	nodes, err := nodesForPlan(a.Context(), a.Querier(), s.Cluster, a.Now)
 	if err != nil {
 		return Plan{}, err
 	}
 	return Make(s, nodes, a.Now, Pace{})
 }
 
-func begin(a *state.Apply, p Plan) (string, error) {
+func insertRollout(a *state.Apply, p Plan) (string, error) {
 	name := nameOf(p.Cluster, p.Kind+"-"+strconv.FormatUint(a.Index, 10))
-	spec, err := p.encoded()
+	spec, err := p.marshal()
 	if err != nil {
 		return "", err
 	}
@@ -89,7 +89,7 @@ func begin(a *state.Apply, p Plan) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	signs := standing(nodes)
+	signs := storesByName(nodes)
 	for i, w := range p.Waves {
 		if _, err := a.Exec(`INSERT INTO rollout_waves (rollout, wave, title, why) VALUES (?,?,?,?)`, name, i, w.Title, w.Why); err != nil {
 			return "", err
@@ -113,8 +113,8 @@ func begin(a *state.Apply, p Plan) (string, error) {
 	return name, advance(a, &r)
 }
 
-// standing indexes the status of a cluster's stores by full name.
-func standing(nodes []move.Standing) map[string]move.StoreStanding {
+// storesByName indexes the status of a cluster's stores by their full names.
+func storesByName(nodes []move.Standing) map[string]move.StoreStanding {
 	out := map[string]move.StoreStanding{}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
@@ -134,7 +134,7 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceRollout) (*clusterv1.Rollo
 
 // advance makes one decision and carries it out. It is safe to call at any time.
 func advance(a *state.Apply, r *row) error {
-	if !live(r.state) {
+	if !isLive(r.state) {
 		return nil
 	}
 	f, from, err := factsInApply(a, *r)
@@ -142,7 +142,7 @@ func advance(a *state.Apply, r *row) error {
 		return err
 	}
 	if f.gone {
-		if err := forgetGone(a, r, from); err != nil {
+		if err := dropGoneStores(a, r, from); err != nil {
 			return err
 		}
 		return advance(a, r)
@@ -150,9 +150,9 @@ func advance(a *state.Apply, r *row) error {
 	act, reasons := decide(f)
 	switch act.Do {
 	case Look:
-		return ask(a, r, f)
+		return requestHealth(a, r, f)
 	case Open:
-		return open(a, r, from, act.Nodes)
+		return beginNodes(a, r, from, act.Nodes)
 	case Halt:
 		return setState(a, r, Halted, act.Why)
 	case Finish:
@@ -160,17 +160,17 @@ func advance(a *state.Apply, r *row) error {
 		if r.back {
 			end = RolledBack
 		}
-		if err := forgetFailed(a, from.stores); err != nil {
+		if err := withdrawFailed(a, from.stores); err != nil {
 			return err
 		}
-		return setState(a, r, end, summary(f))
+		return setState(a, r, end, finalNote(f))
 	case Abort:
-		if err := forgetFailed(a, from.stores); err != nil {
+		if err := withdrawFailed(a, from.stores); err != nil {
 			return err
 		}
 		return setState(a, r, Aborted, r.note)
 	}
-	if k := key(reasons); k != r.awaits {
+	if k := reasonsKey(reasons); k != r.awaits {
 		_, err := a.Exec(`UPDATE rollouts SET awaits = ?, awaits_ms = ?, revision = ? WHERE name = ?`, k, a.Now.UnixMilli(),
 			a.Index, r.name)
 		a.Touch(state.Updated, r.name)
@@ -179,26 +179,26 @@ func advance(a *state.Apply, r *row) error {
 	return nil
 }
 
-// ask requests a health check before a wave begins, and then decides again. If no agent reports health, the rollout
+// requestHealth requests a health check before a wave begins, and then decides again. If no agent reports health, the rollout
 // continues at once.
-func ask(a *state.Apply, r *row, f Facts) (err error) {
+func requestHealth(a *state.Apply, r *row, f Facts) (err error) {
 	if r.look, err = fleet.AskHealth(a, r.spec.Cluster); err != nil {
 		return err
 	}
-	r.lookWave, _ = f.wave()
+	r.lookWave, _ = f.currentWave()
 	if _, err := a.Exec(`UPDATE rollouts SET look = ?, look_wave = ? WHERE name = ?`, r.look, r.lookWave, r.name); err != nil {
 		return err
 	}
 	return advance(a, r)
 }
 
-// summary returns the final note of a rollout.
-func summary(f Facts) string {
+// finalNote returns the final note of a rollout.
+func finalNote(f Facts) string {
 	n := map[string]int{}
 	for _, x := range f.Nodes {
 		n[x.Phase]++
 	}
-	out := fmt.Sprintf("%d of %s proved", n[Proved], count(len(f.Nodes), "node"))
+	out := fmt.Sprintf("%d of %s proved", n[Proved], countOf(len(f.Nodes), "node"))
 	if n[Failed] > 0 {
 		out += fmt.Sprintf(", %d failed and serve what they served before", n[Failed])
 	}
@@ -208,10 +208,10 @@ func summary(f Facts) string {
 	return out
 }
 
-// forgetGone drops the stores whose node no longer matches the plan, and those with nothing left to do. A node that
-// rejoined got its certificate when it joined.
-func forgetGone(a *state.Apply, r *row, from sources) error {
-	for _, g := range gone(*r, from.stores, from.nodes) {
+// dropGoneStores marks the stores that goneStores returns as gone. A node that rejoined needs no move, because it got a
+// certificate when it joined.
+func dropGoneStores(a *state.Apply, r *row, from sources) error {
+	for _, g := range goneStores(*r, from.stores, from.nodes) {
 		if g.idle {
 			if _, err := move.Withdraw(a, g.node, g.store, g.generation, g.before, g.named); err != nil {
 				return err
@@ -224,8 +224,8 @@ func forgetGone(a *state.Apply, r *row, from sources) error {
 	return nil
 }
 
-// forgetFailed withdraws the requests of failed stores, so that they keep their files and stop retrying.
-func forgetFailed(a *state.Apply, stores []storeRow) error {
+// withdrawFailed withdraws the requests of failed stores, so that they keep their files and stop retrying.
+func withdrawFailed(a *state.Apply, stores []storeRow) error {
 	for _, x := range stores {
 		if x.state != storeFailed && x.state != storeBroken {
 			continue
@@ -240,13 +240,13 @@ func forgetFailed(a *state.Apply, stores []storeRow) error {
 type goneStore struct {
 	storeRow
 	why string
-	// idle is true if the node still matches the plan, so its request must be withdrawn.
+	// idle is true if the node still matches the plan, so that its move request must be withdrawn.
 	idle bool
 }
 
-// gone returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
-// cancelled and any claim ended without a change. It is pure.
-func gone(r row, stores []storeRow, nodes []move.Standing) (out []goneStore) {
+// goneStores returns the stores to drop from the rollout. Either their node no longer matches the plan, or their move was
+// cancelled before it changed anything. It is pure.
+func goneStores(r row, stores []storeRow, nodes []move.Standing) (out []goneStore) {
 	byName := standingOf(nodes)
 	for _, x := range stores {
 		if x.state != storePending && x.state != storeOpen {
@@ -257,36 +257,38 @@ func gone(r row, stores []storeRow, nodes []move.Standing) (out []goneStore) {
 			out = append(out, goneStore{x, fmt.Sprintf("joined anew as incarnation %d", n.Incarnation), false})
 		case n.Agent == record.Revoked:
 			out = append(out, goneStore{x, "its agent was revoked", false})
-		case !has(n, x.store):
+		case !hasStore(n, x.store):
 			out = append(out, goneStore{x, "its cassandra.yaml no longer names store " + x.store, false})
-		case contains(r.spec.Aside, x.node) && !moving(x, n):
+		case contains(r.spec.Aside, x.node) && !hasOpenClaim(x, n):
 			out = append(out, goneStore{x, "set aside while it is down", true})
-		case r.state == Aborting && x.state == storeOpen && waits(x, n):
+		case r.state == Aborting && x.state == storeOpen && awaitsClaim(x, n):
 			out = append(out, goneStore{x, "not begun: it was aborted", true})
-		case r.back && x.state == storePending && asked(n, x) && waits(x, n):
+		case r.back && x.state == storePending && requestIsOpen(n, x) && awaitsClaim(x, n):
 			out = append(out, goneStore{x, "not begun: it has nothing to take back", true})
 		}
 	}
 	return out
 }
 
-func moving(x storeRow, n move.Standing) bool { return n.Claim != nil && n.Claim.Store == x.store }
+func hasOpenClaim(x storeRow, n move.Standing) bool {
+	return n.Claim != nil && n.Claim.Store == x.store
+}
 
-// waits reports whether a node has neither started nor finished its requested move. It is pure.
-func waits(x storeRow, n move.Standing) bool {
+// awaitsClaim reports whether a node has neither started nor finished its requested move. It is pure.
+func awaitsClaim(x storeRow, n move.Standing) bool {
 	x.state = storeOpen
 	phase, _ := phaseOf(x, n)
 	return phase == Told
 }
 
-// asked reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
-func asked(n move.Standing, x storeRow) bool {
+// requestIsOpen reports whether this rollout's last request for the store is still current and not yet installed. It is pure.
+func requestIsOpen(n move.Standing, x storeRow) bool {
 	return slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool {
 		return s.Store == x.store && s.Generation == x.generation && s.Installed < x.generation
 	})
 }
 
-func has(n move.Standing, store string) bool {
+func hasStore(n move.Standing, store string) bool {
 	for _, s := range n.Stores {
 		if s.Store == store {
 			return true
@@ -295,16 +297,16 @@ func has(n move.Standing, store string) bool {
 	return false
 }
 
-// moves maps each kind of rollout to the kind of move that its stores make.
-var moves = map[string]agentv1.MoveKind{
+// moveKinds maps each kind of rollout to the kind of move that its stores make.
+var moveKinds = map[string]agentv1.MoveKind{
 	Renew: agentv1.MoveKind_MOVE_KIND_RENEW, Leaf: agentv1.MoveKind_MOVE_KIND_RENEW, Trust: agentv1.MoveKind_MOVE_KIND_TRUST,
 	Shrink: agentv1.MoveKind_MOVE_KIND_SHRINK,
 	Back:   agentv1.MoveKind_MOVE_KIND_GIVE_BACK,
 }
 
-// open lets nodes begin by raising their stores' generations.
-func open(a *state.Apply, r *row, from sources, nodes []string) error {
-	now := standing(from.nodes)
+// beginNodes lets nodes begin by raising their stores' generations.
+func beginNodes(a *state.Apply, r *row, from sources, nodes []string) error {
+	now := storesByName(from.nodes)
 	for _, x := range from.stores {
 		if x.state != storePending || !contains(nodes, x.node) {
 			continue
@@ -316,7 +318,7 @@ func open(a *state.Apply, r *row, from sources, nodes []string) error {
 			}
 			continue
 		}
-		w := move.Request{Node: x.node, Store: x.store, Move: moves[r.spec.Kind], Authority: r.spec.Authority,
+		w := move.Request{Node: x.node, Store: x.store, Move: moveKinds[r.spec.Kind], Authority: r.spec.Authority,
 			PlanHash: r.hash, Reason: r.spec.Kind + " by rollout " + resource.Last(r.name),
 			TakeOver: r.spec.Kind == Leaf && r.spec.Owner != ""} // only a rotation replaces the leaf of another CA
 		if r.back {
@@ -350,10 +352,10 @@ func applySet(a *state.Apply, c *clusterv1.SetRollout) (*clusterv1.RolloutReply,
 		return nil, err
 	}
 	if r.spec.Owner != "" && (c.Verb == AbortIt || c.Verb == Rollback) {
-		return nil, fault.New(fault.Refused, "owned", "%s is a step of %s, which alone ends it", short(r.name),
+		return nil, fault.New(fault.Refused, "owned", "%s is a step of %s, which alone ends it", shortName(r.name),
 			resource.Last(r.spec.Owner)).Do("use `csm rotation rollback`")
 	}
-	return &clusterv1.RolloutReply{Rollout: r.name}, set(a, &r, c.Verb, c.Reason)
+	return &clusterv1.RolloutReply{Rollout: r.name}, applyVerb(a, &r, c.Verb, c.Reason)
 }
 
 // SetState pauses, resumes, aborts or rolls back a rollout on behalf of its owner. Call it only in Apply.
@@ -362,11 +364,11 @@ func SetState(a *state.Apply, name, verb, reason string) error {
 	if err != nil {
 		return err
 	}
-	return set(a, &r, verb, reason)
+	return applyVerb(a, &r, verb, reason)
 }
 
-// set applies a verb if the rollout's state allows it.
-func set(a *state.Apply, r *row, verb, reason string) error {
+// applyVerb applies a verb if the rollout's state allows it.
+func applyVerb(a *state.Apply, r *row, verb, reason string) error {
 	note := fmt.Sprintf("%s (%s)", reason, actorOf(a))
 	allowed := map[string][]string{Pause: {Running, RollingBack}, Resume: {Paused, Halted},
 		AbortIt: {Running, Paused, Halted, RollingBack}, Rollback: {Running, Paused, Halted, Aborting, Aborted, Done}}
@@ -375,8 +377,8 @@ func set(a *state.Apply, r *row, verb, reason string) error {
 		return fault.New(fault.Invalid, "bad-verb", "a rollout cannot be told to %.20q", verb).Do("use pause, resume, abort or rollback")
 	}
 	if !contains(from, r.state) {
-		return fault.New(fault.Refused, "bad-state", "%s is %s: it cannot %s now", short(r.name), r.state, verb).
-			Do("see `csm rollout explain %s`", short(r.name))
+		return fault.New(fault.Refused, "bad-state", "%s is %s: it cannot %s now", shortName(r.name), r.state, verb).
+			Do("see `csm rollout explain %s`", shortName(r.name))
 	}
 	switch verb {
 	case Pause:
@@ -384,7 +386,7 @@ func set(a *state.Apply, r *row, verb, reason string) error {
 	case Resume:
 		return resume(a, r)
 	case AbortIt:
-		if err := withdraw(a, r); err != nil {
+		if err := withdrawUnclaimed(a, r); err != nil {
 			return err
 		}
 		if err := setState(a, r, Aborting, note); err != nil {
@@ -403,14 +405,14 @@ func resume(a *state.Apply, r *row) error {
 	if err != nil {
 		return err
 	}
-	if err := forgetFailed(a, stores); err != nil {
+	if err := withdrawFailed(a, stores); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE rollout_stores SET state = ?, detail = '', refusals = 0, since_ms = ? WHERE rollout = ? AND state IN (?,?)`,
 		storePending, a.Now.UnixMilli(), r.name, storeFailed, storeBroken); err != nil {
 		return err
 	}
-	if err := forgetLook(a, r); err != nil {
+	if err := resetHealthCheck(a, r); err != nil {
 		return err
 	}
 	r.failures = 0
@@ -429,11 +431,11 @@ func resume(a *state.Apply, r *row) error {
 // a rollout that has ended. Call it only in Apply.
 func Excuse(a *state.Apply, name string, members []string) error {
 	r, err := readRow(a.Context(), a.Querier(), name)
-	if err != nil || !live(r.state) || slices.Equal(r.spec.Aside, members) {
+	if err != nil || !isLive(r.state) || slices.Equal(r.spec.Aside, members) {
 		return err
 	}
 	r.spec.Aside = members
-	spec, err := r.spec.encoded()
+	spec, err := r.spec.marshal()
 	if err != nil {
 		return err
 	}
@@ -444,16 +446,16 @@ func Excuse(a *state.Apply, name string, members []string) error {
 	return advance(a, &r)
 }
 
-// forgetLook forces a new health check before the next wave begins.
-func forgetLook(a *state.Apply, r *row) error {
+// resetHealthCheck forces a new health check before the next wave begins.
+func resetHealthCheck(a *state.Apply, r *row) error {
 	r.lookWave = -1
 	_, err := a.Exec(`UPDATE rollouts SET look_wave = -1 WHERE name = ?`, r.name)
 	return err
 }
 
-// withdraw cancels the moves that no node has claimed. It drops pending stores and restores the generation of stores
-// that were already told. Open moves run to their end.
-func withdraw(a *state.Apply, r *row) error {
+// withdrawUnclaimed cancels the moves that no node has claimed. It drops pending stores, and restores the generation of stores
+// that were already raised. Claimed moves run to their end.
+func withdrawUnclaimed(a *state.Apply, r *row) error {
 	stores, err := storesOf(a.Context(), a.Querier(), r.name)
 	if err != nil {
 		return err
@@ -471,7 +473,7 @@ func withdraw(a *state.Apply, r *row) error {
 		switch {
 		case err != nil:
 			return err
-		case x.state == storePending && asked(byName.of(x.node), x) && !back: // its move began before its turn to roll back
+		case x.state == storePending && requestIsOpen(byName.of(x.node), x) && !back: // its move began before the rollback reached it
 			err = setStore(a, r.name, x, storeOpen, x.detail)
 		case x.state == storePending || x.state == storeOpen && back:
 			err = setStore(a, r.name, x, storeGone, "not begun: it was aborted")
@@ -491,16 +493,16 @@ func rollback(a *state.Apply, r *row, note string) error {
 			Do("use `csm rotation rollback`")
 	}
 	if r.back {
-		return fault.New(fault.Refused, "bad-state", "%s goes back already", short(r.name)).
-			Do("see `csm rollout explain %s`", short(r.name))
+		return fault.New(fault.Refused, "bad-state", "%s goes back already", shortName(r.name)).
+			Do("see `csm rollout explain %s`", shortName(r.name))
 	}
 	if other, err := liveRow(a.Context(), a.Querier(), r.spec.Cluster); err != nil {
 		return err
 	} else if other != nil && other.name != r.name {
-		return fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring", short(other.name), other.state).
+		return fault.New(fault.Conflict, "rollout-runs", "%s is %s on this ring", shortName(other.name), other.state).
 			Do("wait for its end, or abort it")
 	}
-	if err := withdraw(a, r); err != nil {
+	if err := withdrawUnclaimed(a, r); err != nil {
 		return err
 	}
 	var top int
@@ -521,7 +523,7 @@ func rollback(a *state.Apply, r *row, note string) error {
 			return err
 		}
 	}
-	if err := forgetLook(a, r); err != nil {
+	if err := resetHealthCheck(a, r); err != nil {
 		return err
 	}
 	r.back, r.failures, r.endMs = true, 0, 0
@@ -533,7 +535,7 @@ func rollback(a *state.Apply, r *row, note string) error {
 
 func actorOf(a *state.Apply) string { return resource.Last(a.Envelope.GetActor()) }
 
-func short(name string) string { return resource.Last(name) }
+func shortName(name string) string { return resource.Last(name) }
 
 func contains(all []string, s string) bool {
 	for _, x := range all {

@@ -99,8 +99,8 @@ func clockOf(s string) (time.Duration, bool) {
 		err2 == nil && hh >= 0 && hh <= 24 && mm >= 0 && mm < 60 && hh*60+mm <= 24*60
 }
 
-// on reports whether t is inside the window.
-func (w window) on(t time.Time) bool {
+// includes reports whether t is inside the window.
+func (w window) includes(t time.Time) bool {
 	t = t.UTC()
 	midnight := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC)
 	since, day := t.Sub(midnight), int(t.Weekday())
@@ -110,15 +110,15 @@ func (w window) on(t time.Time) bool {
 	return w.days[day] && since >= w.from || w.days[(day+6)%7] && since < w.to
 }
 
-// closed returns why no node may begin at t, and until when. It returns nil if nodes may begin.
-func (c calendar) closed(t time.Time) *Reason {
+// closedReason returns why no node may begin at t, and until when. It returns nil if nodes may begin.
+func (c calendar) closedReason(t time.Time) *Reason {
 	if t.Before(c.start) {
-		return &Reason{Code: "scheduled", Message: "it begins at " + stamp(c.start), Until: c.start,
+		return &Reason{Code: "scheduled", Message: "it begins at " + formatTime(c.start), Until: c.start,
 			Remedy: "wait, or abort it and start it without --at"}
 	}
 	for _, b := range c.blackouts {
 		if !t.Before(b.from) && t.Before(b.to) {
-			return &Reason{Code: "blackout", Message: "nothing begins until " + stamp(b.to) + " (blackout)", Until: b.to,
+			return &Reason{Code: "blackout", Message: "nothing begins until " + formatTime(b.to) + " (blackout)", Until: b.to,
 				Remedy: "wait: it goes on by itself"}
 		}
 	}
@@ -127,37 +127,37 @@ func (c calendar) closed(t time.Time) *Reason {
 	}
 	var texts []string
 	for _, w := range c.windows {
-		if w.on(t) {
+		if w.includes(t) {
 			return nil
 		}
 		texts = append(texts, w.text)
 	}
 	r := &Reason{Code: "window", Message: "outside of its windows (" + strings.Join(texts, "; ") + " UTC)",
 		Remedy: "wait: it goes on by itself"}
-	if next, ok := c.opens(t); ok {
+	if next, ok := c.nextOpening(t); ok {
 		r.Until = next
-		r.Message += ", the next opens at " + stamp(next)
+		r.Message += ", the next opens at " + formatTime(next)
 	}
 	return r
 }
 
-// opens returns the next time at which a node may begin, in steps of one minute. It returns false if there is none
-// within 5 weeks.
-func (c calendar) opens(t time.Time) (time.Time, bool) {
+// nextOpening returns the next time at which a node may begin, searching in steps of one minute. It returns false if there is
+// none within 5 weeks.
+func (c calendar) nextOpening(t time.Time) (time.Time, bool) {
 	end := t.AddDate(0, 0, 35)
 	if t.Before(c.start) {
 		t = c.start
 		end = t.AddDate(0, 0, 35)
 	}
 	for ; t.Before(end); t = t.Truncate(time.Minute).Add(time.Minute) {
-		if c.open(t) {
+		if c.isOpen(t) {
 			return t, true
 		}
 	}
 	return t, false
 }
 
-func (c calendar) open(t time.Time) bool {
+func (c calendar) isOpen(t time.Time) bool {
 	if t.Before(c.start) {
 		return false
 	}
@@ -167,11 +167,11 @@ func (c calendar) open(t time.Time) bool {
 		}
 	}
 	for _, w := range c.windows {
-		if w.on(t) {
+		if w.includes(t) {
 			return true
 		}
 	}
 	return len(c.windows) == 0
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }

@@ -26,7 +26,7 @@ type Reason struct {
 	Until time.Time `json:"until,omitzero"`
 }
 
-// OfRing reports whether the reason comes from the members' reports, which are only as recent as the last health check.
+// OfRing reports whether the reason comes from the members' reports, so that a new health check may resolve it.
 func (r Reason) OfRing() bool {
 	return strings.HasPrefix(r.Code, "ring-") ||
 		slices.Contains([]string{"member-down", "agent-away", "member-unseen", "up", "settled", "replica-down",
@@ -40,7 +40,7 @@ const (
 	Moving   = "moving"   // a claim is open
 	Unproved = "unproved" // written, but not proved yet
 	Proved   = "proved"
-	Failed   = "failed" // it rolled back, or failed to
+	Failed   = "failed" // it rolled back, or its rollback failed
 	Gone     = "gone"   // it no longer matches the plan
 )
 
@@ -57,7 +57,7 @@ type Node struct {
 	Fallen bool
 	// Unable explains why the agent cannot move now. Frozen describes the freeze that stops it.
 	Unable, Frozen string
-	// Waits is until when the node's move waits for Cassandra to poll its files. It is zero if the move is not waiting.
+	// Waits is the time until which the node's move waits for Cassandra to poll its files, or zero.
 	Waits time.Time
 	// Canary is true for nodes of the canary wave.
 	Canary bool
@@ -67,7 +67,7 @@ type Node struct {
 	Later bool
 }
 
-// Facts are all that a decision depends on.
+// Facts holds all inputs of a decision.
 type Facts struct {
 	Now   time.Time
 	Spec  Spec
@@ -79,7 +79,8 @@ type Facts struct {
 	Failures int
 	// Outside lists the nodes that are moving or unproved outside this rollout.
 	Outside []Reason
-	// Down, Unsettled and Unknown come from the members' views of the ring.
+	// Down, Unsettled and Unknown come from the members' views of the ring. They report members that are unavailable,
+	// members that are joining, leaving or moving, and doubts about the membership.
 	Down, Unsettled, Unknown []Reason
 	// away lists the host IDs of members that cannot report now. A gate decides how many of them the plan tolerates.
 	away []string
@@ -117,20 +118,20 @@ type Action struct {
 func decide(f Facts) (Action, []Reason) {
 	switch f.State {
 	case Paused, Halted:
-		return Action{Do: Wait}, append(f.stopped(), f.underWay()...)
+		return Action{Do: Wait}, append(f.stoppedReasons(), f.inFlightReasons()...)
 	case Aborting:
-		if r := f.underWay(); len(r) > 0 {
-			return Action{Do: Wait}, append(f.stopped(), r...)
+		if r := f.inFlightReasons(); len(r) > 0 {
+			return Action{Do: Wait}, append(f.stoppedReasons(), r...)
 		}
 		return Action{Do: Abort}, nil
 	case Running, RollingBack:
 	default:
 		return Action{Do: Wait}, nil
 	}
-	if why := f.mustHalt(); why != "" {
+	if why := f.haltReason(); why != "" {
 		return Action{Do: Halt, Why: why}, nil
 	}
-	wave, begun := f.wave()
+	wave, begun := f.currentWave()
 	if wave < 0 {
 		return Action{Do: Finish}, nil
 	}
@@ -140,13 +141,13 @@ func decide(f Facts) (Action, []Reason) {
 			pending = append(pending, n)
 		}
 	}
-	busy := f.underWay()
+	busy := f.inFlightReasons()
 	if len(pending) == 0 {
-		return Action{Do: Wait}, append(f.atClaim(), busy...)
+		return Action{Do: Wait}, append(f.claimReasons(), busy...)
 	}
-	reasons := f.gated()
+	reasons := f.gateReasons()
 	if !begun {
-		reasons = append(reasons, f.baking(wave)...)
+		reasons = append(reasons, f.bakeReasons(wave)...)
 	}
 	if len(reasons) > 0 {
 		return Action{Do: Wait}, append(reasons, busy...)
@@ -154,16 +155,16 @@ func decide(f Facts) (Action, []Reason) {
 	if !begun && !f.Looked {
 		return Action{Do: Look}, nil
 	}
-	slots := f.width() - f.inFlight()
+	slots := f.currentWidth() - f.inFlight()
 	if slots <= 0 {
-		return Action{Do: Wait}, append(f.atClaim(), busy...)
+		return Action{Do: Wait}, append(f.claimReasons(), busy...)
 	}
 	var open []string
 	for _, n := range pending {
 		if n.Later {
 			continue
 		}
-		if r := n.held(); len(r) > 0 {
+		if r := n.heldReasons(); len(r) > 0 {
 			reasons = append(reasons, r...)
 		} else if len(open) < slots {
 			open = append(open, n.Name)
@@ -175,8 +176,8 @@ func decide(f Facts) (Action, []Reason) {
 	return Action{Do: Open, Nodes: open}, nil
 }
 
-// stopped explains why a rollout is not running.
-func (f Facts) stopped() []Reason {
+// stoppedReasons explains why a rollout is not running.
+func (f Facts) stoppedReasons() []Reason {
 	r := Reason{Code: f.State, Message: f.State + ": " + f.Note}
 	switch f.State {
 	case Paused:
@@ -189,8 +190,8 @@ func (f Facts) stopped() []Reason {
 	return []Reason{r}
 }
 
-// mustHalt returns why the rollout must halt for an operator, or "" if it may continue.
-func (f Facts) mustHalt() string {
+// haltReason returns why the rollout must halt for an operator, or "" if it may continue.
+func (f Facts) haltReason() string {
 	for _, n := range f.Nodes {
 		switch {
 		case n.Broken:
@@ -200,8 +201,8 @@ func (f Facts) mustHalt() string {
 		}
 	}
 	if f.Failures > f.Spec.FailureBudget {
-		return fmt.Sprintf("%s failed, and the plan bears %s%s", count(f.Failures, "node"),
-			count(f.Spec.FailureBudget, "failure"), f.lastFailure())
+		return fmt.Sprintf("%s failed, and the plan bears %s%s", countOf(f.Failures, "node"),
+			countOf(f.Spec.FailureBudget, "failure"), f.lastFailure())
 	}
 	return ""
 }
@@ -215,11 +216,11 @@ func (f Facts) lastFailure() string {
 	return ""
 }
 
-// wave returns the first unfinished wave, or -1 if all are finished. begun is true if a node of that wave has begun.
-func (f Facts) wave() (wave int, begun bool) {
+// currentWave returns the first unfinished wave, or -1 if all are finished. begun is true if a node of that wave has begun.
+func (f Facts) currentWave() (wave int, begun bool) {
 	wave = -1
 	for _, n := range f.Nodes {
-		if n.atEnd() || wave >= 0 && n.Wave >= wave {
+		if n.isFinished() || wave >= 0 && n.Wave >= wave {
 			continue
 		}
 		wave = n.Wave
@@ -230,12 +231,12 @@ func (f Facts) wave() (wave int, begun bool) {
 	return wave, begun
 }
 
-func (n Node) atEnd() bool { return n.Phase == Proved || n.Phase == Failed || n.Phase == Gone }
+func (n Node) isFinished() bool { return n.Phase == Proved || n.Phase == Failed || n.Phase == Gone }
 
-func (n Node) flying() bool { return n.Phase == Told || n.Phase == Moving || n.Phase == Unproved }
+func (n Node) isInFlight() bool { return n.Phase == Told || n.Phase == Moving || n.Phase == Unproved }
 
-// width returns how many nodes may move at once now.
-func (f Facts) width() int {
+// currentWidth returns how many nodes may move at once now.
+func (f Facts) currentWidth() int {
 	if !f.Spec.Gradual {
 		return f.Spec.Width
 	}
@@ -250,15 +251,15 @@ func (f Facts) width() int {
 
 func (f Facts) inFlight() (k int) {
 	for _, n := range f.Nodes {
-		if n.flying() {
+		if n.isInFlight() {
 			k++
 		}
 	}
 	return k
 }
 
-// underWay describes the nodes that have begun and not finished.
-func (f Facts) underWay() (out []Reason) {
+// inFlightReasons describes the nodes that have begun and not finished.
+func (f Facts) inFlightReasons() (out []Reason) {
 	for _, n := range f.Nodes {
 		r := Reason{Node: n.Name, Since: n.Since}
 		switch n.Phase {
@@ -288,12 +289,12 @@ func (f Facts) underWay() (out []Reason) {
 	return out
 }
 
-// atClaim returns the reasons for which claims by nodes in phase Told would be refused now.
-func (f Facts) atClaim() (out []Reason) {
+// claimReasons returns the reasons for which a claim by a node in phase Told would be refused now.
+func (f Facts) claimReasons() (out []Reason) {
 	for _, n := range f.Nodes {
 		if n.Phase == Told {
 			if out == nil {
-				out = f.gated()
+				out = f.gateReasons()
 			}
 			out = append(out, n.Ring...)
 		}
@@ -301,8 +302,8 @@ func (f Facts) atClaim() (out []Reason) {
 	return out
 }
 
-// baking returns a reason while the pause after the previous wave lasts.
-func (f Facts) baking(wave int) []Reason {
+// bakeReasons returns a reason while the pause after the previous wave lasts.
+func (f Facts) bakeReasons(wave int) []Reason {
 	var last time.Time
 	for _, n := range f.Nodes {
 		if n.Wave < wave && n.Phase != Gone && n.Since.After(last) {
@@ -317,8 +318,8 @@ func (f Facts) baking(wave int) []Reason {
 		Until: end, Remedy: "wait: it goes on by itself"}}
 }
 
-// held returns why a node cannot begin although it is its turn.
-func (n Node) held() []Reason {
+// heldReasons returns why a node cannot begin although it is its turn.
+func (n Node) heldReasons() []Reason {
 	switch {
 	case n.Frozen != "":
 		return []Reason{{Code: "frozen", Node: n.Name, Message: n.Frozen,
@@ -331,7 +332,7 @@ func (n Node) held() []Reason {
 	return n.Ring
 }
 
-// gate returns the reasons why no more nodes may begin now.
+// A gate returns the reasons why no more nodes may begin now.
 type gate func(f Facts) []Reason
 
 // gates are listed in the order in which their reasons are shown.
@@ -341,7 +342,7 @@ var gates = []gate{
 		if err != nil {
 			return []Reason{{Code: "calendar", Message: err.Error()}}
 		}
-		if r := c.closed(f.Now); r != nil {
+		if r := c.closedReason(f.Now); r != nil {
 			return []Reason{*r}
 		}
 		return nil
@@ -354,7 +355,7 @@ var gates = []gate{
 	},
 	func(f Facts) []Reason { return f.Unknown },
 	func(f Facts) []Reason { return f.Unsettled },
-	unavailable,
+	unavailableGate,
 	func(f Facts) []Reason { return f.Outside },
 	func(f Facts) (out []Reason) {
 		for _, n := range f.Nodes {
@@ -369,16 +370,15 @@ var gates = []gate{
 	},
 }
 
-func (f Facts) gated() (out []Reason) {
+func (f Facts) gateReasons() (out []Reason) {
 	for _, g := range gates {
 		out = append(out, g(f)...)
 	}
 	return out
 }
 
-// unavailable blocks if more than MaxUnavailable nodes are down or unproved. Moving nodes count against the width
-// instead.
-func unavailable(f Facts) []Reason {
+// unavailableGate blocks if more than MaxUnavailable nodes are down or unproved. Moving nodes count against the width instead.
+func unavailableGate(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {
 		if n.Phase == Unproved && !slices.ContainsFunc(out, func(r Reason) bool { return r.Node == n.Name }) {
@@ -392,8 +392,8 @@ func unavailable(f Facts) []Reason {
 	return out
 }
 
-// key identifies a set of reasons, ignoring their times.
-func key(reasons []Reason) string {
+// reasonsKey identifies a set of reasons, ignoring their times.
+func reasonsKey(reasons []Reason) string {
 	var out []string
 	for _, r := range reasons {
 		out = append(out, r.Code+" "+resource.Last(r.Node))
@@ -401,7 +401,7 @@ func key(reasons []Reason) string {
 	return strings.Join(out, ",")
 }
 
-func count(n int, what string) string {
+func countOf(n int, what string) string {
 	if n == 1 {
 		return "1 " + what
 	}

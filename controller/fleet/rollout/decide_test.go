@@ -113,7 +113,7 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 			act, reasons := decide(f)
 			var names, codes []string
 			for _, n := range act.Nodes {
-				names = append(names, short(n))
+				names = append(names, shortName(n))
 			}
 			for _, r := range reasons {
 				codes = append(codes, r.Code)
@@ -149,7 +149,7 @@ func TestAClaimIsGrantedOnlyWhileTheGatesStandOpen(t *testing.T) {
 			if f.State == "" {
 				f.State = Running
 			}
-			if reasons := mayBegin(f, n2); (len(reasons) == 0) != tt.ok {
+			if reasons := claimBlockers(f, n2); (len(reasons) == 0) != tt.ok {
 				t.Errorf("held by %v", reasons)
 			}
 		})
@@ -158,8 +158,8 @@ func TestAClaimIsGrantedOnlyWhileTheGatesStandOpen(t *testing.T) {
 
 func TestTheWayBackIsHeldByWhatGoesOnAndNotByWhatIsBroken(t *testing.T) {
 	codes := func(f Facts) (out []string) {
-		f.onTheWayBack()
-		for _, r := range mayBegin(f, f.Nodes[0].Name) {
+		f.relaxForRollback()
+		for _, r := range claimBlockers(f, f.Nodes[0].Name) {
 			out = append(out, r.Code)
 		}
 		return out
@@ -190,11 +190,11 @@ func TestWindowsAreUTCAndMayCrossMidnight(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.open(at) != open || (c.closed(at) == nil) != open {
-			t.Errorf("%s: open %v, want %v", when, c.open(at), open)
+		if c.isOpen(at) != open || (c.closedReason(at) == nil) != open {
+			t.Errorf("%s: open %v, want %v", when, c.isOpen(at), open)
 		}
 	}
-	if next, ok := c.opens(time.Date(2026, 3, 7, 0, 30, 0, 0, time.UTC)); !ok || next.Hour() != 3 {
+	if next, ok := c.nextOpening(time.Date(2026, 3, 7, 0, 30, 0, 0, time.UTC)); !ok || next.Hour() != 3 {
 		t.Errorf("opens at %s", next)
 	}
 	for _, bad := range []string{"", "Mon", "Mon 1:00-2:00", "Mon 01:00-01:00", "Someday 01:00-02:00", "01:00-25:00", "01:00"} {

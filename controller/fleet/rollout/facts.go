@@ -16,13 +16,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// sources are the rows from which Facts were built.
+// sources holds the rows from which Facts was built.
 type sources struct {
 	stores []storeRow
 	nodes  []move.Standing
 }
 
-// factsOf reads all that the next decision of a rollout depends on.
+// factsOf reads all inputs of a rollout's next decision.
 func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts, sources, error) {
 	f := Facts{Now: now, Spec: r.spec, State: r.state, Note: r.note, Failures: r.failures}
 	stores, err := storesOf(ctx, q, r.name)
@@ -33,7 +33,7 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	if err != nil {
 		return f, sources{}, err
 	}
-	f.gone = len(gone(r, stores, nodes)) > 0
+	f.gone = len(goneStores(r, stores, nodes)) > 0
 	f.Nodes = nodesOf(stores, nodes, r.spec.Canary > 0 && !r.back)
 	freezes, err := freeze.ListAt(ctx, q, now)
 	if err != nil {
@@ -46,21 +46,21 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 			}
 		}
 	}
-	if err := f.surroundings(ctx, q, nodes); err != nil {
+	if err := f.readSurroundings(ctx, q, nodes); err != nil {
 		return f, sources{}, err
 	}
-	if err := f.look(ctx, q, r); err != nil {
+	if err := f.readHealth(ctx, q, r); err != nil {
 		return f, sources{}, err
 	}
 	if f.Spec.Undo || f.State == RollingBack {
-		f.onTheWayBack()
+		f.relaxForRollback()
 	}
 	return f, sources{stores, nodes}, nil
 }
 
-// onTheWayBack drops the reasons that a rollback may fix: members that are down or unreachable, and views that
+// relaxForRollback drops the reasons that a rollback may fix: members that are down or unreachable, and views that
 // disagree. Running operations (a bootstrap, a repair), freezes and the width still apply. It is pure.
-func (f *Facts) onTheWayBack() {
+func (f *Facts) relaxForRollback() {
 	f.Down, f.Unknown = nil, nil
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
@@ -68,21 +68,21 @@ func (f *Facts) onTheWayBack() {
 	}
 }
 
-// look reads the health reports about the nodes that move next. If no agent has ever reported health, for example
+// readHealth reads the health reports about the nodes that move next. If no agent has ever reported health, for example
 // because it cannot log in, only the reported gossip is used.
-func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
-	wave, begun := f.wave()
+func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
+	wave, begun := f.currentWave()
 	f.Looked = r.lookWave == wave
 	if wave < 0 || f.State != Running && f.State != RollingBack {
 		return nil
 	}
-	next := f.candidates(wave)
+	next := f.pickCandidates(wave)
 	if len(next) == 0 {
 		return nil
 	}
 	if _, only := derived.Excerpted(q); only {
 		if !begun {
-			return nil // briefFacts discards these facts
+			return nil // subsetFacts discards these facts
 		}
 		if calm, err := ring.Calm(ctx, q, r.spec.Cluster); err != nil || calm {
 			return err
@@ -93,7 +93,7 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 		return err
 	}
 	need := ring.Need{Without: f.away}
-	if f.Looked && tells(h) {
+	if f.Looked && anyHealthReported(h) {
 		need.Look = r.look
 	}
 	weighed := h.Weigh(need)
@@ -101,7 +101,7 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 		for _, x := range weighed.Holds(n.Name) {
 			switch {
 			case x.Code == "replica-down" || x.Code == "ring-moving": // the gates handle these and know how many may be down
-			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports, or it was checked when the wave began
+			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports health, or it was checked when the wave began
 			default:
 				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Remedy: remedies[x.Code]})
 			}
@@ -110,12 +110,12 @@ func (f *Facts) look(ctx context.Context, q state.Querier, r row) error {
 	return nil
 }
 
-// spareCandidates is how many more nodes than the width are weighed, in case the first ones cannot begin.
+// spareCandidates is how many nodes beyond the width get their health evaluated, in case the first ones cannot begin.
 const spareCandidates = 4
 
-// candidates returns the nodes of a wave that may begin next: those in phase Told, and a few more pending nodes than
+// pickCandidates returns the nodes of a wave that may begin next: those in phase Told, and a few more pending nodes than
 // the width. It marks the rest of a large rack as Later.
-func (f *Facts) candidates(wave int) (out []*Node) {
+func (f *Facts) pickCandidates(wave int) (out []*Node) {
 	places := f.Spec.Width + spareCandidates
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
@@ -133,7 +133,7 @@ func (f *Facts) candidates(wave int) (out []*Node) {
 	return out
 }
 
-func tells(h ring.RingHealth) bool {
+func anyHealthReported(h ring.RingHealth) bool {
 	for _, m := range h.Members {
 		if !m.Seen.IsZero() {
 			return true
@@ -151,13 +151,13 @@ func nodesOf(stores []storeRow, nodes []move.Standing, canary bool) (out []Node)
 		n := Node{Name: x.node, Wave: x.wave, Phase: p, Since: state.Time(x.sinceMs), Detail: x.detail,
 			Broken: x.state == storeBroken, Fallen: fallen, Canary: canary && x.wave == 0}
 		if s, ok := byName[x.node]; ok {
-			n.Unable = unable(*s)
+			n.Unable = whyUnable(*s)
 			if p == Moving {
 				n.Since, n.Waits = s.Claim.Since, s.Waits
 			}
 		}
 		if k := len(out); k > 0 && out[k-1].Name == n.Name {
-			out[k-1] = worse(out[k-1], n)
+			out[k-1] = worseOf(out[k-1], n)
 			continue
 		}
 		out = append(out, n)
@@ -196,14 +196,14 @@ func phaseOf(x storeRow, n move.Standing) (phase string, fallen bool) {
 	case storePending:
 		return Pending, false
 	case storeDone:
-		return Proved, !s.Proven && !moving(x, n) && !s.Unproved
+		return Proved, !s.Proven && !hasOpenClaim(x, n) && !s.Unproved
 	case storeFailed, storeBroken:
 		return Failed, false
 	case storeGone:
 		return Gone, false
 	}
 	switch {
-	case moving(x, n):
+	case hasOpenClaim(x, n):
 		return Moving, false
 	case s.Unproved || s.Generation == x.generation && s.Installed >= s.Generation:
 		return Unproved, false
@@ -211,8 +211,8 @@ func phaseOf(x storeRow, n move.Standing) (phase string, fallen bool) {
 	return Told, false
 }
 
-// worse merges the states of two stores of one node, keeping the worse one.
-func worse(a, b Node) Node {
+// worseOf merges the states of two stores of one node, keeping the worse one.
+func worseOf(a, b Node) Node {
 	order := map[string]int{Failed: 0, Unproved: 1, Moving: 2, Told: 3, Pending: 4, Gone: 5, Proved: 6}
 	out := a
 	if order[b.Phase] < order[a.Phase] {
@@ -226,8 +226,8 @@ func worse(a, b Node) Node {
 	return out
 }
 
-// surroundings reads the facts from outside the rollout: the ring, freezes and other moves.
-func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []move.Standing) error {
+// readSurroundings reads the facts from outside the rollout: the ring, freezes and other moves.
+func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []move.Standing) error {
 	z, err := freeze.At(ctx, q, f.Spec.Cluster, f.Now)
 	if err != nil {
 		return err
@@ -239,13 +239,13 @@ func (f *Facts) surroundings(ctx context.Context, q state.Querier, nodes []move.
 	if err != nil {
 		return err
 	}
-	f.ring(ring, nodes)
-	f.others(nodes)
+	f.addRingReasons(ring, nodes)
+	f.addOutsideMoves(nodes)
 	return nil
 }
 
-// ring turns the ring's membership and the agents' own status into reasons. It is pure.
-func (f *Facts) ring(r ring.Membership, nodes []move.Standing) {
+// addRingReasons turns the ring's membership and the agents' own status into reasons. It is pure.
+func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 	for _, d := range r.Doubts {
 		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Remedy: remedies["ring-"+d.Code]})
 	}
@@ -282,11 +282,11 @@ func (f *Facts) ring(r ring.Membership, nodes []move.Standing) {
 	}
 }
 
-// others finds the nodes that are moving or unproved outside this rollout. It is pure.
-func (f *Facts) others(nodes []move.Standing) {
+// addOutsideMoves finds the nodes that are moving or unproved outside this rollout. It is pure.
+func (f *Facts) addOutsideMoves(nodes []move.Standing) {
 	mine := map[string]bool{}
 	for _, n := range f.Nodes {
-		if n.flying() {
+		if n.isInFlight() {
 			mine[n.Name] = true
 		}
 	}
@@ -299,7 +299,7 @@ func (f *Facts) others(nodes []move.Standing) {
 			unproved = unproved || s.Unproved
 		}
 		switch {
-		case n.Claim != nil && !first(n):
+		case n.Claim != nil && !isFirstInstall(n):
 			f.Outside = append(f.Outside, Reason{Code: "other-moves", Node: n.Node, Since: n.Claim.Since, Until: n.Claim.Until,
 				Message: resource.Short(n.Node) + " is on the move, and not by this rollout", Remedy: "wait: one by one"})
 		case unproved && !slices.Contains(f.Spec.Aside, n.Node):
@@ -311,8 +311,8 @@ func (f *Facts) others(nodes []move.Standing) {
 	}
 }
 
-// first reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
-func first(n move.Standing) bool {
+// isFirstInstall reports whether a node is installing before Cassandra's first start, which cannot harm the ring.
+func isFirstInstall(n move.Standing) bool {
 	for _, s := range n.Stores {
 		if s.State != agentv1.InstallState_INSTALL_STATE_ABSENT && s.State != agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN {
 			return false

@@ -13,15 +13,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Gate implements fleet.Gates. It checks each claim and receives each outcome.
+// Gate implements move.Gates. It checks each claim and receives each outcome.
 type Gate struct{}
 
-// refusalsBorne is the number of times a node may refuse a move, before any write, until the move counts as failed.
-const refusalsBorne = 3
+// maxRefusals is the number of refusals after which a move counts as failed. An agent refuses a move before it writes
+// anything.
+const maxRefusals = 3
 
-// notYet lists the detail prefixes of refusals that are not failures and that the agent retries: the signer was busy,
-// or the node used up its hourly reload budget.
-var notYet = []string{"signer-busy: ", "reload-budget: "}
+// retriedRefusals lists the Detail prefixes of refusals that the agent retries and that do not count as failures: the signer was
+// busy, or the node used up its hourly reload budget.
+var retriedRefusals = []string{"signer-busy: ", "reload-budget: "}
 
 // MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
 // renewal needs no wave.
@@ -37,16 +38,16 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	switch x.state {
 	case storeFailed, storeBroken:
 		return false, fault.New(fault.Refused, "wave-busy", "store %s of %s failed in rollout %s: %s", m.Store,
-			resource.Short(m.Node), short(r.name), x.detail).
-			Do("put it right, then `csm rollout resume %s`", short(r.name))
+			resource.Short(m.Node), shortName(r.name), x.detail).
+			Do("put it right, then `csm rollout resume %s`", shortName(r.name))
 	case storePending, storeGone:
 		if len(m.PlanHash) == 0 && (m.Kind == agentv1.MoveKind_MOVE_KIND_RENEW || m.Kind == agentv1.MoveKind_MOVE_KIND_FIRST) ||
 			x.state == storeGone {
 			return false, nil
 		}
 		return false, fault.New(fault.Refused, "wave-busy", "the wave of %s in rollout %s is not open",
-			resource.Short(m.Node), short(r.name)).
-			Do("wait: `csm rollout explain %s` says what for", short(r.name))
+			resource.Short(m.Node), shortName(r.name)).
+			Do("wait: `csm rollout explain %s` says what for", shortName(r.name))
 	case storeDone:
 		return false, nil
 	}
@@ -54,16 +55,16 @@ func (Gate) MayMove(a *state.Apply, m move.Moving) (owned bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if reasons := mayBegin(f, m.Node); len(reasons) > 0 {
-		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", short(r.name), sentences(reasons)).
-			Do("wait: `csm rollout explain %s` says what for", short(r.name))
+	if reasons := claimBlockers(f, m.Node); len(reasons) > 0 {
+		return false, fault.New(fault.Refused, "wave-busy", "rollout %s: %s", shortName(r.name), joinMessages(reasons)).
+			Do("wait: `csm rollout explain %s` says what for", shortName(r.name))
 	}
 	return true, nil
 }
 
-// mayBegin returns why a node in phase Told may not begin after all. A node that only needs a proof may always begin,
-// because the others wait for that proof. It is pure.
-func mayBegin(f Facts, node string) []Reason {
+// claimBlockers returns the reasons to refuse the claim of a node in phase Told. A node that only needs a proof may always
+// begin, because the others wait for that proof. It is pure.
+func claimBlockers(f Facts, node string) []Reason {
 	busy := 0
 	for i := range f.Nodes {
 		n := &f.Nodes[i]
@@ -77,21 +78,21 @@ func mayBegin(f Facts, node string) []Reason {
 		}
 	}
 	if f.State != Running && f.State != RollingBack {
-		return f.stopped()
+		return f.stoppedReasons()
 	}
-	reasons := f.gated()
+	reasons := f.gateReasons()
 	for _, n := range f.Nodes {
 		if n.Name == node {
 			reasons = append(reasons, n.Ring...)
 		}
 	}
-	if len(reasons) == 0 && busy >= f.width() {
-		return f.underWay()
+	if len(reasons) == 0 && busy >= f.currentWidth() {
+		return f.inFlightReasons()
 	}
 	return reasons
 }
 
-func sentences(reasons []Reason) string {
+func joinMessages(reasons []Reason) string {
 	var out []string
 	for i, r := range reasons {
 		if i == 3 {
@@ -114,15 +115,15 @@ func (Gate) Moved(a *state.Apply, m move.Moving) error {
 		return err
 	}
 	if x != nil && x.state == storeOpen && x.generation == m.Generation {
-		if err := settle(a, r, *x, m); err != nil {
+		if err := recordOutcome(a, r, *x, m); err != nil {
 			return err
 		}
 	}
 	return advance(a, r)
 }
 
-// settle records the outcome of one store's move.
-func settle(a *state.Apply, r *row, x storeRow, m move.Moving) error {
+// recordOutcome records the outcome of one store's move.
+func recordOutcome(a *state.Apply, r *row, x storeRow, m move.Moving) error {
 	to := ""
 	switch m.Outcome {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN:
@@ -132,12 +133,12 @@ func settle(a *state.Apply, r *row, x storeRow, m move.Moving) error {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_FAILED:
 		to = storeBroken
 	case agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED:
-		if slices.ContainsFunc(notYet, func(p string) bool { return strings.HasPrefix(m.Detail, p) }) {
+		if slices.ContainsFunc(retriedRefusals, func(p string) bool { return strings.HasPrefix(m.Detail, p) }) {
 			_, err := a.Exec(`UPDATE rollout_stores SET detail = ? WHERE rollout = ? AND node = ? AND store = ?`, m.Detail,
 				r.name, x.node, x.store)
 			return err
 		}
-		if x.refusals+1 < refusalsBorne {
+		if x.refusals+1 < maxRefusals {
 			_, err := a.Exec(`UPDATE rollout_stores SET refusals = refusals + 1, detail = ? WHERE rollout = ? AND node = ? AND store = ?`,
 				m.Detail, r.name, x.node, x.store)
 			return err
@@ -164,19 +165,20 @@ func (Gate) MayRaise(a *state.Apply, node, store string) error {
 	if err != nil || r == nil {
 		return err
 	}
-	refused := fault.New(fault.Refused, "in-rollout", "%s moves by rollout %s, which is %s", resource.Short(node), short(r.name), r.state).
-		Do("wait for its end, or `csm rollout abort %s`", short(r.name))
+	refused := fault.New(fault.Refused, "in-rollout", "%s moves by rollout %s, which is %s",
+		resource.Short(node), shortName(r.name), r.state).
+		Do("wait for its end, or `csm rollout abort %s`", shortName(r.name))
 	if store == "" {
 		return refused
 	}
-	if held, err := r.holds(a.Context(), a.Querier(), node, store); err != nil || !held {
+	if held, err := r.ownsStore(a.Context(), a.Querier(), node, store); err != nil || !held {
 		return err
 	}
 	return refused
 }
 
-// holds reports whether the rollout is moving a store or is about to.
-func (r row) holds(ctx context.Context, q state.Querier, node, store string) (bool, error) {
+// ownsStore reports whether the rollout is moving a store or is about to.
+func (r row) ownsStore(ctx context.Context, q state.Querier, node, store string) (bool, error) {
 	x, err := storeOf(ctx, q, r.name, node, store)
 	return err == nil && x != nil && x.state != storeGone && x.state != storeDone, err
 }
@@ -188,5 +190,5 @@ func Holds(ctx context.Context, q state.Querier, cluster, node, store string) (b
 	if err != nil || r == nil {
 		return false, err
 	}
-	return r.holds(ctx, q, node, store)
+	return r.ownsStore(ctx, q, node, store)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// keepRollouts is how many rollouts of a cluster stay whatever their age. Estimates of duration use them.
+// keepRollouts is how many of a cluster's newest rollouts are never pruned. Estimates of duration use them.
 const keepRollouts = 10
 
 // PruneOne deletes the oldest rollout that ended more than record.HistoryKept ago, and returns 1 if there was one. It

@@ -17,8 +17,8 @@ func Module() state.Module {
 	}
 }
 
-// Times are Unix milliseconds. "spec" is a cluster/v1 RolloutSpec. "awaits" is the key of the reasons that the rollout
-// has waited for since "awaits_ms".
+// Times are Unix milliseconds. The column spec holds a cluster/v1 RolloutSpec. The column awaits holds the reasonsKey
+// of what the rollout has waited for since awaits_ms.
 const schema = `
 CREATE TABLE rollouts (
 	name TEXT PRIMARY KEY,

@@ -72,7 +72,7 @@ func obstacleTo(kind string, all []fleet.Obstacle) *fleet.Obstacle {
 	return nil
 }
 
-// explainPlan adds the obstacles of the nodes to the result of planned.
+// explainPlan adds the nodes' obstacles to the plan or error that planFromState returned.
 func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, refused error) (Plan, error) {
 	if refused != nil && len(p.Left) == 0 {
 		return p, refused

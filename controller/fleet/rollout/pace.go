@@ -10,37 +10,37 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// The time estimate uses the last recent nodes and ignores the slowest outliers among them. A node that was frozen or
-// held during its turn is not representative.
+// The time estimate uses the last paceSamples nodes, without the slowest paceOutliers of them. A node that was frozen
+// or held during its turn is not representative.
 const (
-	recent   = 20
-	outliers = 2
+	paceSamples  = 20
+	paceOutliers = 2
 )
 
-// moveTook returns the typical and the longest recent time from request to proof in this ring's rollouts, preferring
+// moveDurations returns the typical and the longest recent time from request to proof in this ring's rollouts, preferring
 // rollouts of the same kind. If no rollout ran, it uses individual moves. It returns zero if there were none.
-func moveTook(ctx context.Context, q state.Querier, s Spec) (one, slowest time.Duration, err error) {
+func moveDurations(ctx context.Context, q state.Querier, s Spec) (one, slowest time.Duration, err error) {
 	took, err := state.Collect(ctx, q, func(r state.Scanner) (d time.Duration, err error) {
 		var ms int64
 		err = r.Scan(&ms)
 		return time.Duration(ms) * time.Millisecond, err
 	}, `SELECT max(s.since_ms) - min(s.told_ms) FROM rollout_stores s JOIN rollouts r ON r.name = s.rollout WHERE r.cluster = ?
 		GROUP BY s.rollout, s.node HAVING min(s.state = ? AND s.told_ms > 0) = 1 ORDER BY r.kind <> ?, max(s.since_ms) DESC LIMIT ?`,
-		s.Cluster, storeDone, s.Kind, recent)
+		s.Cluster, storeDone, s.Kind, paceSamples)
 	if err != nil {
 		return 0, 0, err
 	}
-	if one, slowest = typical(took); one > 0 {
+	if one, slowest = meanAndMax(took); one > 0 {
 		return one, slowest, nil
 	}
 	one, err = move.Took(ctx, q, s.Cluster)
 	return one, one, err
 }
 
-// typical returns the mean and the maximum, excluding outliers. Both are zero if took is empty.
-func typical(took []time.Duration) (mean, longest time.Duration) {
+// meanAndMax returns the mean and the maximum, excluding outliers. Both are zero if took is empty.
+func meanAndMax(took []time.Duration) (mean, longest time.Duration) {
 	sorted := slices.Sorted(slices.Values(took))
-	sorted = sorted[:len(sorted)-outliers*len(sorted)/recent]
+	sorted = sorted[:len(sorted)-paceOutliers*len(sorted)/paceSamples]
 	for _, d := range sorted {
 		mean, longest = mean+d, d
 	}

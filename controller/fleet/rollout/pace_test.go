@@ -21,7 +21,7 @@ func TestTheSlowestNodesSayNothingOfTheOthers(t *testing.T) {
 		"two of twenty do not": {twenty, 10 * time.Second, 10 * time.Second},
 		"one of ten does not":  {twenty[1:11], 10 * time.Second, 10 * time.Second},
 	} {
-		if got, last := typical(c.took); got != c.want || last != c.last {
+		if got, last := meanAndMax(c.took); got != c.want || last != c.last {
 			t.Errorf("%s: %s and %s, not %s and %s", name, got, last, c.want, c.last)
 		}
 	}

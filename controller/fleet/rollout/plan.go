@@ -18,12 +18,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// usualMove is the assumed duration of a move before any was measured: claim, key, certificate, reload and proof.
-const usualMove = 20 * time.Second
+// defaultMoveTime is the assumed duration of a move before any was measured: claim, key, certificate, reload and proof.
+const defaultMoveTime = 20 * time.Second
 
-// usualLook is the assumed duration of a health check before any was measured: the agents pause, list the ring with
+// defaultHealthCheckTime is the assumed duration of a health check before any was measured: the agents pause, list the ring with
 // nodetool, and read over CQL.
-const usualLook = 10 * time.Second
+const defaultHealthCheckTime = 10 * time.Second
 
 // Plan says which node goes in which wave, why, and how long it will take.
 type Plan struct {
@@ -66,8 +66,8 @@ type Left struct {
 	Remedy string `json:"remedy,omitempty" doc:"what an operator must do so that it can take part"`
 }
 
-// plannable reads the nodes for a plan. A pushed node counts as connected, because the rollout starts its agent.
-func plannable(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]move.Standing, error) {
+// nodesForPlan reads the nodes for a plan. A pushed node counts as connected, because the rollout starts its agent.
+func nodesForPlan(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]move.Standing, error) {
 	nodes, err := move.Standings(ctx, q, cluster, now)
 	if err != nil {
 		return nil, err
@@ -79,9 +79,9 @@ func plannable(ctx context.Context, q state.Querier, cluster string, now time.Ti
 	return nodes, err
 }
 
-// planned builds a plan from the current state.
-func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan, error) {
-	nodes, err := plannable(ctx, q, s.Cluster, now)
+// planFromState builds a plan from the current state.
+func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan, error) {
+	nodes, err := nodesForPlan(ctx, q, s.Cluster, now)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -94,10 +94,10 @@ func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan,
 		return p, err
 	}
 	f := Facts{Now: now, Spec: s, State: Running}
-	if err := f.surroundings(ctx, q, nodes); err != nil {
+	if err := f.readSurroundings(ctx, q, nodes); err != nil {
 		return p, err
 	}
-	p.Now = f.gated()
+	p.Now = f.gateReasons()
 	return p, nil
 }
 
@@ -105,7 +105,7 @@ func planned(ctx context.Context, q state.Querier, s Spec, now time.Time) (Plan,
 //   - Move is the typical time from request to proof, during which a node occupies a slot.
 //   - Slowest is the longest such time. A wave ends with its slowest move.
 //   - Look is the time of one health check by all agents.
-//   - Settles is the maximum reload delay of each node that waits for Cassandra to poll its files.
+//   - Settles maps each node that waits for Cassandra to poll its files to its longest reload delay.
 type Pace struct {
 	Move, Slowest, Look time.Duration
 	Settles             map[string]time.Duration
@@ -113,7 +113,7 @@ type Pace struct {
 
 // paceOf reads the recently measured durations.
 func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
-	if p.Move, p.Slowest, err = moveTook(ctx, q, s); err != nil {
+	if p.Move, p.Slowest, err = moveDurations(ctx, q, s); err != nil {
 		return p, err
 	}
 	if p.Look, err = ring.LookTook(ctx, q, s.Cluster); err != nil {
@@ -139,7 +139,7 @@ func Make(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error)
 			continue
 		}
 		delete(wanted, resource.Last(n.Node))
-		if why := leftOut(s, n); why != "" {
+		if why := whyLeftOut(s, n); why != "" {
 			p.Left = append(p.Left, Left{Node: n.Node, Why: why})
 			continue
 		}
@@ -161,9 +161,9 @@ func Make(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error)
 		return p, fault.New(fault.Refused, "nothing-to-do", "no node of %s can take part%s", resource.Short(s.Cluster), firstLeft(p.Left)).
 			Do("see `csm node list -c %s`", resource.Last(s.Cluster))
 	}
-	p.Waves = waves(s, in)
-	p.times(now, pace)
-	p.Hash = p.hash()
+	p.Waves = groupIntoWaves(s, in)
+	p.estimateDuration(now, pace)
+	p.Hash = p.computeHash()
 	return p, nil
 }
 
@@ -174,9 +174,9 @@ func firstLeft(l []Left) string {
 	return fmt.Sprintf(": %s: %s", resource.Short(l[0].Node), l[0].Why)
 }
 
-// leftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
+// whyLeftOut returns why a node is excluded, or "". A renewal skips nodes that cannot move now. A rotation step includes
 // them, so that they block the step instead of being forgotten.
-func leftOut(s Spec, n move.Standing) string {
+func whyLeftOut(s Spec, n move.Standing) string {
 	switch {
 	case n.Agent == record.Pending || n.Incarnation == 0:
 		return "no agent has joined"
@@ -194,11 +194,11 @@ func leftOut(s Spec, n move.Standing) string {
 			return "the certificate of store " + st.Store + " is another CA's: taking it over is a rotation"
 		}
 	}
-	return unable(n)
+	return whyUnable(n)
 }
 
-// unable returns why a node's agent cannot move now, or "" if it can.
-func unable(n move.Standing) string {
+// whyUnable returns why a node's agent cannot move now, or "" if it can.
+func whyUnable(n move.Standing) string {
 	switch {
 	case n.Agent != record.Active:
 		return "its agent is " + n.Agent
@@ -212,9 +212,9 @@ func unable(n move.Standing) string {
 	return ""
 }
 
-// waves puts the canary first, then one rack per wave. A trust rollout uses one data centre per wave, because it cannot
+// groupIntoWaves puts the canary first, then one rack per wave. A trust rollout uses one data centre per wave, because it cannot
 // break a quorum.
-func waves(s Spec, in []Member) []Wave {
+func groupIntoWaves(s Spec, in []Member) []Wave {
 	slices.SortFunc(in, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.Datacenter, b.Datacenter), cmp.Compare(a.Rack, b.Rack), cmp.Compare(a.Node, b.Node))
 	})
@@ -241,19 +241,19 @@ func waves(s Spec, in []Member) []Wave {
 	return out
 }
 
-// times estimates the duration. Each wave has a health check, rounds of Width nodes, and the bake time. Rounds begin
+// estimateDuration sets p.End and p.Seconds. Each wave has a health check, rounds of Width nodes, and the bake time. Rounds begin
 // only inside the windows.
-func (p *Plan) times(now time.Time, pace Pace) {
-	move := cmp.Or(pace.Move, usualMove)
-	slowest, look := cmp.Or(pace.Slowest, move), cmp.Or(pace.Look, usualLook)
+func (p *Plan) estimateDuration(now time.Time, pace Pace) {
+	move := cmp.Or(pace.Move, defaultMoveTime)
+	slowest, look := cmp.Or(pace.Slowest, move), cmp.Or(pace.Look, defaultHealthCheckTime)
 	c, _ := calendarOf(p.Spec)
 	t := now
 	for i, w := range p.Waves {
 		t = t.Add(look)
-		waits := pace.waits(w)
+		waits := pace.pollDelay(w)
 		rounds := (len(w.Nodes) + p.Width - 1) / p.Width
 		for k := range rounds {
-			if open, ok := c.opens(t); ok {
+			if open, ok := c.nextOpening(t); ok {
 				t = open
 			}
 			if k+1 < rounds {
@@ -269,18 +269,18 @@ func (p *Plan) times(now time.Time, pace Pace) {
 	p.End, p.Seconds = t, t.Sub(now).Seconds()
 }
 
-// waits estimates how long a wave waits for Cassandra to poll its files. Usually one of the two possible polls is
+// pollDelay estimates how long a wave waits for Cassandra to poll its files. Usually one of the two possible polls is
 // enough.
-func (p Pace) waits(w Wave) (longest time.Duration) {
+func (p Pace) pollDelay(w Wave) (longest time.Duration) {
 	for _, m := range w.Nodes {
 		longest = max(longest, p.Settles[m.Node]/2)
 	}
 	return longest
 }
 
-// hash covers everything that the plan does, but not the time estimates. The same plan has the same hash a minute
+// computeHash covers everything that the plan does, but not the time estimates. The same plan has the same hash a minute
 // later.
-func (p Plan) hash() string {
+func (p Plan) computeHash() string {
 	type member struct {
 		Node        string
 		Incarnation uint64

@@ -57,7 +57,7 @@ type NodeView struct {
 }
 
 // Live reports whether the rollout is active.
-func (r Rollout) Live() bool { return live(r.State) }
+func (r Rollout) Live() bool { return isLive(r.State) }
 
 // Get reads a rollout and what it is waiting for at the given time. Both Apply and readers may call it.
 func Get(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
@@ -78,15 +78,15 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 		return v, err
 	}
 	stores := from.stores
-	if live(r.state) {
+	if isLive(r.state) {
 		act, reasons := decide(f)
 		v.Awaits = reasons
 		if len(reasons) > 0 {
 			v.AwaitsSince = state.Time(r.awaitsMs)
 		}
-		v.Next = next(f, act)
+		v.Next = describeNext(f, act)
 	} else {
-		settled(&f, stores)
+		restoreFinalPhases(&f, stores)
 	}
 	titles, err := state.Collect(ctx, q, func(s state.Scanner) (w WaveView, err error) { return w, s.Scan(&w.Title, &w.Why) },
 		`SELECT title, why FROM rollout_waves WHERE rollout = ? ORDER BY wave`, r.name)
@@ -107,8 +107,8 @@ func viewOf(ctx context.Context, q state.Querier, r row, now time.Time) (Rollout
 	return v, err
 }
 
-// settled resets each node's phase to what it was when the rollout ended, ignoring later moves.
-func settled(f *Facts, stores []storeRow) {
+// restoreFinalPhases resets each node's phase to what it was when the rollout ended, ignoring later moves.
+func restoreFinalPhases(f *Facts, stores []storeRow) {
 	words := map[string]string{storePending: Pending, storeOpen: Unproved, storeDone: Proved, storeFailed: Failed,
 		storeBroken: Failed, storeGone: Gone}
 	of := map[string]string{}
@@ -141,8 +141,8 @@ func waveState(nodes []NodeView) string {
 	return "open"
 }
 
-// next describes what happens when the current wait ends. It is pure.
-func next(f Facts, act Action) string {
+// describeNext describes what happens when the current wait ends. It is pure.
+func describeNext(f Facts, act Action) string {
 	switch f.State {
 	case Paused, Halted:
 		return "nothing, until a person says so"
@@ -153,7 +153,7 @@ func next(f Facts, act Action) string {
 	case Look:
 		return "the agents look at the ring"
 	case Open:
-		return "begins: " + shortAll(act.Nodes)
+		return "begins: " + shortNameList(act.Nodes)
 	case Halt:
 		return "it halts: " + act.Why
 	case Finish:
@@ -170,10 +170,10 @@ func next(f Facts, act Action) string {
 	if len(pending) == 0 {
 		return "it ends"
 	}
-	return "then: " + shortAll(pending[:min(len(pending), f.Spec.Width)])
+	return "then: " + shortNameList(pending[:min(len(pending), f.Spec.Width)])
 }
 
-func shortAll(names []string) string {
+func shortNameList(names []string) string {
 	out := ""
 	for i, n := range names {
 		if i == 8 {
@@ -182,7 +182,7 @@ func shortAll(names []string) string {
 		if i > 0 {
 			out += ", "
 		}
-		out += short(n)
+		out += shortName(n)
 	}
 	return out
 }
@@ -195,14 +195,14 @@ func (r *Rollouts) Get(ctx context.Context, name string) (out Rollout, err error
 			return err
 		}
 		pace, err := paceOf(ctx, q, out.Spec)
-		out.ExpectedEnd = expected(out, now, pace)
+		out.ExpectedEnd = estimateEnd(out, now, pace)
 		return err
 	})
 	return out, err
 }
 
-// expected estimates the end of a running rollout by planning its unfinished nodes. It is pure.
-func expected(r Rollout, now time.Time, pace Pace) time.Time {
+// estimateEnd estimates the end of a running rollout by planning its unfinished nodes. It is pure.
+func estimateEnd(r Rollout, now time.Time, pace Pace) time.Time {
 	p := Plan{Spec: r.Spec}
 	for _, w := range r.Waves {
 		var left []Member
@@ -215,7 +215,7 @@ func expected(r Rollout, now time.Time, pace Pace) time.Time {
 			p.Waves = append(p.Waves, Wave{Nodes: left})
 		}
 	}
-	p.times(now, pace)
+	p.estimateDuration(now, pace)
 	return p.End.Truncate(time.Second)
 }
 
@@ -223,7 +223,7 @@ func expected(r Rollout, now time.Time, pace Pace) time.Time {
 func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []Rollout, err error) {
 	err = r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		where, arg := `WHERE cluster = ?`, cluster
-		if short(cluster) == "-" {
+		if shortName(cluster) == "-" {
 			where, arg = `WHERE substr(cluster, 1, length(?1)) = ?1`, strings.TrimSuffix(cluster[:len(cluster)-1], "-/clusters/")
 		}
 		rows, err := state.Collect(ctx, q, scanRow, rowColumns+where+` ORDER BY created_ms DESC, name DESC LIMIT ?2`, arg, limit)
@@ -263,7 +263,7 @@ func (r *Rollouts) PartOf(ctx context.Context, cluster, node string) (part *Part
 		for _, w := range v.Waves {
 			for _, n := range w.Nodes {
 				if n.Node == node {
-					part = &Part{Rollout: v.Name, State: v.State, Wave: w.Title, Phase: n.Phase, Awaits: relevant(v.Awaits, n)}
+					part = &Part{Rollout: v.Name, State: v.State, Wave: w.Title, Phase: n.Phase, Awaits: reasonsFor(v.Awaits, n)}
 				}
 			}
 		}
@@ -272,8 +272,8 @@ func (r *Rollouts) PartOf(ctx context.Context, cluster, node string) (part *Part
 	return part, err
 }
 
-// relevant returns the reasons that affect a node: all of them before its turn, and its own once it has begun.
-func relevant(all []Reason, n NodeView) (out []Reason) {
+// reasonsFor returns the reasons that affect a node: all of them before its turn, and its own once it has begun.
+func reasonsFor(all []Reason, n NodeView) (out []Reason) {
 	for _, r := range all {
 		if n.Phase == Pending || r.Node == n.Node || n.Phase != Proved && n.Phase != Gone && r.Node == "" {
 			out = append(out, r)

@@ -8,7 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// This file lends the waves and gates of rollouts to migrations, which restart nodes instead of moving stores.
+// This file exports the waves and gates of rollouts for package migration, which restarts nodes instead of moving stores.
 
 // Waves orders nodes as a rollout does: one canary, then rack by rack.
 func Waves(nodes []move.Standing) []Wave {
@@ -16,7 +16,7 @@ func Waves(nodes []move.Standing) []Wave {
 	for i, n := range nodes {
 		members[i] = Member{Node: n.Node, Datacenter: n.Datacenter, Rack: n.Rack}
 	}
-	return waves(Spec{Canary: 1}, members)
+	return groupIntoWaves(Spec{Canary: 1}, members)
 }
 
 // CheckWindows validates maintenance windows.
@@ -28,9 +28,9 @@ func CheckWindows(windows []string) error {
 // Gated returns the reasons for which a rollout with this spec would let no node begin now.
 func Gated(ctx context.Context, q state.Querier, s Spec, nodes []move.Standing, now time.Time) ([]Reason, error) {
 	f := Facts{Now: now, Spec: s, State: Running}
-	err := f.surroundings(ctx, q, nodes)
-	return f.gated(), err
+	err := f.readSurroundings(ctx, q, nodes)
+	return f.gateReasons(), err
 }
 
 // Unable returns why a node's agent cannot act now, or "" if it can.
-func Unable(n move.Standing) string { return unable(n) }
+func Unable(n move.Standing) string { return whyUnable(n) }

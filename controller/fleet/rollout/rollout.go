@@ -47,8 +47,8 @@ const (
 	Done        = "done"
 )
 
-// live reports whether a rollout in this state still owns its stores.
-func live(st string) bool {
+// isLive reports whether a rollout in this state still owns its stores.
+func isLive(st string) bool {
 	switch st {
 	case Running, Paused, Halted, Aborting, RollingBack:
 		return true
@@ -125,7 +125,7 @@ func (s Spec) check() error {
 	return err
 }
 
-func (s Spec) wire() *clusterv1.RolloutSpec {
+func (s Spec) toProto() *clusterv1.RolloutSpec {
 	w := &clusterv1.RolloutSpec{Cluster: s.Cluster, Kind: s.Kind, Nodes: s.Nodes, Width: uint32(s.Width),
 		MaxUnavailable: uint32(s.MaxUnavailable), Canary: uint32(s.Canary),
 		BakeMs: s.Bake.Milliseconds(), FailureBudget: uint32(s.FailureBudget), Windows: s.Windows, Blackouts: s.Blackouts,
@@ -137,8 +137,8 @@ func (s Spec) wire() *clusterv1.RolloutSpec {
 	return w
 }
 
-func (s Spec) encoded() ([]byte, error) {
-	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(s.wire())
+func (s Spec) marshal() ([]byte, error) {
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(s.toProto())
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Internal, "bad-spec", "the spec cannot be encoded")
 	}
@@ -182,7 +182,7 @@ func (r *Rollouts) Plan(ctx context.Context, s Spec) (Plan, error) {
 	var p Plan
 	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		now := r.clock.Now()
-		p, err = planned(ctx, q, s, now)
+		p, err = planFromState(ctx, q, s, now)
 		p, err = explainPlan(ctx, q, now, p, err)
 		return err
 	})
@@ -198,7 +198,7 @@ func (r *Rollouts) Start(ctx context.Context, s Spec, hash []byte, reason, actor
 	if err := s.check(); err != nil {
 		return "", err
 	}
-	out, err := r.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartRollout{Spec: s.wire(), PlanHash: hash})
+	out, err := r.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartRollout{Spec: s.toProto(), PlanHash: hash})
 	return out.GetRollout(), err
 }
 
@@ -214,7 +214,7 @@ func (r *Rollouts) Set(ctx context.Context, name, verb, reason, actor string) er
 // nameOf returns the full name of a rollout.
 func nameOf(cluster, id string) string { return cluster + "/rollouts/" + id }
 
-func noRollout(name string) error {
+func errNoRollout(name string) error {
 	return fault.New(fault.NotFound, "no-rollout", "there is no rollout %.200q", strings.TrimPrefix(name, "tenants/")).
 		Do("see `csm rollout list`")
 }

@@ -36,7 +36,7 @@ type row struct {
 	failures                            int
 	awaitsMs, createdMs, stateMs, endMs int64
 	revision                            uint64
-	// look is the newest health request of the rollout, and lookWave the wave that it was made for.
+	// look is the number of the rollout's newest health request, and lookWave the wave that it was made for.
 	look     uint64
 	lookWave int
 }
@@ -57,11 +57,11 @@ func scanRow(s state.Scanner) (r row, err error) {
 	return r, nil
 }
 
-// readRow reads a rollout. It returns noRollout if there is none.
+// readRow reads a rollout. It returns errNoRollout if there is none.
 func readRow(ctx context.Context, q state.Querier, name string) (row, error) {
 	r, err := scanRow(q.QueryRowContext(ctx, rowColumns+`WHERE name = ?`, name))
 	if errors.Is(err, sql.ErrNoRows) {
-		return r, noRollout(name)
+		return r, errNoRollout(name)
 	}
 	return r, err
 }
@@ -131,7 +131,7 @@ func setStore(a *state.Apply, rollout string, x storeRow, st, detail string) err
 // setState sets a rollout's state and the note that explains it.
 func setState(a *state.Apply, r *row, st, note string) error {
 	r.state, r.note, r.stateMs = st, note, a.Now.UnixMilli()
-	if !live(st) {
+	if !isLive(st) {
 		r.endMs = r.stateMs
 	}
 	_, err := a.Exec(`UPDATE rollouts SET state = ?, note = ?, state_ms = ?, end_ms = ?, failures = ?, back = ?, awaits = '', awaits_ms = ?, revision = ? WHERE name = ?`,

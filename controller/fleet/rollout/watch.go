@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// MaxCached is the most rings that a loop checks with state.ViewCached. More would evict each other's lists.
+// MaxCached is the most rings that a loop checks with state.ViewCached. With more, they would evict each other's cached lists.
 const MaxCached = 12
 
 // Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
@@ -21,22 +21,24 @@ func (r *Rollouts) Watch(ctx context.Context) error {
 	})
 	for _, name := range names {
 		if err == nil {
-			err = r.watch(ctx, name, len(names) <= MaxCached)
+			err = r.watchOne(ctx, name, len(names) <= MaxCached)
 		}
 	}
 	return err
 }
 
-func (r *Rollouts) watch(ctx context.Context, name string, cached bool) (err error) {
-	var d due
+func (r *Rollouts) watchOne(ctx context.Context, name string, cached bool) (err error) {
+	var d pendingWork
 	if cached {
 		err = state.ViewCached(ctx, r.read, func(ctx context.Context, q state.Querier) (err error) {
-			d, err = r.due(ctx, q, name, true)
+			d, err = r.findWork(ctx, q, name, true)
 			return err
 		})
 	}
 	if err == nil && !d.known {
-		d, err = state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (due, error) { return r.due(ctx, q, name, false) })
+		d, err = state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (pendingWork, error) {
+			return r.findWork(ctx, q, name, false)
+		})
 	}
 	if cluster := resource.Parent(name); err == nil && d.look {
 		_, err = state.Reply[*clusterv1.AskedHealth](ctx, r.log, state.Proposal{Command: &clusterv1.AskHealth{Cluster: cluster},
@@ -48,24 +50,24 @@ func (r *Rollouts) watch(ctx context.Context, name string, cached bool) (err err
 	return err
 }
 
-// due is the leader's pending work for one rollout.
-type due struct {
-	// known is false if brief facts were not enough to tell.
+// pendingWork is what the leader has to propose for one rollout.
+type pendingWork struct {
+	// known is false if subsetFacts was not enough to decide.
 	known bool
 	// advance is true if the decision has changed. look is true if the rollout waits for its ring and needs a new
 	// health check.
 	advance, look bool
 }
 
-func (r *Rollouts) due(ctx context.Context, q state.Querier, name string, brief bool) (d due, err error) {
+func (r *Rollouts) findWork(ctx context.Context, q state.Querier, name string, brief bool) (d pendingWork, err error) {
 	x, err := readRow(ctx, q, name)
-	if d.known = true; err != nil || !live(x.state) {
+	if d.known = true; err != nil || !isLive(x.state) {
 		return d, err
 	}
 	var f Facts
 	now := r.clock.Now()
 	if brief {
-		f, _, d.known, err = briefFacts(ctx, q, x, now)
+		f, _, d.known, err = subsetFacts(ctx, q, x, now)
 	} else {
 		f, _, err = factsOf(ctx, q, x, now)
 	}
@@ -73,7 +75,7 @@ func (r *Rollouts) due(ctx context.Context, q state.Querier, name string, brief 
 		return d, err
 	}
 	act, reasons := decide(f)
-	d.advance = act.Do != Wait || key(reasons) != x.awaits || f.gone
+	d.advance = act.Do != Wait || reasonsKey(reasons) != x.awaits || f.gone
 	if act.Do == Wait && slices.ContainsFunc(reasons, Reason.OfRing) {
 		d.look, err = ring.MayLookAgain(ctx, q, x.spec.Cluster, now)
 	}

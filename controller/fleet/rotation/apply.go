@@ -22,19 +22,19 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 		return nil, fault.NoReason()
 	}
 	w := Wanted{Cluster: c.Cluster, Authority: c.Authority, Emergency: c.Emergency, Keep: c.Keep}
-	p, r, err := look(a.Context(), a.Querier(), a.Now, row{cluster: c.Cluster}).plan(w, m.gates)
+	p, r, err := newViewLoader(a.Context(), a.Querier(), a.Now, row{cluster: c.Cluster}).buildPlan(w, m.gates)
 	if err != nil {
 		return nil, err
 	}
 	if len(p.Blockers) > 0 {
-		return nil, refusal(p.Blockers)
+		return nil, gateError(p.Blockers)
 	}
-	if !bytes.Equal(p.sum(), c.PlanHash) {
-		return nil, stale("members, ports, clients or anchors are others now")
+	if !bytes.Equal(p.computeHash(), c.PlanHash) {
+		return nil, errStalePlan("members, ports, clients or anchors are others now")
 	}
 	r.name, r.reason, r.planHash = fmt.Sprintf("%s/rotations/r%d", r.trust, a.Index), c.Reason, c.PlanHash
 	r.bake = time.Duration(c.BakeMs) * time.Millisecond
-	if err := insert(a, r); err != nil {
+	if err := insertRow(a, r); err != nil {
 		return nil, err
 	}
 	if err := m.pinAuthority(a, r, r.before); err != nil {
@@ -49,15 +49,15 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 			return nil, err
 		}
 	}
-	v, err := look(a.Context(), a.Querier(), a.Now, r).view(m.waves)
+	v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
 	if err == nil {
-		err = except(a, r, v, c.Exceptions, c.Reason)
+		err = recordExceptions(a, r, v, c.Exceptions, c.Reason)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &clusterv1.StartRotationReply{Name: r.name}, event(a, r,
-		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, short(r.before), short(r.after), r.urgency(), c.Reason))
+	return &clusterv1.StartRotationReply{Name: r.name}, addEvent(a, r,
+		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.after), r.emergencySuffix(), c.Reason))
 }
 
 // pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
@@ -78,17 +78,17 @@ func (m machine) pinAuthority(a *state.Apply, r row, authority string) error {
 
 // applyAdvance carries out the result of Decide. It is safe to propose at any time, because it does only what is due.
 func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*clusterv1.AdvanceRotationReply, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	if err != nil {
 		return nil, err
 	}
-	s := look(a.Context(), a.Querier(), a.Now, r)
+	s := newViewLoader(a.Context(), a.Querier(), a.Now, r)
 	v, err := s.phaseView(m.waves)
 	if err != nil {
 		return nil, err
 	}
 	if r.phase.Ended() {
-		return &clusterv1.AdvanceRotationReply{Action: string(Rest)}, m.finish(a, r, v)
+		return &clusterv1.AdvanceRotationReply{Action: string(Rest)}, m.catchUpAfterEnd(a, r, v)
 	}
 	if err := m.includeReturned(a, r, &v); err != nil {
 		return nil, err
@@ -99,21 +99,22 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 	d := m.gates.Decide(v)
 	switch d.Action {
 	case Begin:
-		err = m.begin(a, r, v, s.standings)
+		err = m.beginWaves(a, r, v, s.standings)
 	case Enter:
-		err = m.enter(a, r, d.Next)
+		err = m.prepareAndEnter(a, r, d.Next)
 	case Cycle:
-		err = m.cycle(a, r, d.Node)
+		err = m.cycleLinks(a, r, d.Node)
 	}
 	return &clusterv1.AdvanceRotationReply{Action: string(d.Action)}, err
 }
 
-// begin starts waves for the members that lack what the phase requires.
-func (m machine) begin(a *state.Apply, r row, v View, nodes []move.Standing) error {
-	w := Wave{Cluster: r.cluster, Owner: r.name, PlanHash: r.planHash, Bake: r.bake, Reason: fmt.Sprintf("%s: %s", short(r.name), r.phase)}
+// beginWaves starts waves for the members that lack what the phase requires.
+func (m machine) beginWaves(a *state.Apply, r row, v View, nodes []move.Standing) error {
+	w := Wave{Cluster: r.cluster, Owner: r.name, PlanHash: r.planHash, Bake: r.bake,
+		Reason: fmt.Sprintf("%s: %s", shortName(r.name), r.phase)}
 	switch r.phase {
 	case phases.Distribute:
-		if w.Kind = waveTrust; onlyMarkers(v) {
+		if w.Kind = waveTrust; needsOnlyMarkers(v) {
 			w.Kind = waveRenew
 		}
 	case phases.Reissue:
@@ -126,19 +127,19 @@ func (m machine) begin(a *state.Apply, r row, v View, nodes []move.Standing) err
 		w.Kind = waveShrink
 	}
 	for _, x := range v.Members {
-		if moves(v, x) {
+		if belongsInWave(v, x) {
 			w.Members = append(w.Members, x.Node)
 		}
 	}
-	w.Width, w.Aside = v.width(w.Kind), leftOut(v)
-	if err := w.widen(a, nodes); err != nil {
+	w.Width, w.Aside = v.waveWidth(w.Kind), excludedMembers(v)
+	if err := w.setWidth(a, nodes); err != nil {
 		return err
 	}
-	first := canary(v, w.Members)
+	first := chooseCanary(v, w.Members)
 	if first != "" {
 		w.Members = []string{first}
 	}
-	name := nothing
+	name := noRollout
 	if len(w.Members) > 0 {
 		var err error
 		if name, err = m.waves.Begin(a, w); err != nil {
@@ -150,21 +151,20 @@ func (m machine) begin(a *state.Apply, r row, v View, nodes []move.Standing) err
 		return err
 	}
 	if first != "" {
-		return event(a, r, fmt.Sprintf("%s goes first (%s); the others follow when its clients have connected anew",
-			short(first), short(name)))
+		return addEvent(a, r, fmt.Sprintf("%s goes first (%s); the others follow when its clients have connected anew",
+			shortName(first), shortName(name)))
 	}
-	return event(a, r, fmt.Sprintf("waves begin: %s for %d nodes (%s)", w.Kind, len(w.Members), short(name)))
+	return addEvent(a, r, fmt.Sprintf("waves begin: %s for %d nodes (%s)", w.Kind, len(w.Members), shortName(name)))
 }
 
-// nothing is the rollout name of a phase that had no member to move.
-const nothing = "none"
+// noRollout is stored as the rollout name of a phase that had no member to move.
+const noRollout = "none"
 
-// onlyMarkers reports whether all truststores are complete, and the remaining proofs only need a newer leaf of the old
-// CA.
-func onlyMarkers(v View) bool {
+// needsOnlyMarkers reports whether all truststores are complete, so that the missing proofs need only a marker (see Port.Marker).
+func needsOnlyMarkers(v View) bool {
 	for _, m := range v.Members {
 		for _, s := range m.Stores {
-			if !m.counts() || !lacking(v, s) {
+			if !m.isGated() || !storeNeedsMove(v, s) {
 				continue
 			}
 			if s.Behind || s.Lacks || slices.ContainsFunc(s.Ports, func(p Port) bool { return !p.Trusts && p.Exempt == "" && !p.Marker }) {
@@ -175,25 +175,25 @@ func onlyMarkers(v View) bool {
 	return true
 }
 
-// lacks reports whether the waves of this phase would change a member.
-func lacks(v View, m Member) bool {
+// memberNeedsMove reports whether the waves of this phase must change a store of the member.
+func memberNeedsMove(v View, m Member) bool {
 	for _, s := range m.Stores {
-		if lacking(v, s) {
+		if storeNeedsMove(v, s) {
 			return true
 		}
 	}
 	return false
 }
 
-// enter prepares a phase and then enters it.
-func (m machine) enter(a *state.Apply, r row, to phases.Phase) error {
+// prepareAndEnter makes the changes that a phase needs first, and then records the new phase.
+func (m machine) prepareAndEnter(a *state.Apply, r row, to phases.Phase) error {
 	switch to {
 	case phases.Reissue: // From now on, a node that joins gets its first leaf from the new CA. Existing nodes follow in waves.
 		if err := trust.SetClusterAuthority(a, r.cluster, r.after); err != nil {
 			return err
 		}
 	case phases.Withdrawing:
-		if err := withdraw(a, r, phases.Withdrawing); err != nil {
+		if err := withdrawAnchors(a, r, phases.Withdrawing); err != nil {
 			return err
 		}
 	case phases.Retire:
@@ -210,17 +210,17 @@ func (m machine) enter(a *state.Apply, r row, to phases.Phase) error {
 			}
 		}
 	}
-	return enter(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
+	return enterPhase(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
 }
 
 // applyControl pauses, resumes or rolls back a rotation.
 func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlRotation) (*clusterv1.Empty, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.phase.Ended():
-		return nil, ended(r)
+		return nil, errEnded(r)
 	}
 	if len(c.Exceptions) > 0 && c.Verb == "pause" {
 		return nil, fault.New(fault.Invalid, "bad-exceptions", "nothing is waited for while it is paused, so nothing is named").
@@ -228,7 +228,7 @@ func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlRotation) (*cl
 	}
 	switch c.Verb {
 	case "pause":
-		return &clusterv1.Empty{}, m.pause(a, r, true, "paused: "+c.Reason)
+		return &clusterv1.Empty{}, m.setPaused(a, r, true, "paused: "+c.Reason)
 	case "resume":
 		return &clusterv1.Empty{}, m.resume(a, r, c)
 	case "rollback":
@@ -237,7 +237,7 @@ func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlRotation) (*cl
 	return nil, fault.New(fault.Invalid, "bad-verb", "%.16q is nothing that a rotation can do", c.Verb).Do("use pause, resume or rollback")
 }
 
-func (m machine) pause(a *state.Apply, r row, on bool, message string) error {
+func (m machine) setPaused(a *state.Apply, r row, on bool, message string) error {
 	paused := 0
 	if on {
 		paused = 1
@@ -247,39 +247,38 @@ func (m machine) pause(a *state.Apply, r row, on bool, message string) error {
 		return err
 	}
 	if on {
-		if err := m.set(a, r, "pause", message); err != nil {
+		if err := m.controlWaves(a, r, "pause", message); err != nil {
 			return err
 		}
 	}
-	return event(a, r, message)
+	return addEvent(a, r, message)
 }
 
-// set pauses, resumes or aborts the waves of the phase, if there are any.
-func (m machine) set(a *state.Apply, r row, verb, reason string) error {
-	if r.rollout == "" || r.rollout == nothing {
+// controlWaves pauses, resumes or aborts the waves of the phase, if there are any.
+func (m machine) controlWaves(a *state.Apply, r row, verb, reason string) error {
+	if r.rollout == "" || r.rollout == noRollout {
 		return nil
 	}
 	return m.waves.Set(a, r.rollout, verb, reason)
 }
 
-// resume restarts stopped or halted waves for the members that are not done. The rotation stops waiting for the clients
-// that the command names.
+// resume restarts paused or halted waves for the members that are not done. It also records the command's exceptions.
 func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) error {
-	v, err := look(a.Context(), a.Querier(), a.Now, r).view(m.waves)
+	v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
 	if err != nil {
 		return err
 	}
-	if err := except(a, r, v, c.Exceptions, c.Reason); err != nil {
+	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return err
 	}
-	if err := m.pause(a, r, false, "resumed"); err != nil {
+	if err := m.setPaused(a, r, false, "resumed"); err != nil {
 		return err
 	}
 	switch v.Rollout.State {
 	case "", rolloutRunning, rolloutDone:
 		return nil
 	case "paused", "halted":
-		return m.set(a, r, "resume", "the rotation goes on")
+		return m.controlWaves(a, r, "resume", "the rotation goes on")
 	}
 	_, err = a.Exec(`UPDATE rotations SET rollout = '' WHERE name = ?`, r.name) // The waves ended early. Start new ones for the members that are not done.
 	return err
@@ -298,20 +297,20 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	case reason == "":
 		return fault.NoReason()
 	}
-	s := look(a.Context(), a.Querier(), a.Now, r)
-	v, err := s.view(m.waves)
+	s := newViewLoader(a.Context(), a.Querier(), a.Now, r)
+	v, err := s.fullView(m.waves)
 	if err != nil {
 		return err
 	}
-	if err := except(a, r, v, c.Exceptions, c.Reason); err != nil {
+	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return err
 	}
-	if named, err := nameExceptions(v, c.Exceptions); err != nil {
+	if named, err := withExceptions(v, c.Exceptions); err != nil {
 		return err
 	} else if reasons := m.gates.rollbackReasons(named); len(reasons) > 0 {
-		return refusal(reasons)
+		return gateError(reasons)
 	}
-	if err := m.set(a, r, "abort", "the rotation turns round: "+reason); err != nil {
+	if err := m.controlWaves(a, r, "abort", "the rotation turns round: "+reason); err != nil {
 		return err
 	}
 	if err := trust.SetClusterAuthority(a, r.cluster, r.before); err != nil {
@@ -324,19 +323,20 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 		return err
 	}
 	if r.kind == Rekey && r.before == r.after {
-		return enter(a, r, phases.RolledBack, "rolled back: leaves of both issuers chain to the same root, none has to change: "+reason)
+		return enterPhase(a, r, phases.RolledBack,
+			"rolled back: leaves of both issuers chain to the same root, none has to change: "+reason)
 	}
-	return enter(a, r, phases.Undoing, "turned round: "+reason)
+	return enterPhase(a, r, phases.Undoing, "turned round: "+reason)
 }
 
 // applyRetire withdraws the old CA's anchors. An operator must confirm it with the hash of the plan.
 func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clusterv1.Empty, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.phase.Ended():
-		return nil, ended(r)
+		return nil, errEnded(r)
 	case r.phase != phases.Reissued:
 		return nil, fault.New(fault.Refused, "rotation-phase",
 			"the rotation is in phase %s: the CA before goes only when every member is proved without it", r.phase).
@@ -344,55 +344,56 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clus
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
-	s := look(a.Context(), a.Querier(), a.Now, r)
-	v, err := s.view(m.waves)
+	s := newViewLoader(a.Context(), a.Querier(), a.Now, r)
+	v, err := s.fullView(m.waves)
 	if err != nil {
 		return nil, err
 	}
 	if p := retirePlan(r, v, m.gates); p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, stale("members, ports or clients are others now")
+		return nil, errStalePlan("members, ports or clients are others now")
 	}
-	named, err := nameExceptions(v, c.Exceptions)
+	named, err := withExceptions(v, c.Exceptions)
 	if err != nil {
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {
-		return nil, refusal(reasons)
+		return nil, gateError(reasons)
 	}
-	if err := except(a, r, v, c.Exceptions, c.Reason); err != nil {
+	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return nil, err
 	}
 	if err := m.retire(a, r); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, enter(a, r, phases.Retire, "retired by hand: "+c.Reason)
+	return &clusterv1.Empty{}, enterPhase(a, r, phases.Retire, "retired by hand: "+c.Reason)
 }
 
-// retire makes the new CA the cluster's authority and withdraws the old anchors. The gates of StepRetire have passed.
+// retire unpins the stores, so that they use the cluster's authority, and withdraws the old anchors. The caller has
+// checked the gates of StepRetire.
 func (m machine) retire(a *state.Apply, r row) error {
 	if err := m.pinAuthority(a, r, ""); err != nil {
 		return err
 	}
-	return withdraw(a, r, phases.Retire)
+	return withdrawAnchors(a, r, phases.Retire)
 }
 
-// withdraw removes the anchors that a phase drops from the nodes' targets.
-func withdraw(a *state.Apply, r row, phase phases.Phase) error {
+// withdrawAnchors removes the anchors that a phase drops from the nodes' targets.
+func withdrawAnchors(a *state.Apply, r row, phase phases.Phase) error {
 	if sums := r.withdrawnAnchors(phase); len(sums) > 0 {
 		return trust.WithdrawAnchors(a, r.trust, sums)
 	}
 	return nil
 }
 
-// except records the clients that may lose access, by the names that the plan or the reasons show.
-func except(a *state.Apply, r row, v View, names []string, reason string) error {
+// recordExceptions records exceptions, so that the rotation stops waiting for them. names are the IDs that the plan and the reasons show.
+func recordExceptions(a *state.Apply, r row, v View, names []string, reason string) error {
 	if len(names) == 0 {
 		return nil
 	}
 	if reason == "" {
 		return fault.NoReason()
 	}
-	if _, err := nameExceptions(v, names); err != nil {
+	if _, err := withExceptions(v, names); err != nil {
 		return err
 	}
 	for _, x := range names {
@@ -400,21 +401,21 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 			r.name, x, reason, a.Envelope.GetActor()); err != nil {
 			return err
 		}
-		if err := event(a, r, "not waited for any more: "+x+": "+reason); err != nil {
+		if err := addEvent(a, r, "not waited for any more: "+x+": "+reason); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func nameExceptions(v View, names []string) (View, error) {
+func withExceptions(v View, names []string) (View, error) {
 	clients, seen, members := slices.Clone(v.Clients), slices.Clone(v.Seen), slices.Clone(v.Members)
 	v.Bundles = slices.Clone(v.Bundles)
 	for _, n := range names {
 		v.LinksAccepted = v.LinksAccepted || n == exceptLinks
 		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen
 		for i := range members {
-			if v.Kind == Takeover && members[i].Node != "" && keepsOurs(members[i]) == n {
+			if v.Kind == Takeover && members[i].Node != "" && keepLeafException(members[i]) == n {
 				members[i].Stores, found = markKeepOurs(members[i].Stores), true
 			}
 		}

@@ -68,16 +68,16 @@ func exceptionsOf(ctx context.Context, q state.Querier, rotation string) (map[st
 // applySetAside excludes a member from the gates. It must be down, because a live member without the new anchors would
 // be cut off.
 func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.phase.Ended():
-		return nil, ended(r)
+		return nil, errEnded(r)
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
-	members, _, err := look(a.Context(), a.Querier(), a.Now, r).members()
+	members, _, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).loadMembers()
 	if err != nil {
 		return nil, err
 	}
@@ -98,14 +98,14 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 			r.name, x.HostID, x.Node, x.Incarnation, c.Reason, a.Envelope.GetActor(), a.Now.UnixMilli()); err != nil {
 			return nil, err
 		}
-		if err := event(a, r, "set aside "+c.Member+": "+c.Reason); err != nil {
+		if err := addEvent(a, r, "set aside "+c.Member+": "+c.Reason); err != nil {
 			return nil, err
 		}
-		v, err := look(a.Context(), a.Querier(), a.Now, r).view(m.waves)
+		v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
 		if err != nil {
 			return nil, err
 		}
-		if err := m.excuse(a, r, v); err != nil {
+		if err := m.excuseFromWaves(a, r, v); err != nil {
 			return nil, err
 		}
 		return &clusterv1.Empty{}, m.raiseLateMembers(a, r, v)
@@ -113,13 +113,13 @@ func (m machine) applySetAside(a *state.Apply, c *clusterv1.SetAsideMember) (*cl
 	return nil, fault.New(fault.NotFound, "no-member", "the ring has no member %.200q", c.Member).Do("see `csm rotation explain`")
 }
 
-// back reports whether a member that was set aside is up again.
-func (m Member) back() bool { return m.Aside != "" && m.Up }
+// hasReturned reports whether a member that was set aside is up again.
+func (m Member) hasReturned() bool { return m.Aside != "" && m.Up }
 
-// leftOut returns the host IDs and full node names of the members that are currently excluded.
-func leftOut(v View) (out []string) {
+// excludedMembers returns the host IDs and full node names of the members that are set aside and down.
+func excludedMembers(v View) (out []string) {
 	for _, m := range v.Members {
-		if !m.left() {
+		if !m.isExcluded() {
 			continue
 		}
 		if out = append(out, m.HostID); m.Node != "" && m.Node != m.HostID {
@@ -129,34 +129,34 @@ func leftOut(v View) (out []string) {
 	return out
 }
 
-// excuse passes the excluded members to the running waves.
-func (m machine) excuse(a *state.Apply, r row, v View) error {
-	if r.rollout == "" || r.rollout == nothing {
+// excuseFromWaves tells the running waves which members to skip.
+func (m machine) excuseFromWaves(a *state.Apply, r row, v View) error {
+	if r.rollout == "" || r.rollout == noRollout {
 		return nil
 	}
-	return m.waves.Excuse(a, r.rollout, leftOut(v))
+	return m.waves.Excuse(a, r.rollout, excludedMembers(v))
 }
 
-// includeReturned includes members again that are up. If such a member goes down later, the rotation waits for it.
+// includeReturned deletes the Aside of each member that is up again. If it goes down later, the rotation waits for it.
 func (m machine) includeReturned(a *state.Apply, r row, v *View) error {
 	came := false
 	for i := range v.Members {
 		x := &v.Members[i]
-		if !x.back() {
+		if !x.hasReturned() {
 			continue
 		}
 		if _, err := a.Exec(`DELETE FROM rotation_asides WHERE rotation = ? AND host_id = ?`, r.name, x.HostID); err != nil {
 			return err
 		}
 		x.Aside, came = "", true
-		if err := event(a, r, x.Name+", which was set aside, is up: it counts again"); err != nil {
+		if err := addEvent(a, r, x.Name+", which was set aside, is up: it counts again"); err != nil {
 			return err
 		}
 	}
 	if !came {
 		return nil
 	}
-	return m.excuse(a, r, *v)
+	return m.excuseFromWaves(a, r, *v)
 }
 
 // raiseLateMembers raises the stores of members outside the waves, so that their agents catch up when they return.
@@ -183,7 +183,7 @@ func (r row) pendingRequests(ctx context.Context, q state.Querier, waves Waves, 
 				return nil, err
 			}
 			if !held {
-				w.Node, w.Store, w.Reason = m.Node, s.Name, fmt.Sprintf("%s: %s, alone", short(r.name), r.phase)
+				w.Node, w.Store, w.Reason = m.Node, s.Name, fmt.Sprintf("%s: %s, alone", shortName(r.name), r.phase)
 				out = append(out, w)
 			}
 		}
@@ -192,15 +192,15 @@ func (r row) pendingRequests(ctx context.Context, q state.Querier, waves Waves, 
 }
 
 // moveRequest returns the next move that a store needs to catch up. Agents require the order trust, leaf, withdrawal.
-// It applies to members that were set aside, also after the rotation has ended, and to members that started with
-// outdated files during the rotation.
+// Two kinds of members catch up: those that were set aside, even after the rotation has ended, and those that started
+// with outdated files during the rotation.
 func (r row) moveRequest(m Member, s Store) move.Request {
 	trust, shrink := move.Request{Move: agentv1.MoveKind_MOVE_KIND_TRUST}, move.Request{Move: agentv1.MoveKind_MOVE_KIND_SHRINK}
 	leaf := func(authority string) move.Request {
 		return move.Request{Move: agentv1.MoveKind_MOVE_KIND_RENEW, Authority: authority, TakeOver: r.kind == Takeover}
 	}
 	old := func(side phases.Side) bool { return s.Behind && s.Leaf != side && s.Files != side }
-	alone := m.left() || m.Aside != "" && r.phase.Ended()
+	alone := m.isExcluded() || m.Aside != "" && r.phase.Ended()
 	leaves := r.phase == phases.Reissue || r.phase == phases.Reissued ||
 		(r.phase == phases.Retire || r.phase == phases.Done) && r.kind != Takeover
 	switch {
@@ -208,12 +208,12 @@ func (r row) moveRequest(m Member, s Store) move.Request {
 	case s.Owed == trust.Move:
 		return trust
 	case s.catchesUp():
-		return leaf(r.signs())
+		return leaf(r.signingAuthority())
 	case leaves && s.Lacks && (m.Up && !r.phase.Ended() || alone):
 		return trust
 	case leaves && (r.phase == phases.Reissued || r.phase == phases.Retire) && m.Up && s.Leaf == phases.Before:
 		return leaf(r.after)
-	case (r.phase == phases.Retire || r.phase == phases.Withdrawing) && m.Up && s.Stale && !s.Behind: // it came late, and its leaf is there by now
+	case (r.phase == phases.Retire || r.phase == phases.Withdrawing) && m.Up && s.Stale && !s.Behind: // late, but it has its leaf
 		return shrink
 	case !alone:
 	case leaves && old(phases.After):
@@ -228,15 +228,16 @@ func (r row) moveRequest(m Member, s Store) move.Request {
 	return move.Request{}
 }
 
-// endedWithAsides returns the last rotation of each ring that has no running one but still has a member set aside.
+// endedWithAsides returns the newest rotation of each ring that has no running rotation but still has a member set aside.
 func endedWithAsides(ctx context.Context, q state.Querier) ([]row, error) {
-	return many(ctx, q, `r WHERE ended_ms > 0 AND cluster IN (SELECT x.cluster FROM rotation_asides a JOIN rotations x ON x.name = a.rotation)
+	return queryRows(ctx, q,
+		`r WHERE ended_ms > 0 AND cluster IN (SELECT x.cluster FROM rotation_asides a JOIN rotations x ON x.name = a.rotation)
 		AND NOT EXISTS (SELECT 1 FROM rotations n WHERE n.cluster = r.cluster AND (n.ended_ms = 0 OR n.ended_ms > r.ended_ms)) ORDER BY name`)
 }
 
-// asideAgentConnected reports whether the agent of any member that was set aside is connected. Otherwise there is nothing to do.
+// asideAgentConnected reports whether any member that was set aside has a connected agent. Only then can one catch up.
 func (r row) asideAgentConnected(ctx context.Context, q state.Querier) (bool, error) {
-	asides, err := r.asides(ctx, q)
+	asides, err := r.effectiveAsides(ctx, q)
 	for _, x := range asides {
 		here, err := move.Connected(ctx, q, x.Node, x.Incarnation)
 		if err != nil || here {
@@ -253,7 +254,7 @@ func (r row) caughtUp(v View) (out []Member) {
 		return nil
 	}
 	for _, m := range v.Members {
-		here := m.back()
+		here := m.hasReturned()
 		for _, s := range m.Stores {
 			here = here && !s.Moving && s.Move == none && s.Leaf != phases.Unknown && r.moveRequest(m, s).Move == none
 		}
@@ -264,8 +265,8 @@ func (r row) caughtUp(v View) (out []Member) {
 	return out
 }
 
-// finish brings members up to date that return after the rotation has ended.
-func (m machine) finish(a *state.Apply, r row, v View) error {
+// catchUpAfterEnd brings members up to date that return after the rotation has ended.
+func (m machine) catchUpAfterEnd(a *state.Apply, r row, v View) error {
 	if err := m.raiseLateMembers(a, r, v); err != nil {
 		return err
 	}
@@ -276,14 +277,14 @@ func (m machine) finish(a *state.Apply, r row, v View) error {
 		if err := r.forgetMissed(a, x.HostID); err != nil {
 			return err
 		}
-		if err := event(a, r, x.Name+", which was set aside, is back and proved"); err != nil {
+		if err := addEvent(a, r, x.Name+", which was set aside, is back and proved"); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func ended(r row) error {
-	return fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", short(r.name), r.phase).
+func errEnded(r row) error {
+	return fault.New(fault.Conflict, "rotation-ended", "the rotation %s has ended: %s", shortName(r.name), r.phase).
 		Do("see `csm rotation list`")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// keepsOurs returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
-func keepsOurs(m Member) string { return "leaf-" + m.Name }
+// keepLeafException returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
+func keepLeafException(m Member) string { return "leaf-" + m.Name }
 
 // markKeepOurs marks the stores that keep our leaf.
 func markKeepOurs(stores []Store) []Store {
@@ -21,8 +21,8 @@ func markKeepOurs(stores []Store) []Store {
 	return out
 }
 
-// returns records whether the leaf that a store had before the take-over can be restored.
-func (s *viewLoader) returns(x *Store, st move.StoreStanding, p move.Proven) {
+// setRestoreFields records whether the leaf that a store had before the take-over can be restored.
+func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Proven) {
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
@@ -30,8 +30,8 @@ func (s *viewLoader) returns(x *Store, st move.StoreStanding, p move.Proven) {
 	}
 }
 
-// untrusted names an anchor of the previous leaves that a store lacks. It is empty if the store has all of them.
-func untrusted(p move.Proven, anchors [][]byte) string {
+// missingPreviousAnchor returns a message about the first of the previous leaves' anchors that a store lacks, or "" if it has them all.
+func missingPreviousAnchor(p move.Proven, anchors [][]byte) string {
 	for _, a := range anchors {
 		if !p.Holds(a) {
 			return fmt.Sprintf("its truststore lacks the anchor %.12x, which certificates of before lead to", a)
@@ -51,20 +51,20 @@ func keptGate(v View, who string) (out []Reason) {
 				continue
 			}
 			out = append(out, Reason{Node: m.Name, Message: "store " + s.Name + ": " + s.Gone,
-				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepsOurs(m) +
+				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepLeafException(m) +
 					" and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
 		}
 	}
 	return out
 }
 
-// trustedBefore checks that every member would accept the restored leaves. A member that joined after the take-over may
-// never have trusted the old CA. The claiming node's own leaf is not checked, because it is about to be replaced.
-func trustedBefore(v View, who string) []Reason {
+// trustedBeforeGate checks that every member would accept the restored leaves. A member that joined after the take-over may
+// never have trusted the old CA. The gate skips the claiming node's own leaf, which is about to be replaced.
+func trustedBeforeGate(v View, who string) []Reason {
 	if v.Kind != Takeover {
 		return nil
 	}
-	return members(func(_ View, m Member) *Reason {
+	return eachMember(func(_ View, m Member) *Reason {
 		for _, s := range m.Stores {
 			switch {
 			case s.LacksBefore != "":
@@ -80,8 +80,8 @@ func trustedBefore(v View, who string) []Reason {
 	})(v, who)
 }
 
-// rollbackReasons returns the reasons that would refuse a rollback now. Only a take-over that has issued leaves can have any,
-// because in other rotations the old CA can sign.
+// rollbackReasons returns the reasons to refuse a rollback now. Only a take-over that has issued leaves can have any:
+// in other rotations the old CA can issue leaves again.
 func (g Gates) rollbackReasons(v View) []Reason {
 	if v.Kind != Takeover || v.Phase.Undo() || !anyLeaf(v, phases.After) {
 		return nil
@@ -92,14 +92,14 @@ func (g Gates) rollbackReasons(v View) []Reason {
 // minRestoreLifetime is the least remaining lifetime with which agents restore a kept leaf.
 const minRestoreLifetime = 7 * 24 * time.Hour
 
-// returnNotes explains before a take-over what its rollback would need.
-func returnNotes(nodes []move.Standing) []string {
+// restoreNotes returns the plan's notes on what the rollback of a take-over needs.
+func restoreNotes(nodes []move.Standing) []string {
 	out := []string{fmt.Sprintf("the way back: each agent keeps certificate and key of before in its state folder until the retire, and puts them back by a rollback, up to %d days before the certificate's end",
 		int(minRestoreLifetime.Hours()/24))}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			if s.Theirs && !s.NotAfter.IsZero() {
-				out = append(out, fmt.Sprintf("%s: the certificate of store %s ends on %s", short(n.Node), s.Store,
+				out = append(out, fmt.Sprintf("%s: the certificate of store %s ends on %s", shortName(n.Node), s.Store,
 					s.NotAfter.UTC().Format(time.DateOnly)))
 			}
 		}

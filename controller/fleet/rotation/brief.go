@@ -16,14 +16,14 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// labelNotable marks a node whose stores may close a gate or need a request. The index also marks nodes whose clients
-// the canary may wait for, with the exception that covers them: exceptSeen or exceptUnseen.
+// labelNotable marks, in the index, a node whose stores may close a gate or need a move request. The index also marks
+// nodes with clients that the canary may wait for. Their label is the matching exception: exceptSeen or exceptUnseen.
 const labelNotable = "notable"
 
-// grantsBriefly reports whether the nodes that could close a gate allow a claim. If not, the view of all nodes decides
-// and gives the reasons.
-func (g MoveGuard) grantsBriefly(ctx context.Context, q state.Querier, now time.Time, r row, mv move.Moving) (bool, error) {
-	s, marks, err := g.gates.brief(ctx, q, now, r, mv.Node, r.canary)
+// allowsBySubset is the fast path of MayMove: it checks a claim against only the nodes that could close a gate. If it
+// returns false, the caller must check all nodes, which also yields the reasons.
+func (g MoveGuard) allowsBySubset(ctx context.Context, q state.Querier, now time.Time, r row, mv move.Moving) (bool, error) {
+	s, marks, err := g.gates.subsetLoader(ctx, q, now, r, mv.Node, r.canary)
 	if err != nil || s == nil {
 		return false, err
 	}
@@ -31,9 +31,9 @@ func (g MoveGuard) grantsBriefly(ctx context.Context, q state.Querier, now time.
 	if err != nil {
 		return false, err
 	}
-	x, ok := s.store(mv)
+	x, ok := s.claimedStore(mv)
 	step, _ := stepOf(r, x, mv.Kind)
-	if !ok || step != "" && step != r.claimStep() || g.judge(r, v, x, mv) != nil {
+	if !ok || step != "" && step != r.claimStep() || g.checkClaim(r, v, x, mv) != nil {
 		return false, nil
 	}
 	// While the canary is up, only its own clients matter. Otherwise the clients of any node do.
@@ -58,13 +58,15 @@ func (r row) claimStep() Step {
 	return StepBack
 }
 
-// brief returns a loader that sees the given nodes, those that may close a gate of claimStep, and those that may need a
-// request outside the waves. It returns nil if a node's part depends on the time or on other nodes.
-func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row, nodes ...string) (*viewLoader, derived.Marks, error) {
-	if missed, err := r.missed(ctx, q); err != nil || len(missed) > 0 || r.kind == Takeover && r.phase.Undo() {
+// subsetLoader returns a loader for a subset of the ring: the given nodes, those that may close a gate of claimStep, and those
+// that may need a move request outside the waves. It returns nil if no subset is enough, because the result for a node
+// depends on the time or on other nodes.
+func (g Gates) subsetLoader(ctx context.Context, q state.Querier, now time.Time, r row,
+	nodes ...string) (*viewLoader, derived.Marks, error) {
+	if missed, err := r.missedEarlier(ctx, q); err != nil || len(missed) > 0 || r.kind == Takeover && r.phase.Undo() {
 		return nil, nil, err
 	}
-	asides, err := r.asides(ctx, q)
+	asides, err := r.effectiveAsides(ctx, q)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -75,16 +77,16 @@ func (g Gates) brief(ctx context.Context, q state.Querier, now time.Time, r row,
 	if err != nil {
 		return nil, nil, err
 	}
-	index, err := g.index(ctx, q, now, r)
+	index, err := g.notableIndex(ctx, q, now, r)
 	if err != nil {
 		return nil, nil, err
 	}
 	marks, err := index.Of(ctx, q, r.cluster)
-	return look(ctx, derived.Excerpt(q, slices.Concat(nodes, members, marks.All(labelNotable))), now, r), marks, err
+	return newViewLoader(ctx, derived.Excerpt(q, slices.Concat(nodes, members, marks.All(labelNotable))), now, r), marks, err
 }
 
-func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row) (x derived.Index, err error) {
-	byReload, err := look(ctx, q, now, r).trustsByReload()
+func (g Gates) notableIndex(ctx context.Context, q state.Querier, now time.Time, r row) (x derived.Index, err error) {
+	byReload, err := newViewLoader(ctx, q, now, r).trustsByReload()
 	if err != nil {
 		return x, err
 	}
@@ -100,15 +102,15 @@ func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row)
 		From: map[string]string{"clusters": "name", "nodes": "name", "agents": "node", "ring_seen": "node", "stores": "node",
 			"port_proofs": "node", "moves": "node", "certificates": "node", "clients_seen": "node", "clients_looked": "node"}}
 	x.Mark = func(ctx context.Context, q state.Querier) (marks []derived.Mark, err error) {
-		s := look(ctx, q, now, r)
-		stores, err := s.stores()
+		s := newViewLoader(ctx, q, now, r)
+		stores, err := s.loadStores()
 		if err != nil {
 			return nil, err
 		}
 		var members []Member
 		for _, n := range s.standings {
 			m := Member{Node: n.Node, Active: true, Up: true, State: "normal", Stores: stores[n.Node]}
-			if members = append(members, m); n.Incarnation > 0 && g.notable(r, m) {
+			if members = append(members, m); n.Incarnation > 0 && g.isNotable(r, m) {
 				marks = append(marks, derived.Mark{Label: labelNotable, Child: n.Node})
 			}
 		}
@@ -116,14 +118,14 @@ func (g Gates) index(ctx context.Context, q state.Querier, now time.Time, r row)
 			return marks, nil
 		}
 		clients, err := ring.Clients(ctx, q, r.cluster)
-		return append(marks, r.clientMarks(clients, bundles, speakers(members))...), err
+		return append(marks, r.clientMarks(clients, bundles, cqlNodes(members))...), err
 	}
 	return x, nil
 }
 
-// notable reports whether the stores of an otherwise healthy member close a gate of claimStep or need a request. It is
-// pure.
-func (g Gates) notable(r row, m Member) bool {
+// isNotable reports whether the stores of an otherwise healthy member close a gate of claimStep or need a move request.
+// It is pure.
+func (g Gates) isNotable(r row, m Member) bool {
 	weighsLeaves := r.phase == phases.Reissued || r.phase == phases.Retire || r.phase == phases.Withdrawing
 	for _, s := range m.Stores {
 		// The index notices changes in the ledger only for leaves that were issued for this node.
@@ -131,7 +133,7 @@ func (g Gates) notable(r row, m Member) bool {
 			return true
 		}
 	}
-	// ring.Notable names a node for each version.
+	// Skip one-version: ring.Notable already includes one node of each Cassandra version.
 	return len(g.Without("one-version").Ask(r.claimStep(), View{Phase: r.phase, Kind: r.kind, Members: []Member{m}}, "")) > 0
 }
 
@@ -139,7 +141,7 @@ func (g Gates) notable(r row, m Member) bool {
 func (r row) clientMarks(all ring.SeenClients, bundles []bundle.Bundle, speak map[string]bool) (marks []derived.Mark) {
 	for _, c := range withoutBundles(all.Clients, bundles) {
 		for _, x := range c.Sights {
-			if c.TLS != "" && !x.Last.Before(r.created.Add(-seenSince)) {
+			if c.TLS != "" && !x.Last.Before(r.created.Add(-seenWindow)) {
 				marks = append(marks, derived.Mark{Label: exceptSeen, Child: x.Node})
 			}
 		}

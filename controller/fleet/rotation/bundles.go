@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Bundle is a version of a Secure Connect Bundle that the rotation would break. Its file cannot learn of another CA.
+// Bundle is a version of a Secure Connect Bundle that the rotation would break. A bundle file has a fixed set of CAs.
 type Bundle struct {
 	Client
 	// Distrusts is true if the file lacks the new CA, so the first new leaf breaks it. Otherwise its certificate is from
@@ -40,8 +40,8 @@ func (r row) breakingBundles(all []bundle.Bundle, named map[string]bool) (out []
 	return out, working
 }
 
-// withoutBundles drops the seen clients that logged in with a bundle. What a bundle trusts is known, and the role of an
-// ended version never connects again.
+// withoutBundles drops the seen clients that logged in with a bundle. The controller knows what a bundle trusts, and
+// the role of an ended version never connects again.
 func withoutBundles(clients []ring.Client, bundles []bundle.Bundle) []ring.Client {
 	roles := bundleRoles(bundles)
 	return slices.DeleteFunc(clients, func(c ring.Client) bool { return roles[c.User] })
@@ -100,13 +100,13 @@ func (s *viewLoader) bundleCertificates() (map[string]bool, error) {
 	return sums, err
 }
 
-// bundleTrustGate holds the first leaf of the new CA until every bundle trusts it. It waits in the phase reissue, because
-// the cluster's CA is the new one by then, so one renewal is enough.
+// bundleTrustGate blocks the first leaf of the new CA until every bundle trusts that CA. It waits in the phase reissue
+// because the cluster already uses the new CA then, so each bundle needs only one renewal.
 func bundleTrustGate(v View, _ string) []Reason {
 	return bundleReasons(v, slices.DeleteFunc(slices.Clone(v.Bundles), func(b Bundle) bool { return !b.Distrusts }))
 }
 
-// bundlesGate holds the withdrawal of a CA that a bundle still depends on.
+// bundlesGate blocks the withdrawal of a CA that a bundle still depends on.
 func bundlesGate(v View, _ string) []Reason { return bundleReasons(v, v.Bundles) }
 
 func bundleReasons(v View, bundles []Bundle) (out []Reason) {

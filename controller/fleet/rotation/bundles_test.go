@@ -36,7 +36,7 @@ func TestNoWaveOfLeavesBeginsUntilBundlesTrustTheNewCAOrAreNamed(t *testing.T) {
 		t.Errorf("with a bundle that would break: %+v", d)
 	}
 	for _, name := range []string{"bundle_a", exceptBundles} {
-		if named, err := nameExceptions(v, []string{name}); err != nil || All().Decide(named).Action != Begin {
+		if named, err := withExceptions(v, []string{name}); err != nil || All().Decide(named).Action != Begin {
 			t.Errorf("with the exception %s: %+v, %v", name, All().Decide(named), err)
 		}
 	}

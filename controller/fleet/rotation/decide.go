@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// Action is what is to be done next.
+// Action is the next step of the state machine.
 type Action string
 
 // The actions. Halt waits for an operator to resume or roll back.
@@ -30,7 +30,7 @@ type Decision struct {
 	Reasons []Reason
 }
 
-// States of a rollout that matter here.
+// The states of a rollout that Decide distinguishes.
 const (
 	rolloutRunning = "running"
 	rolloutDone    = "done"
@@ -46,7 +46,7 @@ func (g Gates) Decide(v View) Decision {
 	}
 	if v.Phase == phases.Reissued {
 		reasons := g.Ask(StepRetire, v, "")
-		if node := toCycle(v); node != "" && v.Frozen == "" {
+		if node := nextNodeToCycle(v); node != "" && v.Frozen == "" {
 			return Decision{Action: Cycle, Node: node, Reasons: reasons}
 		}
 		if v.relaxes(relaxByHand) {
@@ -60,7 +60,7 @@ func (g Gates) Decide(v View) Decision {
 				Reason{Code: "by-hand", Message: "every member is proved; the CA before is withdrawn by a person only",
 					Remedy: "`csm rotation retire --plan HASH`"})}
 	}
-	step, next := leaving(v)
+	step, next := phaseExit(v)
 	reasons := g.Ask(step, v, "")
 	state := v.Rollout.State
 	if v.Idle {
@@ -79,7 +79,7 @@ func (g Gates) Decide(v View) Decision {
 		if waits := g.waitsForCanary(v); len(waits) > 0 {
 			return Decision{Action: Wait, Reasons: append(waits, reasons...)}
 		}
-		if behind(v) {
+		if needsMoreWaves(v) {
 			return Decision{Action: Begin, Reasons: reasons}
 		}
 		return Decision{Action: Wait, Reasons: reasons}
@@ -94,8 +94,8 @@ func (g Gates) Decide(v View) Decision {
 			reasons...)}
 }
 
-// leaving returns the step that ends a phase, and the next phase.
-func leaving(v View) (Step, phases.Phase) {
+// phaseExit returns the step that ends a phase, and the next phase.
+func phaseExit(v View) (Step, phases.Phase) {
 	switch v.Phase {
 	case phases.Distribute:
 		return StepReissue, phases.Reissue
@@ -109,17 +109,19 @@ func leaving(v View) (Step, phases.Phase) {
 	return StepUndone, phases.RolledBack
 }
 
-// behind reports whether more waves are needed, because a member joined during the phase or lost its proof.
-func behind(v View) bool {
-	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.counts() && m.Up && moves(v, m) })
+// needsMoreWaves reports whether more waves are needed, because a member joined during the phase or lost its proof.
+func needsMoreWaves(v View) bool {
+	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.isGated() && m.Up && belongsInWave(v, m) })
 }
 
-// moves reports whether a wave of this phase would include a member.
-func moves(v View, m Member) bool { return m.Node != "" && m.Active && !m.left() && lacks(v, m) }
+// belongsInWave reports whether a wave of this phase would include a member.
+func belongsInWave(v View, m Member) bool {
+	return m.Node != "" && m.Active && !m.isExcluded() && memberNeedsMove(v, m)
+}
 
-// lacking reports whether the waves of this phase must change a store. The rotation waits for a store that is moving or
+// storeNeedsMove reports whether the waves of this phase must change a store. The rotation waits for a store that is moving or
 // catching up.
-func lacking(v View, s Store) bool {
+func storeNeedsMove(v View, s Store) bool {
 	switch {
 	case s.Moving, s.catchesUp():
 		return false
@@ -134,7 +136,7 @@ func lacking(v View, s Store) bool {
 	}
 	if v.Phase == phases.Retire && s.Leaf == phases.Before ||
 		v.Phase == phases.Withdrawing && v.Kind != Takeover && s.Leaf == phases.After {
-		return false // it came late: its leaf comes first
+		return false // a late member gets its leaf before it drops an anchor
 	}
 	return s.Behind
 }

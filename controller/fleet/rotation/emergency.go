@@ -9,18 +9,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// The gates that an emergency relaxes unless the operator keeps them. It never relaxes trust between live members, or
-// the wait for a registered application that the operator has not named.
+// The checks that an emergency relaxes unless the operator keeps them. An emergency never relaxes trust between live
+// members. It also still waits for each registered application that has no exception.
 const (
-	relaxWidth  = "width"   // no two nodes that hold the same data at once
-	relaxCanary = "canary"  // the others wait for the clients of the first node
-	relaxSeen   = "seen"    // the retire waits for clients that were only seen
-	relaxByHand = "by-hand" // a person retires
+	relaxWidth  = "width"   // nodes that hold the same data do not move together
+	relaxCanary = "canary"  // other nodes wait until the first node's clients have reconnected
+	relaxSeen   = "seen"    // the retire waits for unregistered clients
+	relaxByHand = "by-hand" // an operator must confirm the retire
 )
 
 var relaxable = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
 
-// Wanted is what a rotation is asked to do.
+// Wanted is a request for a rotation.
 type Wanted struct {
 	Cluster, Authority string
 	// Emergency means that the old CA's key may be compromised, so speed matters more than the risks in Relaxation.
@@ -29,8 +29,8 @@ type Wanted struct {
 	Keep []string
 }
 
-// relaxed returns the codes of the relaxed gates, in order.
-func (w Wanted) relaxed() ([]string, error) {
+// relaxedCodes returns the codes of the relaxed gates, in order.
+func (w Wanted) relaxedCodes() ([]string, error) {
 	if !w.Emergency {
 		if len(w.Keep) > 0 {
 			return nil, fault.New(fault.Invalid, "not-an-emergency", "only an emergency gives anything up").
@@ -47,7 +47,7 @@ func (w Wanted) relaxed() ([]string, error) {
 	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool { return slices.Contains(w.Keep, x) }), nil
 }
 
-// relaxes reports whether this rotation relaxes a gate. Only listed gates can be relaxed, whatever the state holds.
+// relaxes reports whether this rotation relaxes a check. It ignores codes in the state that are not in relaxable.
 func (v View) relaxes(code string) bool {
 	return v.Emergency && slices.Contains(relaxable, code) && slices.Contains(v.Relaxed, code)
 }
@@ -65,7 +65,7 @@ type Relaxation struct {
 // relaxations describes the checks that an emergency skips.
 func (v View) relaxations() (out []Relaxation) {
 	var seen []string
-	for _, x := range v.awaited("") {
+	for _, x := range v.awaitedClients("") {
 		seen = append(seen, x.Name+": "+x.Detail)
 	}
 	for _, code := range relaxable {
@@ -100,17 +100,17 @@ func (v View) relaxations() (out []Relaxation) {
 // wideTrust is how many nodes get anchors at once in an emergency. Added trust cannot break a connection.
 const wideTrust = 64
 
-// wide returns how many nodes of a rack may get a leaf at once in an emergency, regardless of replicas. It is one
+// emergencyWidth returns how many nodes of a rack may get a leaf at once in an emergency, regardless of replicas. It is one
 // unless every data centre has enough racks.
-func wide(nodes []move.Standing) int {
-	if fewest, _, _ := racks(nodes); fewest < fewestRacks {
+func emergencyWidth(nodes []move.Standing) int {
+	if fewest, _, _ := countRacks(nodes); fewest < fewestRacks {
 		return 1
 	}
 	return wideLeaf
 }
 
-// width returns how many nodes the waves of a kind move at once, or 0 for the default.
-func (v View) width(kind string) int {
+// waveWidth returns how many nodes the waves of a kind move at once, or 0 for the default.
+func (v View) waveWidth(kind string) int {
 	switch {
 	case !v.relaxes(relaxWidth):
 		return 0
@@ -133,8 +133,8 @@ func refuseUselessEmergency(r row) []Reason {
 		Remedy: "make an authority with a root of its own (`csm ca create`) and go to that; anchors of others: `csm trust anchor-remove`"}}
 }
 
-// compromised returns notes for an operator who suspects that a CA key is compromised.
-func (s *viewLoader) compromised() ([]string, error) {
+// compromiseNotes returns notes for an operator who suspects that a CA key is compromised.
+func (s *viewLoader) compromiseNotes() ([]string, error) {
 	if !s.r.emergency || len(s.r.sumsBefore) == 0 {
 		return nil, nil
 	}
@@ -147,7 +147,7 @@ func (s *viewLoader) compromised() ([]string, error) {
 	for _, c := range all {
 		if c != s.r.cluster {
 			out = append(out, fmt.Sprintf("%s has the same CA and goes on trusting it: it needs an emergency rotation of its own",
-				short(c)))
+				shortName(c)))
 		}
 	}
 	return out, err

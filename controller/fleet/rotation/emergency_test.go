@@ -112,17 +112,17 @@ func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
 		{"a node that never joined says nothing", append(at("a1", "a2", "a3"), move.Standing{}), wideLeaf},
 	}
 	for _, tt := range tests {
-		if got := wide(tt.nodes); got != tt.want {
+		if got := emergencyWidth(tt.nodes); got != tt.want {
 			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
 		}
 	}
 	v := emergency(phases.Reissue)
 	v.Wide = wideLeaf
-	if v.width(waveTrust) != wideTrust || v.width(waveLeaf) != wideLeaf || v.width(waveShrink) != wideLeaf ||
-		v.width(waveRenew) != wideLeaf {
-		t.Errorf("widths %d %d %d", v.width(waveTrust), v.width(waveLeaf), v.width(waveShrink))
+	if v.waveWidth(waveTrust) != wideTrust || v.waveWidth(waveLeaf) != wideLeaf || v.waveWidth(waveShrink) != wideLeaf ||
+		v.waveWidth(waveRenew) != wideLeaf {
+		t.Errorf("widths %d %d %d", v.waveWidth(waveTrust), v.waveWidth(waveLeaf), v.waveWidth(waveShrink))
 	}
-	if v.Emergency = false; v.width(waveTrust) != 0 {
+	if v.Emergency = false; v.waveWidth(waveTrust) != 0 {
 		t.Error("wide in peace")
 	}
 }

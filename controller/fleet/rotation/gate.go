@@ -14,28 +14,28 @@ type Step string
 
 // The steps.
 const (
-	StepReissue  Step = "reissue"  // leave distribute: leaves of the CA that comes may be given out
-	StepLeaf     Step = "leaf"     // one store claims a leaf of the CA that comes
-	StepReissued Step = "reissued" // leave reissue
-	StepRetire   Step = "retire"   // withdraw the anchors of the CA before
-	StepShrink   Step = "shrink"   // one store takes the withdrawn anchors out
-	StepDone     Step = "done"     // nothing is left to do
-	StepTurn     Step = "turn"     // turn a take-over round after the first leaf
-	StepBack     Step = "back"     // one store claims a leaf of the CA before again
-	StepWithdraw Step = "withdraw" // remove the new anchors after the old leaves are back
-	StepUnshrink Step = "unshrink" // one store takes the new anchors out again
-	StepUndone   Step = "undone"   // the way back is over
+	StepReissue  Step = "reissue"  // end the phase distribute and allow leaves of the new CA
+	StepLeaf     Step = "leaf"     // one store claims a leaf of the new CA
+	StepReissued Step = "reissued" // end the phase reissue
+	StepRetire   Step = "retire"   // withdraw the anchors of the old CA
+	StepShrink   Step = "shrink"   // one store removes the withdrawn anchors
+	StepDone     Step = "done"     // end the rotation
+	StepTurn     Step = "turn"     // start the rollback of a take-over that has issued a leaf
+	StepBack     Step = "back"     // one store claims a leaf of the old CA again
+	StepWithdraw Step = "withdraw" // withdraw the new anchors after the old leaves are back
+	StepUnshrink Step = "unshrink" // one store removes the new anchors
+	StepUndone   Step = "undone"   // end the rollback
 )
 
 // Gate is one safety condition. Each has a test that fails without it, and docs/guides/rotation.md explains it.
 type Gate struct {
 	Code  string
 	steps []Step
-	// asks returns a reason for each obstacle. A claim passes its node's full name as who.
-	asks func(v View, who string) []Reason
+	// check returns a reason for each obstacle. who is the full name of the claiming node, or empty at a phase transition.
+	check func(v View, who string) []Reason
 }
 
-// Gates are asked together.
+// Gates is an ordered list of gates.
 type Gates []Gate
 
 // Ask returns every reason against a step. With none, the step is safe as far as the state knows.
@@ -45,7 +45,7 @@ func (g Gates) Ask(s Step, v View, who string) []Reason {
 		if !slices.Contains(x.steps, s) {
 			continue
 		}
-		for _, r := range x.asks(v, who) {
+		for _, r := range x.check(v, who) {
 			r.Code = x.Code
 			out = append(out, r)
 		}
@@ -59,32 +59,32 @@ func (g Gates) Without(code string) Gates {
 }
 
 var (
-	forward    = []Step{StepReissue, StepLeaf, StepReissued, StepRetire, StepShrink, StepDone}
-	everywhere = append([]Step{StepBack, StepWithdraw, StepUnshrink, StepUndone}, forward...)
-	transition = []Step{StepReissue, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
+	forwardSteps    = []Step{StepReissue, StepLeaf, StepReissued, StepRetire, StepShrink, StepDone}
+	allSteps        = append([]Step{StepBack, StepWithdraw, StepUnshrink, StepUndone}, forwardSteps...)
+	transitionSteps = []Step{StepReissue, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
 )
 
 // All returns the gates in the order in which users see them.
 func All() Gates {
 	return Gates{
-		{"frozen", transition, frozenGate},
+		{"frozen", transitionSteps, frozenGate},
 		{"paused", []Step{StepReissue, StepLeaf, StepReissued, StepRetire, StepShrink, StepDone, StepWithdraw, StepUnshrink, StepUndone},
 			pausedGate},
-		{"ring-known", without(everywhere, StepBack), ringKnown},
-		{"enrolled", without(everywhere, StepBack), members(enrolledGate)},
-		{"up", without(everywhere, StepBack), members(upGate)},
-		{"started", transition, startedGate},
-		{"settled", []Step{StepReissue, StepReissued, StepRetire, StepShrink, StepWithdraw}, members(settledGate)},
-		{"one-version", []Step{StepReissue, StepLeaf}, oneVersion},
+		{"ring-known", stepsExcept(allSteps, StepBack), ringKnownGate},
+		{"enrolled", stepsExcept(allSteps, StepBack), eachMember(enrolledGate)},
+		{"up", stepsExcept(allSteps, StepBack), eachMember(upGate)},
+		{"started", transitionSteps, startedGate},
+		{"settled", []Step{StepReissue, StepReissued, StepRetire, StepShrink, StepWithdraw}, eachMember(settledGate)},
+		{"one-version", []Step{StepReissue, StepLeaf}, oneVersionGate},
 		{"signer", []Step{StepReissue, StepLeaf, StepBack}, signerGate},
-		{"installed", []Step{StepReissue, StepDone, StepUndone}, stores(installedGate)},
-		{"trust-proved", []Step{StepReissue, StepLeaf}, stores(trustProved)},
-		{"leaf-proved", []Step{StepReissued, StepRetire, StepShrink}, stores(leafProved)},
+		{"installed", []Step{StepReissue, StepDone, StepUndone}, eachStore(installedGate)},
+		{"trust-proved", []Step{StepReissue, StepLeaf}, eachStore(trustProved)},
+		{"leaf-proved", []Step{StepReissued, StepRetire, StepShrink}, eachStore(leafProved)},
 		{"kept", []Step{StepTurn, StepBack, StepWithdraw}, keptGate},
-		{"trusted-before", []Step{StepTurn, StepBack}, trustedBefore},
-		{"leaf-back", []Step{StepWithdraw, StepUnshrink}, stores(leafBack)},
-		{"still", []Step{StepReissued, StepRetire, StepWithdraw, StepDone, StepUndone}, stores(stillGate)},
-		{"links", []Step{StepRetire}, members(linksGate)},
+		{"trusted-before", []Step{StepTurn, StepBack}, trustedBeforeGate},
+		{"leaf-back", []Step{StepWithdraw, StepUnshrink}, eachStore(leafBack)},
+		{"still", []Step{StepReissued, StepRetire, StepWithdraw, StepDone, StepUndone}, eachStore(stillGate)},
+		{"links", []Step{StepRetire}, eachMember(linksGate)},
 		{"clients", []Step{StepRetire, StepWithdraw}, clientsGate},
 		{"bundle-trust", []Step{StepLeaf}, bundleTrustGate},
 		{"bundles", []Step{StepRetire, StepWithdraw}, bundlesGate},
@@ -93,16 +93,16 @@ func All() Gates {
 	}
 }
 
-func without(all []Step, one Step) []Step {
+func stepsExcept(all []Step, one Step) []Step {
 	return slices.DeleteFunc(slices.Clone(all), func(s Step) bool { return s == one })
 }
 
-// members checks each member that counts. A claiming node that is down is not checked itself, because it gets trust and
-// leaf together before Cassandra starts.
-func members(ask func(v View, m Member) *Reason) func(View, string) []Reason {
+// eachMember returns a gate that checks each member for which isGated is true. It skips a claiming node that is down,
+// because that node gets its trust and its leaf together before Cassandra starts.
+func eachMember(ask func(v View, m Member) *Reason) func(View, string) []Reason {
 	return func(v View, who string) (out []Reason) {
 		for _, m := range v.Members {
-			if !m.counts() || who != "" && m.Node == who && !m.Up {
+			if !m.isGated() || who != "" && m.Node == who && !m.Up {
 				continue
 			}
 			if r := ask(v, m); r != nil {
@@ -114,9 +114,10 @@ func members(ask func(v View, m Member) *Reason) func(View, string) []Reason {
 	}
 }
 
-// stores checks each store of each member that counts. A member without a store is unknown, which closes the gate.
-func stores(ask func(v View, s Store) string) func(View, string) []Reason {
-	return members(func(v View, m Member) *Reason {
+// eachStore returns a gate that checks each store of each member for which isGated is true. A member with no known store
+// closes the gate.
+func eachStore(ask func(v View, s Store) string) func(View, string) []Reason {
+	return eachMember(func(v View, m Member) *Reason {
 		if len(m.Stores) == 0 {
 			return &Reason{Message: "no store of it is known", Remedy: "see `csm node get`: its agent reports stores when it has connected"}
 		}
@@ -143,7 +144,7 @@ func pausedGate(v View, _ string) []Reason {
 	return []Reason{{Message: "a person paused it", Remedy: "`csm rotation resume`"}}
 }
 
-func ringKnown(v View, _ string) (out []Reason) {
+func ringKnownGate(v View, _ string) (out []Reason) {
 	for _, d := range v.Doubts {
 		out = append(out, Reason{Message: d,
 			Remedy: "let the agents of two nodes at least run beside a running Cassandra; a member that is gone for good: `nodetool removenode`"})
@@ -181,7 +182,7 @@ func settledGate(_ View, m Member) *Reason {
 }
 
 // startedGate waits for managed nodes whose Cassandra has never started. Such a node could start two phases later with
-// today's files.
+// outdated files.
 func startedGate(v View, _ string) (out []Reason) {
 	for _, m := range v.Members {
 		if m.Waiting && m.Aside == "" {
@@ -193,11 +194,11 @@ func startedGate(v View, _ string) (out []Reason) {
 	return out
 }
 
-// oneVersion refuses a ring whose Cassandra versions reload their stores at different moments (CASSANDRA-18681).
-func oneVersion(v View, _ string) []Reason {
+// oneVersionGate refuses a ring whose Cassandra versions reload their stores at different moments (CASSANDRA-18681).
+func oneVersionGate(v View, _ string) []Reason {
 	versions := map[string]string{}
 	for _, m := range v.Members {
-		if m.counts() && m.Node != "" {
+		if m.isGated() && m.Node != "" {
 			versions[m.Name] = m.Version
 		}
 	}
@@ -209,7 +210,7 @@ func oneVersion(v View, _ string) []Reason {
 }
 
 func signerGate(v View, _ string) []Reason {
-	if v.Signer == "" || v.Kind == Takeover && v.Phase.Undo() { // on that way back nothing is signed
+	if v.Signer == "" || v.Kind == Takeover && v.Phase.Undo() { // the rollback of a take-over signs nothing
 		return nil
 	}
 	return []Reason{{Message: v.Signer, Remedy: "see `csm ca get`; make an issuer that can sign"}}
@@ -274,24 +275,24 @@ func stillGate(_ View, s Store) string {
 	return ""
 }
 
-// linksGate requires connections that were opened after the new leaves. A new connection proves that its client side
-// trusts the new CA. An old one hides a lack of trust.
+// linksGate requires that all internode connections were opened after the new leaves were installed. A new connection
+// proves that its client side trusts the new CA. An old connection would hide missing trust.
 func linksGate(v View, m Member) *Reason {
 	switch {
 	case v.LinksAccepted:
 		return nil
 	case m.OldLinks < 0:
-		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + why(m.Links),
+		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + colonDetail(m.Links),
 			Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
 	case m.OldLinks > 0:
 		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s",
-			m.OldLinks, why(m.Links)),
+			m.OldLinks, colonDetail(m.Links)),
 			Remedy: "they are cycled one node after the other. When one could not, it stays so: put the cause right, then `csm node cycle-links`; where the host cannot, restart its Cassandra"}
 	}
 	return nil
 }
 
-func why(text string) string {
+func colonDetail(text string) string {
 	if text == "" {
 		return ""
 	}

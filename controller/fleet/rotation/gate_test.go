@@ -116,15 +116,15 @@ func TestTheOthersWaitForTheClientsOfTheCanaryOnly(t *testing.T) {
 	if r := All().Ask(StepLeaf, v, other); len(r) > 0 {
 		t.Errorf("its client never spoke to the first, and yet %v", r)
 	}
-	if got := canary(v, []string{first, other}); got != "" {
+	if got := chooseCanary(v, []string{first, other}); got != "" {
 		t.Errorf("%q goes first though no client of the first node is awaited", got)
 	}
 	v.Canary = ""
-	if got := canary(v, []string{first, other}); got != other {
+	if got := chooseCanary(v, []string{first, other}); got != other {
 		t.Errorf("%q goes first, want the one with a client", got)
 	}
 	v.Seen = append(v.Seen, Seen{Client{Name: exceptUnseen}, []string{first}})
-	if got := canary(v, []string{first, v.Members[2].Node}); got != v.Members[2].Node {
+	if got := chooseCanary(v, []string{first, v.Members[2].Node}); got != v.Members[2].Node {
 		t.Errorf("%q goes first, whose clients cannot be seen", got)
 	}
 }

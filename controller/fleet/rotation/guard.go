@@ -13,35 +13,34 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// MoveGuard checks each claim against the gates in Apply. A proof from the start of the phase may have become invalid
-// since.
+// MoveGuard checks each claim against the gates in Apply, because a proof from the start of the phase can become invalid.
 type MoveGuard struct{ gates Gates }
 
 var _ move.Gates = MoveGuard{}
 
 // MayMove refuses a leaf from the new CA, and any removal of anchors, while a gate is closed.
 func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err error) {
-	r, ok, err := running(a.Context(), a.Querier(), mv.Cluster)
+	r, ok, err := runningRotation(a.Context(), a.Querier(), mv.Cluster)
 	if err == nil && !ok && (mv.Kind == agentv1.MoveKind_MOVE_KIND_TAKE_OVER || mv.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK) {
 		return false, fault.New(fault.Refused, "rotation-phase",
-			"no rotation runs on %s: only one replaces the leaf of another CA, or gives it back", short(mv.Cluster)).
+			"no rotation runs on %s: only one replaces the leaf of another CA, or gives it back", shortName(mv.Cluster)).
 			Do("see `csm rotation list`")
 	}
 	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey {
 		return false, err
 	}
 	ctx, q := a.Context(), a.Querier()
-	granted, err := g.grantsBriefly(ctx, q, a.Now, r, mv)
+	granted, err := g.allowsBySubset(ctx, q, a.Now, r, mv)
 	if err != nil || granted && !derived.Verifies(q) {
 		return false, err
 	}
-	s := look(ctx, q, a.Now, r)
+	s := newViewLoader(ctx, q, a.Now, r)
 	v, err := s.ringView(nil)
 	if err != nil {
 		return false, err
 	}
-	if x, ok := s.store(mv); ok {
-		err = g.judge(r, v, x, mv)
+	if x, ok := s.claimedStore(mv); ok {
+		err = g.checkClaim(r, v, x, mv)
 	}
 	if granted && err != nil {
 		panic(fmt.Sprintf("rotation: a few nodes allow a claim of %s that all refuse: %v", mv.Node, err))
@@ -49,8 +48,8 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 	return false, err
 }
 
-// store returns the store of a claim, after the view was read.
-func (s *viewLoader) store(mv move.Moving) (Store, bool) {
+// claimedStore returns the store that a claim is for. The caller must have read the view.
+func (s *viewLoader) claimedStore(mv move.Moving) (Store, bool) {
 	for _, x := range s.stored[mv.Node] {
 		if x.Name == mv.Store {
 			return x, true
@@ -59,18 +58,18 @@ func (s *viewLoader) store(mv move.Moving) (Store, bool) {
 	return Store{}, false
 }
 
-// judge weighs one claim. Pure.
-func (g MoveGuard) judge(r row, v View, s Store, mv move.Moving) error {
+// checkClaim returns an error if the phase or a gate refuses the claim. It is pure.
+func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving) error {
 	step, early := stepOf(r, s, mv.Kind)
 	if early != "" {
-		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, short(r.cluster), r.phase).
+		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, shortName(r.cluster), r.phase).
 			Do("see `csm rotation explain`")
 	}
 	if step == "" {
 		return nil
 	}
 	if reasons := g.gates.Ask(step, v, mv.Node); len(reasons) > 0 {
-		return refusal(reasons)
+		return gateError(reasons)
 	}
 	return nil
 }
@@ -100,9 +99,9 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		return "", "a leaf of another CA comes back only by a rollback of its take-over"
 	}
 	switch {
-	case s.catchesUp() && s.Signer == r.before && r.phase == phases.Distribute: // the leaf that all others serve
+	case s.catchesUp() && s.Signer == r.before && r.phase == phases.Distribute: // all other nodes also serve a leaf of the old CA
 		return "", ""
-	case r.kind == Takeover && r.phase.Undo(): // replaces our leaf by ours, which every node trusts
+	case r.kind == Takeover && r.phase.Undo(): // one of our leaves replaces another, and every node trusts both
 		return "", ""
 	case s.Files == phases.After && s.Signer == r.after: // renews or proves a leaf of the same CA
 		return "", ""
@@ -113,7 +112,7 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		case phases.Reissue, phases.Reissued:
 			return StepLeaf, ""
 		case phases.Retire:
-			return "", "" // every member trusts it, and the old CA is gone
+			return "", "" // every member trusts the new CA, and the old CA is withdrawn
 		}
 		return "", "a leaf of the new CA comes only when every member is proved to trust it"
 	case s.Signer == r.before && r.phase == phases.Retire:
@@ -124,8 +123,8 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 	return StepBack, ""
 }
 
-// refusal returns one fault with the first reason and the number of the others.
-func refusal(reasons []Reason) error {
+// gateError returns one fault with the first reason and the number of the others.
+func gateError(reasons []Reason) error {
 	first := reasons[0]
 	text := first.Message
 	if first.Node != "" {
@@ -140,7 +139,7 @@ func refusal(reasons []Reason) error {
 
 // Moved records that a member which was set aside has returned.
 func (g MoveGuard) Moved(a *state.Apply, mv move.Moving) error {
-	r, ok, err := running(a.Context(), a.Querier(), mv.Cluster)
+	r, ok, err := runningRotation(a.Context(), a.Querier(), mv.Cluster)
 	if err != nil || !ok {
 		return err
 	}
@@ -150,31 +149,31 @@ func (g MoveGuard) Moved(a *state.Apply, mv move.Moving) error {
 	}
 	for _, x := range asides {
 		if x.Node == mv.Node && x.Incarnation == mv.Incarnation {
-			return event(a, r, short(mv.Node)+", which was set aside, has moved again")
+			return addEvent(a, r, shortName(mv.Node)+", which was set aside, has moved again")
 		}
 	}
 	return nil
 }
 
-// MayRaise refuses to change the bundle of a ring whose CA is changing.
+// MayRaise refuses to change the anchors of a ring during a rotation.
 func (g MoveGuard) MayRaise(a *state.Apply, node, store string) error {
 	if store != "" {
 		return nil
 	}
-	r, ok, err := running(a.Context(), a.Querier(), node)
+	r, ok, err := runningRotation(a.Context(), a.Querier(), node)
 	if err != nil || !ok {
 		return err
 	}
-	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)", short(r.cluster),
-		short(r.name), r.phase).Do("wait for its end: `csm rotation status`")
+	return fault.New(fault.Refused, "rotation-running", "the CA of %s is changing (%s, phase %s)", shortName(r.cluster),
+		shortName(r.name), r.phase).Do("wait for its end: `csm rotation status`")
 }
 
 var _ move.TrustGates = MoveGuard{}
 
 // TrustToProve returns the additional authority whose certificates each port of a store must accept during a rotation.
-// It applies to every move from the wave that brought the anchors on, also to nodes that join later.
+// This starts with the wave that brings the store the new anchors, and includes nodes that join later.
 func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, error) {
-	r, ok, err := running(a.Context(), a.Querier(), resource.Parent(node))
+	r, ok, err := runningRotation(a.Context(), a.Querier(), resource.Parent(node))
 	if err != nil || !ok || r.kind == Rekey || r.phase.Undo() {
 		return nil, err
 	}

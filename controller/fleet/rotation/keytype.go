@@ -27,7 +27,7 @@ func keyTypeReasons(k algorithm.Key, nodes []move.Standing) (out []Reason) {
 			tls  *agentv1.TLSSection
 		}{{"internode", n.Internode}, {"client", n.CQL}} {
 			if f := s.tls.GetFactory(); s.tls.GetEnabled() && !factories[f] {
-				out = append(out, Reason{Code: "algorithm", Node: short(n.Node),
+				out = append(out, Reason{Code: "algorithm", Node: shortName(n.Node),
 					Message: fmt.Sprintf("loads its %s certificates by a class of its own (%.100s), and nobody knows whether that takes %s",
 						s.name, f, k),
 					Remedy: "go to an authority with the algorithm of the present one"})

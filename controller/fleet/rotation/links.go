@@ -12,8 +12,8 @@ import (
 // exceptLinks names the exception that accepts internode connections from before the new leaves.
 const exceptLinks = "links"
 
-// links returns each node's internode connections from before the new leaves, by full node name.
-func (s *viewLoader) links() (map[string]ring.NodeLinks, error) {
+// loadLinks returns each node's internode connections from before the new leaves, by full node name.
+func (s *viewLoader) loadLinks() (map[string]ring.NodeLinks, error) {
 	list, err := ring.Links(s.ctx, s.q, s.r.cluster)
 	out := map[string]ring.NodeLinks{}
 	for _, l := range list {
@@ -22,8 +22,8 @@ func (s *viewLoader) links() (map[string]ring.NodeLinks, error) {
 	return out, err
 }
 
-// linked fills in a member's old connections.
-func (m *Member) linked(all map[string]ring.NodeLinks, now time.Time) {
+// setOldLinks fills in OldLinks, Links and Cycling.
+func (m *Member) setOldLinks(all map[string]ring.NodeLinks, now time.Time) {
 	l, ok := all[m.Node]
 	switch {
 	case !ok:
@@ -37,14 +37,14 @@ func (m *Member) linked(all map[string]ring.NodeLinks, now time.Time) {
 		case l.Cycled < l.Request.Generation:
 			m.Cycling, m.Links = now.Before(l.Request.Until), l.WaitsFor
 		case l.Result != "done":
-			m.Links = l.Detail // it was asked and could not: a person looks
+			m.Links = l.Detail // the node tried and failed, so an operator must act
 		}
 	}
 }
 
-// toCycle returns the next node whose old connections must be closed. Nodes go one at a time, once every leaf is
+// nextNodeToCycle returns the next node whose old connections must be closed. Nodes go one at a time, once every leaf is
 // proved.
-func toCycle(v View) string {
+func nextNodeToCycle(v View) string {
 	next := ""
 	for _, m := range v.Members {
 		switch {
@@ -57,10 +57,10 @@ func toCycle(v View) string {
 	return next
 }
 
-// cycle asks a node to close its old connections. If it cannot, that is a reason to show, not an error.
-func (m machine) cycle(a *state.Apply, r row, node string) error {
-	if _, err := fleet.WishCycle(a, node, short(r.name)); err != nil {
+// cycleLinks asks a node to close its old connections, and records that in the timeline.
+func (m machine) cycleLinks(a *state.Apply, r row, node string) error {
+	if _, err := fleet.WishCycle(a, node, shortName(r.name)); err != nil {
 		return err
 	}
-	return event(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", short(node)))
+	return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", shortName(node)))
 }

@@ -11,29 +11,30 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// From schema catchingUp on, a rotation updates members that missed an earlier one, and a rekey waits for its trust
-// waves. It changes no table.
+// From schemaCatchUp on, a rotation updates members that missed an earlier one, and a rekey waits for its trust waves.
+// It changes no table.
 const schemaCatchUp = 572
 
-// earlier selects the rotation_asides of a ring's earlier rotations. Its arguments are cluster, name and start time.
-const earlier = `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND name <> ? AND ended_ms BETWEEN 1 AND ?)`
+// earlierRotations selects the rotation_asides of a ring's earlier rotations. Its arguments are cluster, name and start time.
+const earlierRotations = `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND name <> ? AND ended_ms BETWEEN 1 AND ?)`
 
-// missed returns the members that an earlier rotation ended without.
-func (r row) missed(ctx context.Context, q state.Querier) ([]Aside, error) {
+// missedEarlier returns the members that were still set aside when an earlier rotation ended.
+func (r row) missedEarlier(ctx context.Context, q state.Querier) ([]Aside, error) {
 	if on, err := state.InForce(ctx, q, schemaCatchUp); err != nil || !on {
 		return nil, err
 	}
-	return asidesWhere(ctx, q, earlier, r.cluster, r.name, r.created.UnixMilli())
+	return asidesWhere(ctx, q, earlierRotations, r.cluster, r.name, r.created.UnixMilli())
 }
 
-// asides returns the members that a rotation does not wait for. An operator must name each one again for a running
-// rotation. An ended rotation also finishes what earlier ones left open.
-func (r row) asides(ctx context.Context, q state.Querier) ([]Aside, error) {
+// effectiveAsides returns the members that a rotation does not wait for. A running rotation uses only its own list, so an
+// operator must set a member aside again. An ended rotation adds the members that missed earlier ones, to update them
+// too.
+func (r row) effectiveAsides(ctx context.Context, q state.Querier) ([]Aside, error) {
 	own, err := asidesOf(ctx, q, r.name)
 	if err != nil || !r.phase.Ended() {
 		return own, err
 	}
-	missed, err := r.missed(ctx, q)
+	missed, err := r.missedEarlier(ctx, q)
 	return append(missed, own...), err
 }
 
@@ -42,12 +43,13 @@ func (r row) forgetMissed(a *state.Apply, hostID string) error {
 	if !a.InForce(schemaCatchUp) {
 		return nil
 	}
-	_, err := a.Exec(`DELETE FROM rotation_asides WHERE host_id = ? AND `+earlier, hostID, r.cluster, r.name, r.created.UnixMilli())
+	_, err := a.Exec(`DELETE FROM rotation_asides WHERE host_id = ? AND `+earlierRotations, hostID, r.cluster, r.name,
+		r.created.UnixMilli())
 	return err
 }
 
-// owed returns the next move of a store that missed an earlier rotation: first the current anchors, then a leaf.
-func (s *viewLoader) owed(missed []Aside, p move.Proven) (agentv1.MoveKind, error) {
+// owedMove returns the next move of a store that missed an earlier rotation: first the current anchors, then a leaf.
+func (s *viewLoader) owedMove(missed []Aside, p move.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	if p.Authority == "" || p.Authority == s.r.before || !slices.ContainsFunc(missed, func(x Aside) bool { return x.Node == p.Node }) {
 		return none, nil
@@ -69,8 +71,8 @@ func (s *viewLoader) owed(missed []Aside, p move.Proven) (agentv1.MoveKind, erro
 // overwrite its request.
 func (s Store) catchesUp() bool { return s.Owed != agentv1.MoveKind_MOVE_KIND_UNSPECIFIED }
 
-// signs returns the authority of new leaves in this phase.
-func (r row) signs() string {
+// signingAuthority returns the authority of new leaves in this phase.
+func (r row) signingAuthority() string {
 	if r.phase == phases.Distribute || r.phase.Undo() {
 		return r.before
 	}

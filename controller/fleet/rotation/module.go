@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Waves moves the stores of a ring, and decides their order and number. Package rollout implements it.
+// Waves moves the stores of a ring, and decides in which order and how many at once. Rollouts implements it.
 type Waves interface {
 	// Begin starts the waves and returns their name.
 	Begin(a *state.Apply, w Wave) (string, error)
@@ -17,35 +17,35 @@ type Waves interface {
 	Excuse(a *state.Apply, name string, members []string) error
 	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
-	// Stand says where it stands.
+	// Stand returns the state of the named waves.
 	Stand(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error)
 }
 
-// Wave asks for all that a phase moves.
+// Wave describes all the moves of one phase.
 type Wave struct {
 	Cluster, Owner string
-	// Kind is trust, leaf or shrink. It is renew if a newer leaf of the old CA serves as proof, and back to restore
-	// saved leaves.
+	// Kind is one of the wave kinds below.
 	Kind string
-	// Authority signs, for leaves.
+	// Authority signs the new leaves, if the waves install any.
 	Authority string
 	// Members holds the full names of the nodes to move.
 	Members []string
-	// PlanHash is that of the rotation's plan.
+	// PlanHash is the hash of the rotation's plan.
 	PlanHash []byte
 	Reason   string
-	// Bake is the rest between two waves.
+	// Bake is the pause between two waves.
 	Bake time.Duration
-	// Width is how many nodes move at once, or 0 for the default. Gradual limits it to the number already proved.
+	// Width is how many nodes move at once, or 0 for the default. Gradual also limits it to the number of nodes already proved.
 	Width   int
 	Gradual bool
-	// Undo: members that are down do not hold it.
+	// Undo is true in a rollback. The waves then do not wait for members that are down.
 	Undo bool
 	// Aside holds the host IDs and full node names of the excluded members.
 	Aside []string
 }
 
-// The kinds of waves.
+// The kinds of waves. waveRenew installs a newer leaf of the old CA as a marker (see Port.Marker). waveBack restores
+// the leaves that a take-over replaced.
 const (
 	waveTrust  = "trust"
 	waveLeaf   = "leaf"
@@ -54,7 +54,7 @@ const (
 	waveBack   = "back"
 )
 
-// machine is the state machine with the gates that it asks.
+// machine is the state machine of rotations. It holds the command handlers.
 type machine struct {
 	gates Gates
 	waves Waves

@@ -63,7 +63,7 @@ func TestWhoIsPutIntoAWave(t *testing.T) {
 		"it came back with the new leaf, and the old is first": {phases.Withdrawing, Member{Up: true}, phases.After, false},
 	} {
 		c.member.Node, c.member.Active, c.member.Stores = "n1", true, []Store{{Name: "node", Behind: true, Leaf: c.leaf}}
-		if got := moves(View{Phase: c.phase, Kind: Root}, c.member); got != c.want {
+		if got := belongsInWave(View{Phase: c.phase, Kind: Root}, c.member); got != c.want {
 			t.Errorf("%s: %v", what, got)
 		}
 	}

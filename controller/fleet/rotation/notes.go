@@ -10,29 +10,29 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// unprovable explains why a node's internode port cannot be proved. It is empty if it can, or if the settings are
+// whyUnprovable explains why a node's internode port cannot be proved. It is empty if it can, or if the settings are
 // unknown.
-func unprovable(internode *agentv1.TLSSection) string {
+func whyUnprovable(internode *agentv1.TLSSection) string {
 	switch mode := internode.GetMode(); mode {
 	case "none":
 		return "internode: internode_encryption is none: nodes show each other no certificate, so there is no trust between them to prove or to lose"
 	case "dc", "rack":
 		return fmt.Sprintf("internode: internode_encryption is %s: within a %s nodes speak plaintext, so a neighbour there proves nothing of the links that are encrypted",
-			mode, place[mode])
+			mode, placeNames[mode])
 	}
 	return ""
 }
 
-var place = map[string]string{"dc": "data centre", "rack": "rack"}
+var placeNames = map[string]string{"dc": "data centre", "rack": "rack"}
 
-// notes returns what an operator should know before starting, apart from the gates. Notes change often, so they do not
-// outdate a plan.
-func (s *viewLoader) notes(v View) ([]string, error) {
+// planNotes returns what an operator should know before starting, apart from the gates. Notes change often, so they are not
+// part of the plan's hash.
+func (s *viewLoader) planNotes(v View) ([]string, error) {
 	h, err := ring.Health(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.stillAside(v)
+	out, err := s.stillAsideNotes(v)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (s *viewLoader) notes(v View) ([]string, error) {
 		out = append(out, "whether a keyspace has one replica only is not known: no agent has read it over CQL (docs/guides/agent.md)")
 	}
 	if s.r.kind == Takeover {
-		out = append(out, returnNotes(s.standings)...)
+		out = append(out, restoreNotes(s.standings)...)
 	}
 	if !v.relaxes(relaxWidth) {
 		p, err := ring.PlacementOf(s.ctx, s.q, s.r.cluster)
@@ -57,13 +57,13 @@ func (s *viewLoader) notes(v View) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, pace(s.standings, p, width))
+		out = append(out, paceNote(s.standings, p, width))
 	}
 	return out, nil
 }
 
-// stillAside warns of members that have not finished the previous rotation.
-func (s *viewLoader) stillAside(v View) (out []string, err error) {
+// stillAsideNotes warns of members that have not finished the previous rotation.
+func (s *viewLoader) stillAsideNotes(v View) (out []string, err error) {
 	ended, err := endedWithAsides(s.ctx, s.q)
 	i := slices.IndexFunc(ended, func(r row) bool { return r.cluster == s.r.cluster })
 	if err != nil || i < 0 {
@@ -77,11 +77,11 @@ func (s *viewLoader) stillAside(v View) (out []string, err error) {
 	if !renews {
 		advice = "bring it back before this rotation starts, or run `csm system finalize-upgrade` first"
 	}
-	asides, err := ended[i].asides(s.ctx, s.q)
+	asides, err := ended[i].effectiveAsides(s.ctx, s.q)
 	for _, m := range v.Members {
 		if slices.ContainsFunc(asides, func(x Aside) bool { return x.HostID == m.HostID }) {
 			out = append(out, fmt.Sprintf("%s was set aside in %s and has not caught up, so its peers may refuse its certificate: %s",
-				m.Name, short(ended[i].name), advice))
+				m.Name, shortName(ended[i].name), advice))
 		}
 	}
 	return out, err

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// The functions of this file are for readers. They change neither what Apply decides nor the hash of a plan.
+// Only readers use the functions in this file. They affect neither Apply nor the hash of a plan.
 
-// planObstacles lists what would hold a rotation until an operator acts.
+// planObstacles lists what would block a rotation until an operator acts.
 func planObstacles(ctx context.Context, q state.Querier, now time.Time, p RotationPlan) (out []Reason, err error) {
 	obstacles, err := fleet.Obstacles(ctx, q, now, p.Cluster)
 	for _, node := range slices.Sorted(maps.Keys(obstacles)) {
@@ -21,11 +21,11 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 			continue
 		}
 		for _, o := range obstacles[node] {
-			r := Reason{Code: o.Code, Obstacle: o.Code, Node: short(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
+			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
 			switch {
-			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation fixes the first, and its risks list the second
+			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation fixes the first; its risks list the second
 				continue
-			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // a freeze of the cluster
+			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // already listed, such as a freeze
 				continue
 			case o.Code == fleet.NotOnboarded:
 				r.Node, r.Message = "", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write"
@@ -38,7 +38,7 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 	return out, err
 }
 
-// explainWaves replaces "the waves are under way" when those waves wait for an operator.
+// explainWaves replaces the generic reason "waves" with the obstacle, if the waves wait for an operator.
 func explainWaves(ctx context.Context, q state.Querier, now time.Time, r *Rotation) error {
 	i := slices.IndexFunc(r.Reasons, func(x Reason) bool { return x.Code == "waves" })
 	if i < 0 || r.State != "running" || r.Rollout == "" {

@@ -8,9 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
 
-// outside returns enrolled nodes that gossip does not list but that need the ring's trust. Their Cassandra has never
+// membersOutsideGossip returns enrolled nodes that gossip does not list but that need the ring's trust. Their Cassandra has never
 // started, or serves clients without owning a token.
-func (s *viewLoader) outside(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store,
+func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store,
 	links map[string]ring.NodeLinks) (out []Member, err error) {
 	minds, err := ring.MindsLeavers(s.ctx, s.q)
 	if err != nil {
@@ -24,14 +24,14 @@ func (s *viewLoader) outside(members []Member, coordinators []ring.Member, aside
 		if n.Incarnation == 0 || minds && n.Agent == record.Revoked || listed[n.Node] {
 			continue
 		}
-		x := Member{Name: short(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}
+		x := Member{Name: shortName(n.Node), Node: n.Node, HostID: n.Node, Incarnation: n.Incarnation, Stores: stores[n.Node]}
 		i := slices.IndexFunc(coordinators, func(m ring.Member) bool { return m.Node == n.Node })
 		switch {
 		case i >= 0:
 			c := coordinators[i]
-			x.Active, x.Version, x.Datacenter, x.Rack, x.Unprovable = c.Active, c.Version, c.Datacenter, c.Rack, unprovable(n.Internode)
-			x.Up, x.State = n.Running && n.Connected, "normal" // its agent's word: peers do not list it
-			x.linked(links, s.now)
+			x.Active, x.Version, x.Datacenter, x.Rack, x.Unprovable = c.Active, c.Version, c.Datacenter, c.Rack, whyUnprovable(n.Internode)
+			x.Up, x.State = n.Running && n.Connected, "normal" // peers do not list a coordinator, so rely on its agent
+			x.setOldLinks(links, s.now)
 		case !n.Met && slices.ContainsFunc(n.Stores, func(x move.StoreStanding) bool { return x.Installed > 0 }):
 			x.State, x.OldLinks, x.Waiting = "not-started", -1, true
 		default:

@@ -14,24 +14,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// RotationPlan describes what a rotation would do. Starting it needs the plan's hash.
+// RotationPlan describes what a rotation would do. Start needs the plan's hash.
 type RotationPlan struct {
 	Cluster     string `json:"cluster"`
 	TrustDomain string `json:"trustDomain"`
 	Kind        Kind   `json:"kind" enum:"root,rekey,takeover,algorithm"`
-	// Before and After are authorities by full name.
+	// Before and After are the full names of the old and the new authority.
 	Before string `json:"authorityBefore"`
 	After  string `json:"authorityAfter"`
 	// Add and Withdraw hold the SHA-256 of the anchors that are added at the start and removed at the retire.
 	Add      []string `json:"addSha256,omitempty"`
 	Withdraw []string `json:"withdrawSha256,omitempty"`
-	// Emergency, and what is given up by it.
+	// Emergency is true for an emergency rotation. Relaxed lists the checks that it skips.
 	Emergency bool         `json:"emergency,omitempty"`
 	Relaxed   []Relaxation `json:"relaxed,omitempty" doc:"what an emergency gives up, and what may break by it"`
 	Phases    []string     `json:"phases" doc:"what happens in each phase, in order"`
 	Members   []PlanMember `json:"members"`
 	Clients   []PlanClient `json:"clients,omitempty" doc:"who would break at the retire if nothing changes"`
-	// Notes say what cannot be proved and why, and what else to know first.
+	// Notes say what cannot be proved and why, and what else the operator should know before starting.
 	Notes []string `json:"notes,omitempty"`
 	// Holds would make the first phase wait; Blockers refuse the start.
 	Holds    []Reason `json:"holds,omitempty"`
@@ -39,7 +39,7 @@ type RotationPlan struct {
 	Hash     string   `json:"hash"`
 }
 
-// PlanMember is a member of the ring as the plan saw it.
+// PlanMember is a member of the ring at the time of planning.
 type PlanMember struct {
 	Name        string `json:"name"`
 	Node        string `json:"node,omitempty"`
@@ -60,28 +60,28 @@ type PlanClient struct {
 	Seen bool `json:"seen,omitempty" doc:"not registered: it was seen, or cannot be seen"`
 }
 
-// setting is a cluster as a plan needs it.
-type setting struct {
+// clusterFacts holds the facts about a cluster that a plan needs.
+type clusterFacts struct {
 	Name, Trust, Authority string
-	Anchors                [][]byte // SHA-256 of those of ours
+	Anchors                [][]byte // SHA-256 of each of our anchors
 	Released               bool
 }
 
-func (s *viewLoader) setting() (c setting, err error) {
+func (s *viewLoader) loadClusterFacts() (c clusterFacts, err error) {
 	t, err := trust.TrustOf(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return c, err
 	}
-	return setting{Name: s.r.cluster, Trust: t.TrustDomain, Authority: t.Authority, Anchors: t.Anchors, Released: t.Released}, nil
+	return clusterFacts{Name: s.r.cluster, Trust: t.TrustDomain, Authority: t.Authority, Anchors: t.Anchors, Released: t.Released}, nil
 }
 
-// plan computes the plan from the state. draft is the row that starting it would insert.
-func (s *viewLoader) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
-	relaxed, err := w.relaxed()
+// buildPlan computes the plan from the state. draft is the row that starting it would insert.
+func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row, err error) {
+	relaxed, err := w.relaxedCodes()
 	if err != nil {
 		return p, draft, err
 	}
-	c, err := s.setting()
+	c, err := s.loadClusterFacts()
 	if err != nil {
 		return p, draft, err
 	}
@@ -94,29 +94,29 @@ func (s *viewLoader) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err
 		return p, draft, err
 	}
 	draft = row{cluster: c.Name, trust: c.Trust, before: c.Authority, after: w.Authority, phase: phases.Distribute,
-		sumsAfter: sums(next.Roots(s.now)), emergency: w.Emergency, relaxed: relaxed}
-	foreign, err := s.foreign()
+		sumsAfter: fingerprints(next.Roots(s.now)), emergency: w.Emergency, relaxed: relaxed}
+	foreign, err := s.countForeignStores()
 	if err != nil {
 		return p, draft, err
 	}
 	draft.kind = kindOf(c, prev, next, foreign, draft.sumsAfter)
 	if draft.kind != Rekey && draft.kind != Takeover {
 		for _, x := range c.Anchors {
-			if !contains(draft.sumsAfter, x) {
+			if !containsSum(draft.sumsAfter, x) {
 				draft.sumsBefore = append(draft.sumsBefore, x)
 			}
 		}
 	}
 	s.r = draft
-	v, err := s.view(nil)
+	v, err := s.fullView(nil)
 	if err != nil {
 		return p, draft, err
 	}
-	p = describe(c, draft, v)
-	if p.Notes, err = s.notes(v); err != nil {
+	p = describePlan(c, draft, v)
+	if p.Notes, err = s.planNotes(v); err != nil {
 		return p, draft, err
 	}
-	spread, err := s.compromised()
+	spread, err := s.compromiseNotes()
 	if err != nil {
 		return p, draft, err
 	}
@@ -128,16 +128,16 @@ func (s *viewLoader) plan(w Wanted, gates Gates) (p RotationPlan, draft row, err
 	p.Holds = slices.DeleteFunc(p.Holds, func(r Reason) bool {
 		return slices.Contains([]string{"trust-proved", "installed", "one-version", "signer"}, r.Code)
 	})
-	p.Blockers, err = s.blockers(c, v, gates)
+	p.Blockers, err = s.startBlockers(c, v, gates)
 	if prev.Algorithm != next.Algorithm {
 		p.Blockers = append(p.Blockers, keyTypeReasons(next.Algorithm, s.standings)...)
 	}
-	p.Hash = hex.EncodeToString(p.sum())
+	p.Hash = hex.EncodeToString(p.computeHash())
 	return p, draft, err
 }
 
-// foreign counts the stores with another CA's leaves.
-func (s *viewLoader) foreign() (n int, err error) {
+// countForeignStores counts the stores with another CA's leaves.
+func (s *viewLoader) countForeignStores() (n int, err error) {
 	standings, err := move.Standings(s.ctx, s.q, s.r.cluster, s.now)
 	for _, x := range standings {
 		for _, st := range x.Stores {
@@ -150,10 +150,10 @@ func (s *viewLoader) foreign() (n int, err error) {
 }
 
 // kindOf returns the kind of rotation that leads from the current state to the new authority.
-func kindOf(c setting, prev, next *authority.Authority, foreign int, sumsAfter [][]byte) Kind {
+func kindOf(c clusterFacts, prev, next *authority.Authority, foreign int, sumsAfter [][]byte) Kind {
 	known := true
 	for _, x := range sumsAfter {
-		known = known && contains(c.Anchors, x)
+		known = known && containsSum(c.Anchors, x)
 	}
 	switch {
 	case foreign > 0 && prev.Name == next.Name:
@@ -166,12 +166,12 @@ func kindOf(c setting, prev, next *authority.Authority, foreign int, sumsAfter [
 	return Root
 }
 
-// describe returns the plan without its obstacles.
-func describe(c setting, r row, v View) RotationPlan {
+// describePlan returns the plan without its notes, holds, blockers and hash.
+func describePlan(c clusterFacts, r row, v View) RotationPlan {
 	p := RotationPlan{Cluster: c.Name, TrustDomain: c.Trust, Kind: r.kind, Before: r.before, After: r.after,
 		Emergency: r.emergency, Relaxed: v.relaxations(), Phases: phasesOf(r)}
 	for _, x := range r.sumsAfter {
-		if !contains(c.Anchors, x) {
+		if !containsSum(c.Anchors, x) {
 			p.Add = append(p.Add, hex.EncodeToString(x))
 		}
 	}
@@ -227,16 +227,16 @@ func phasesOf(r row) []string {
 // maxBundle is the most anchors of ours that a truststore may hold during a rotation.
 const maxBundle = 16
 
-// blockers say why start would be refused.
-func (s *viewLoader) blockers(c setting, v View, gates Gates) ([]Reason, error) {
+// startBlockers returns the reasons to refuse the start.
+func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reason, error) {
 	out := refuseUselessEmergency(s.r)
-	other, ok, err := running(s.ctx, s.q, c.Name)
+	other, ok, err := runningRotation(s.ctx, s.q, c.Name)
 	if err != nil {
 		return nil, err
 	}
 	if ok {
 		out = append(out, Reason{Code: "one-at-a-time",
-			Message: fmt.Sprintf("%s is under way in phase %s", short(other.name), other.phase),
+			Message: fmt.Sprintf("%s is under way in phase %s", shortName(other.name), other.phase),
 			Remedy:  "wait for its end, or turn it round: `csm rotation rollback`"})
 	}
 	if c.Released {
@@ -264,9 +264,9 @@ func anyLeaf(v View, side phases.Side) bool {
 	})
 }
 
-// sum hashes what the operator confirms: the members, both CAs, and the clients that would break. It leaves out what
+// computeHash hashes what the operator confirms: the members, both CAs, and the clients that would break. It leaves out what
 // changes by itself, such as notes and members that are down.
-func (p RotationPlan) sum() []byte {
+func (p RotationPlan) computeHash() []byte {
 	q := p
 	q.Hash, q.Holds, q.Blockers, q.Phases, q.Notes = "", nil, nil, nil, nil
 	q.Clients = slices.DeleteFunc(slices.Clone(p.Clients), func(x PlanClient) bool { return x.Seen })
@@ -278,17 +278,17 @@ func (p RotationPlan) sum() []byte {
 	for i := range q.Members {
 		q.Members[i].Up, q.Members[i].State = false, ""
 	}
-	b, _ := json.Marshal(q) // no type of it can fail
+	b, _ := json.Marshal(q) // the plan's types always encode
 	h := sha256.Sum256(b)
 	return h[:]
 }
 
-func stale(what string) error {
+func errStalePlan(what string) error {
 	return fault.New(fault.Stale, "plan-stale", "the plan is not what it was: %s", what).
 		Do("look at it again, then give its new hash: `csm rotation plan`")
 }
 
-// RetirePlan says what a retire would do.
+// RetirePlan describes what a retire would do.
 type RetirePlan struct {
 	Rotation string       `json:"rotation"`
 	Withdraw []string     `json:"withdrawSha256,omitempty"`
@@ -299,9 +299,9 @@ type RetirePlan struct {
 }
 
 func retirePlan(r row, v View, gates Gates) RetirePlan {
-	d := describe(setting{Name: r.cluster, Trust: r.trust}, r, v)
+	d := describePlan(clusterFacts{Name: r.cluster, Trust: r.trust}, r, v)
 	p := RetirePlan{Rotation: r.name, Withdraw: d.Withdraw, Members: d.Members, Clients: d.Clients, Reasons: gates.Ask(StepRetire, v, "")}
 	d.Cluster = r.name // so that a retire's hash never equals a start's
-	p.Hash = hex.EncodeToString(d.sum())
+	p.Hash = hex.EncodeToString(d.computeHash())
 	return p
 }

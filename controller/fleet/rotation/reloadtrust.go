@@ -22,7 +22,7 @@ func (s *viewLoader) trustsByReload() (bool, error) {
 	return state.InForce(s.ctx, s.q, schemaTrustByReload)
 }
 
-// reloadCaveat is what the plan says of such a port. It is part of the plan's hash.
+// reloadCaveat returns the plan's warning for a port with ByReload. The text is part of the plan's hash.
 func reloadCaveat(members int) string {
 	if members == 1 {
 		return "asks for no certificate, and the node has no peer to dial: there is no trust to prove"
@@ -35,14 +35,14 @@ func (m Member) hasPort(match func(Port) bool) bool {
 	return slices.ContainsFunc(m.Stores, func(s Store) bool { return slices.ContainsFunc(s.Ports, match) })
 }
 
-// The functions below are for readers. They change neither what Apply decides nor the hash of a plan.
+// Only readers use the functions below. They affect neither Apply nor the hash of a plan.
 
 const notFinalized = "upgrade-not-finalized"
 
-// needsMarker returns the reason why a take-over cannot leave phase distribute before schemaTrustByReload is in force.
-func needsMarker(v View) []Reason {
+// markerBlockers returns the reason why a take-over cannot leave phase distribute before schemaTrustByReload is in force.
+func markerBlockers(v View) []Reason {
 	unproved := func(m Member) bool {
-		return m.counts() && m.hasPort(func(p Port) bool { return p.Marker && !p.Trusts })
+		return m.isGated() && m.hasPort(func(p Port) bool { return p.Marker && !p.Trusts })
 	}
 	i := slices.IndexFunc(v.Members, unproved)
 	if v.Kind != Takeover || v.Phase != phases.Distribute || i < 0 {
@@ -53,10 +53,10 @@ func needsMarker(v View) []Reason {
 		Remedy:  "upgrade all controllers, then run `csm system finalize-upgrade`"}}
 }
 
-// endlessTakeover explains a take-over that an earlier release started. Its waves ask for a marker even after the upgrade.
-func endlessTakeover(v View) []Reason {
+// endlessTakeoverReasons explains a take-over that an earlier release started. Its waves ask for a marker even after the upgrade.
+func endlessTakeoverReasons(v View) []Reason {
 	asksForMarker := v.Kind == Takeover && v.Phase == phases.Distribute && strings.HasPrefix(resource.Last(v.Rollout.Name), waveRenew)
-	if !asksForMarker && len(needsMarker(v)) == 0 {
+	if !asksForMarker && len(markerBlockers(v)) == 0 {
 		return nil
 	}
 	return []Reason{{Code: "marker-impossible", Obstacle: "marker-impossible",
@@ -64,22 +64,23 @@ func endlessTakeover(v View) []Reason {
 		Remedy:  "run `csm rotation rollback`, finish the upgrade with `csm system finalize-upgrade`, and start the take-over again"}}
 }
 
-// refuseEndlessTakeover refuses what needsMarker names. Apply cannot: controllers of earlier releases accept that start.
+// refuseEndlessTakeover refuses a take-over for which markerBlockers returns a reason. Apply cannot refuse it, because
+// controllers of earlier releases accept that command.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
 	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == notFinalized }); i >= 0 {
-		return refusal(p.Blockers[i : i+1])
+		return gateError(p.Blockers[i : i+1])
 	}
 	return err
 }
 
-// doubtfulTrust warns of the nodes that may refuse their peers after a take-over has halted halfway.
-func doubtfulTrust(v View) []Reason {
+// doubtfulTrustReasons warns of the nodes that may refuse their peers after a take-over has halted halfway.
+func doubtfulTrustReasons(v View) []Reason {
 	var replaced bool
 	var doubtful []string
 	for _, m := range v.Members {
 		replaced = replaced || slices.ContainsFunc(m.Stores, func(s Store) bool { return s.Leaf == phases.After })
-		if m.counts() && m.hasPort(func(p Port) bool { return p.ByReload }) {
+		if m.isGated() && m.hasPort(func(p Port) bool { return p.ByReload }) {
 			doubtful = append(doubtful, m.Node)
 		}
 	}
@@ -87,7 +88,7 @@ func doubtfulTrust(v View) []Reason {
 		return nil
 	}
 	return []Reason{{Code: "trust-by-reload",
-		Message: "no handshake has shown that " + shorts(doubtful) + " loaded the new CA; if a reload failed there, " +
+		Message: "no handshake has shown that " + shortNameList(doubtful) + " loaded the new CA; if a reload failed there, " +
 			"new connections to the nodes that already have a new certificate fail",
 		Remedy: "look for SSLFactory errors in Cassandra's log there; correct them now, or run `csm rotation rollback`"}}
 }

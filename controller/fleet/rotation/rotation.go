@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// Kind says what changes.
+// Kind says what a rotation changes.
 type Kind string
 
 // The kinds. Rekey keeps the root, so truststores do not change. Takeover replaces the leaves of another CA, whose
@@ -42,11 +42,11 @@ type View struct {
 	Doubts []string
 	// Members holds every member that two peers report, whether or not it is enrolled or up.
 	Members []Member
-	// Signer says why the next CA cannot sign. It is empty if it can.
+	// Signer says why the CA for new leaves cannot sign. It is empty if it can.
 	Signer string
-	// Clients would break if the old CA were retired.
+	// Clients holds the applications that would break if the outgoing CA were withdrawn.
 	Clients []Client
-	// Bundles would break. WorkingBundles counts all bundles of the cluster that work.
+	// Bundles holds the bundle versions that would break. WorkingBundles counts the cluster's bundles that work now.
 	Bundles        []Bundle
 	WorkingBundles int
 	// Seen holds the clients that are not known to trust the new CA.
@@ -56,7 +56,7 @@ type View struct {
 	Rollout Rollout
 	// Idle is true if no node has to move in this phase.
 	Idle bool
-	// In an Emergency, the gates in Relaxed are skipped, and Wide nodes get a leaf at once.
+	// If Emergency is true, the checks in Relaxed are skipped. Wide nodes then get a leaf at once, if relaxWidth is among them.
 	Emergency bool
 	Relaxed   []string
 	Wide      int
@@ -77,13 +77,13 @@ type Member struct {
 	Up      bool
 	State   string
 	Version string
-	// Datacenter and Rack are where it says it is.
+	// Datacenter and Rack are the location that the member reports.
 	Datacenter, Rack string
 	// Aside is the operator's reason for setting this incarnation aside, if any.
 	Aside  string
 	Stores []Store
-	// OldLinks counts internode connections from before the new leaves, or is -1 if unknown. Links says why, or what
-	// prevents closing them.
+	// OldLinks counts the internode connections that are older than the new leaves, or is -1 if unknown. Links says why the
+	// number is unknown, or what prevents closing the connections.
 	OldLinks int
 	Links    string
 	// Cycling is true while a request to close them is open.
@@ -94,12 +94,12 @@ type Member struct {
 	Waiting bool
 }
 
-// counts reports whether the member gates check this member. A member that was set aside is skipped while it is down.
-// One that never started has a gate of its own.
-func (m Member) counts() bool { return !m.Waiting && (m.Aside == "" || m.Up) }
+// isGated reports whether the member gates check this member. They skip a member that is set aside and down. They also
+// skip one that never started, which startedGate covers.
+func (m Member) isGated() bool { return !m.Waiting && (m.Aside == "" || m.Up) }
 
-// left reports whether the member was set aside and is down.
-func (m Member) left() bool { return m.Aside != "" && !m.Up }
+// isExcluded reports whether the member was set aside and is down.
+func (m Member) isExcluded() bool { return m.Aside != "" && !m.Up }
 
 // Store is one pair of keystore and truststore of a member.
 type Store struct {
@@ -123,9 +123,9 @@ type Store struct {
 	// Leaf says which CA signed the leaf that a neighbour saw. It is Unknown without a current proof.
 	Leaf  phases.Side
 	Ports []Port
-	// These fields describe a take-over. Kept is true if ours replaced another CA's leaf. Stays is true if the store
-	// keeps ours in a rollback, because it had no other or by the operator's choice. Gone says why the previous leaf
-	// cannot be restored. LacksBefore says why this store would not trust the previous leaves.
+	// These fields are set only in a take-over. Kept is true if our leaf replaced another CA's leaf. Stays is true if a
+	// rollback leaves our leaf in place, because the store had no other or because the operator chose so. Gone says why the
+	// previous leaf cannot be restored. LacksBefore says why this store would not trust the previous leaves.
 	Kept, Stays bool
 	Gone        string
 	LacksBefore string
@@ -136,14 +136,15 @@ type Port struct {
 	Name string
 	// Trusts is true if the port accepted a neighbour's certificate of the new CA with the current files.
 	Trusts bool
-	// Marker is true if the port asks for no certificate. It must then serve a leaf that is newer than the truststore.
+	// Marker is true if the port asks for no certificate, so that no handshake can prove its trust. It must then serve a
+	// marker: a leaf that is newer than the truststore, which shows that Cassandra has reloaded both files.
 	Marker bool
 	// ByReload is true if the port asks for no certificate and cannot get a marker, so Trusts rests on a verified
 	// reload.
 	ByReload bool
 	// Exempt says why the port cannot be proved. It is empty if it can.
 	Exempt string
-	// CQL: applications connect to it.
+	// CQL is true for a port that applications connect to.
 	CQL bool
 }
 

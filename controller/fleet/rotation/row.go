@@ -15,22 +15,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// row is a rotation as the state holds it.
+// row is a row of the table rotations.
 type row struct {
 	name, cluster, trust       string
 	kind                       Kind
 	phase                      phases.Phase
 	paused                     bool
-	before, after              string // authorities
+	before, after              string // full names of the old and the new authority
 	sumsBefore, sumsAfter      [][]byte
 	planHash                   []byte
 	rollout                    string
 	canary                     string // node that goes first in reissue
 	rounds                     int
 	generation                 uint64
-	bake                       time.Duration // rest between two waves
+	bake                       time.Duration // pause between two waves
 	emergency                  bool
-	relaxed                    []string // what an emergency gives up
+	relaxed                    []string // checks that an emergency skips
 	reason, actor              string
 	created, since, upd, ended time.Time
 	revision                   uint64
@@ -39,7 +39,7 @@ type row struct {
 const columns = `SELECT name, cluster, trust_domain, kind, phase, paused, authority_before, authority_after, sums_before, sums_after, plan_hash, rollout, canary, rounds, generation, bake_ms, emergency, relaxed,
 	reason, actor, created_ms, phase_ms, updated_ms, ended_ms, revision FROM rotations `
 
-func scan(s interface{ Scan(...any) error }) (r row, err error) {
+func scanRow(s interface{ Scan(...any) error }) (r row, err error) {
 	var before, after, relaxed string
 	var created, since, upd, ended, bake int64
 	if err := s.Scan(&r.name, &r.cluster, &r.trust, &r.kind, &r.phase, &r.paused, &r.before, &r.after, &before, &after,
@@ -82,25 +82,25 @@ func sumsText(sums [][]byte) string {
 	return string(b)
 }
 
-// get reads a rotation by its full name.
-func get(ctx context.Context, q state.Querier, name string) (row, error) {
-	r, err := scan(q.QueryRowContext(ctx, columns+`WHERE name = ?`, name))
+// getRow reads a rotation by its full name.
+func getRow(ctx context.Context, q state.Querier, name string) (row, error) {
+	r, err := scanRow(q.QueryRowContext(ctx, columns+`WHERE name = ?`, name))
 	if errors.Is(err, sql.ErrNoRows) {
 		return r, fault.New(fault.NotFound, "no-rotation", "there is no rotation %.300q", name).Do("see `csm rotation list`")
 	}
 	return r, err
 }
 
-// running returns a cluster's unfinished rotation. It returns false if there is none.
-func running(ctx context.Context, q state.Querier, cluster string) (r row, ok bool, err error) {
-	r, err = scan(q.QueryRowContext(ctx, columns+`WHERE cluster = ? AND ended_ms = 0`, cluster))
+// runningRotation returns a cluster's unfinished rotation. It returns false if there is none.
+func runningRotation(ctx context.Context, q state.Querier, cluster string) (r row, ok bool, err error) {
+	r, err = scanRow(q.QueryRowContext(ctx, columns+`WHERE cluster = ? AND ended_ms = 0`, cluster))
 	if errors.Is(err, sql.ErrNoRows) {
 		return r, false, nil
 	}
 	return r, err == nil, err
 }
 
-func insert(a *state.Apply, r row) error {
+func insertRow(a *state.Apply, r row) error {
 	now := a.Now.UnixMilli()
 	relaxed, err := json.Marshal(append([]string{}, r.relaxed...))
 	if err != nil {
@@ -116,8 +116,8 @@ func insert(a *state.Apply, r row) error {
 	return err
 }
 
-// enter moves a rotation to a phase whose waves have not begun.
-func enter(a *state.Apply, r row, to phases.Phase, message string) error {
+// enterPhase records that a rotation is in a new phase, whose waves have not begun.
+func enterPhase(a *state.Apply, r row, to phases.Phase, message string) error {
 	now, ended := a.Now.UnixMilli(), int64(0)
 	if to.Ended() {
 		ended = now
@@ -127,14 +127,14 @@ func enter(a *state.Apply, r row, to phases.Phase, message string) error {
 		return err
 	}
 	r.phase = to
-	return event(a, r, message)
+	return addEvent(a, r, message)
 }
 
 // maxEvents limits the timeline of one rotation.
 const maxEvents = 1000
 
-// event adds a line to the timeline.
-func event(a *state.Apply, r row, message string) error {
+// addEvent adds a line to the timeline.
+func addEvent(a *state.Apply, r row, message string) error {
 	if _, err := a.Exec(`INSERT INTO rotation_events (rotation, idx, part, time_ms, phase, message, actor)
 		SELECT ?1, ?2, (SELECT count(*) FROM rotation_events WHERE rotation = ?1 AND idx = ?2), ?3, ?4, ?5, ?6`,
 		r.name, a.Index, a.Now.UnixMilli(), string(r.phase), message, a.Envelope.GetActor()); err != nil {
@@ -161,15 +161,15 @@ func (r row) withdrawnAnchors(phase phases.Phase) [][]byte {
 	return nil
 }
 
-// idle reports whether the phase removes anchors but has none to remove.
-func (r row) idle() bool {
+// isIdle reports whether the phase removes anchors but has none to remove.
+func (r row) isIdle() bool {
 	return (r.phase == phases.Retire || r.phase == phases.Withdrawing) && len(r.withdrawnAnchors(r.phase)) == 0
 }
 
-func short(name string) string { return resource.Last(name) }
+func shortName(name string) string { return resource.Last(name) }
 
-// urgency describes the relaxed gates for the timeline. It is empty outside an emergency.
-func (r row) urgency() string {
+// emergencySuffix describes the relaxed gates for the timeline. It is empty outside an emergency.
+func (r row) emergencySuffix() string {
 	switch {
 	case !r.emergency:
 		return ""

@@ -12,26 +12,27 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// The exceptions that cover all clients that were only seen, and all that no agent can see.
+// exceptSeen is the exception for all unregistered clients that agents have reported. exceptUnseen is the exception for
+// the clients of nodes whose agents cannot report them.
 const (
 	exceptSeen   = "seen"
 	exceptUnseen = "unseen"
 )
 
-// seenSince is how recently a client must have been seen for a rotation to wait for it. `csm app clients` shows rarer
-// ones.
-const seenSince = 24 * time.Hour
+// seenWindow is how recently a client must have been seen for a rotation to wait for it. `csm app clients` also shows
+// older ones.
+const seenWindow = 24 * time.Hour
 
 // Seen is a TLS client that has not reconnected since its node began to serve a leaf of the new CA. An older connection
 // does not show what the client trusts.
 type Seen struct {
 	Client
-	// Nodes saw it, by full name.
+	// Nodes holds the full names of the nodes that saw the client.
 	Nodes []string
 }
 
-// awaited returns the seen clients without an exception: those of one node, or all if node is empty.
-func (v View) awaited(node string) (out []Seen) {
+// awaitedClients returns the seen clients without an exception: those of one node, or all if node is empty.
+func (v View) awaitedClients(node string) (out []Seen) {
 	for _, x := range v.Seen {
 		if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {
 			out = append(out, x)
@@ -40,9 +41,10 @@ func (v View) awaited(node string) (out []Seen) {
 	return out
 }
 
-// seen reads the seen clients. There are none in a rekey or a rollback, because clients already trust the root.
-func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, error) {
-	speak := speakers(members)
+// seenClients returns View.Seen. It is empty in a rekey or a rollback, where clients already trust the root, and once the
+// retire has begun.
+func (s *viewLoader) seenClients(members []Member, bundles []bundle.Bundle) ([]Seen, error) {
+	speak := cqlNodes(members)
 	if s.r.kind == Rekey || s.r.phase.Undo() || s.r.phase == phases.Retire || len(speak) == 0 {
 		return nil, nil
 	}
@@ -54,7 +56,7 @@ func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, er
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.seenOf(withoutBundles(all.Clients, bundles), named)
+	out, err := s.mergeSightings(withoutBundles(all.Clients, bundles), named)
 	if x := unseenClients(all.Looks, speak); x != nil {
 		x.Named = named[exceptUnseen]
 		out = append(out, *x)
@@ -62,8 +64,8 @@ func (s *viewLoader) seen(members []Member, bundles []bundle.Bundle) ([]Seen, er
 	return out, err
 }
 
-// speakers returns the nodes that serve applications over TLS.
-func speakers(members []Member) map[string]bool {
+// cqlNodes returns the nodes that serve applications over TLS.
+func cqlNodes(members []Member) map[string]bool {
 	speak := make(map[string]bool, len(members))
 	for _, m := range members {
 		if m.Node != "" && m.hasPort(func(p Port) bool { return p.CQL }) {
@@ -73,21 +75,21 @@ func speakers(members []Member) map[string]bool {
 	return speak
 }
 
-// seenOf merges the nodes' reports of each client across TLS versions, and drops clients that have reconnected.
-func (s *viewLoader) seenOf(clients []ring.Client, named map[string]bool) ([]Seen, error) {
+// mergeSightings merges the nodes' reports of each client across TLS versions, and drops clients that have reconnected.
+func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool) ([]Seen, error) {
 	since := s.now
 	if !s.r.created.IsZero() {
 		since = s.r.created
 	}
-	since = since.Add(-seenSince)
-	back, err := s.reconnected(clients)
+	since = since.Add(-seenWindow)
+	back, err := s.reconnectedClients(clients)
 	if err != nil {
 		return nil, err
 	}
 	var out []Seen
 	index := map[string]int{}
 	for _, c := range clients {
-		who := identify(c)
+		who := clientKey(c)
 		if c.TLS == "" || c.Last.Before(since) || back[who] {
 			continue
 		}
@@ -106,24 +108,24 @@ func (s *viewLoader) seenOf(clients []ring.Client, named map[string]bool) ([]See
 		}
 	}
 	for i := range out {
-		out[i].Detail = s.words(out[i])
+		out[i].Detail = s.describeSeen(out[i])
 	}
 	return out[:min(len(out), maxClients)], nil
 }
 
-func identify(c ring.Client) string { return c.Address + "\x00" + c.User + "\x00" + c.Driver }
+func clientKey(c ring.Client) string { return c.Address + "\x00" + c.User + "\x00" + c.Driver }
 
-// reconnected returns the clients that have connected to a node since it began to serve a leaf of the new CA.
-func (s *viewLoader) reconnected(clients []ring.Client) (map[string]bool, error) {
+// reconnectedClients returns the clients that have connected to a node since it began to serve a leaf of the new CA.
+func (s *viewLoader) reconnectedClients(clients []ring.Client) (map[string]bool, error) {
 	back := map[string]bool{}
 	for _, c := range clients {
 		for _, x := range c.Sights {
-			side, err := s.side(x.FreshLeaf)
+			side, err := s.sideOfLeaf(x.FreshLeaf)
 			if err != nil {
 				return nil, err
 			}
 			if side == phases.After {
-				back[identify(c)] = true
+				back[clientKey(c)] = true
 				break
 			}
 		}
@@ -131,7 +133,7 @@ func (s *viewLoader) reconnected(clients []ring.Client) (map[string]bool, error)
 	return back, nil
 }
 
-func (s *viewLoader) words(x Seen) string {
+func (s *viewLoader) describeSeen(x Seen) string {
 	part := strings.Split(x.Detail, "\x00")
 	who := part[0]
 	if part[1] != "" {
@@ -140,23 +142,23 @@ func (s *viewLoader) words(x Seen) string {
 	if part[2] != "" {
 		who += " (" + part[2] + ")"
 	}
-	to := shorts(x.Nodes)
+	to := shortNameList(x.Nodes)
 	if s.r.phase == phases.Distribute {
 		return who + " speaks TLS to " + to + ": whether it trusts the new CA shows when it connects to a node that serves a leaf of it"
 	}
 	return who + " speaks TLS to " + to + ", and was not seen to connect since a node serves a leaf of the new CA"
 }
 
-func shorts(nodes []string) string {
+func shortNameList(nodes []string) string {
 	names := make([]string, len(nodes))
 	for i, n := range nodes {
-		names[i] = short(n)
+		names[i] = shortName(n)
 	}
 	return strings.Join(firstOf(names, 3), ", ")
 }
 
-// unseenClients returns one entry for the clients of all nodes that cannot list their clients or date their connections, or
-// nil.
+// unseenClients returns one entry that stands for the clients of all nodes that cannot list their clients, or cannot
+// tell when they connected. It returns nil if there is no such node.
 func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 	x := Seen{Client: Client{Name: exceptUnseen}}
 	reason := ""
@@ -180,21 +182,21 @@ func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 	if len(x.Nodes) == 0 {
 		return nil
 	}
-	x.Detail = fmt.Sprintf("who speaks TLS to %s cannot be seen, or not since when: %s", shorts(x.Nodes), reason)
+	x.Detail = fmt.Sprintf("who speaks TLS to %s cannot be seen, or not since when: %s", shortNameList(x.Nodes), reason)
 	return &x
 }
 
 // canaryGate lets only one node get a new leaf until all its clients have reconnected to it.
 func canaryGate(v View, who string) (out []Reason) {
-	if v.Phase != phases.Reissue || v.relaxes(relaxCanary) || len(v.awaited("")) == 0 || who != "" && who == v.Canary {
+	if v.Phase != phases.Reissue || v.relaxes(relaxCanary) || len(v.awaitedClients("")) == 0 || who != "" && who == v.Canary {
 		return nil
 	}
 	if !v.canaryUp() {
 		return []Reason{{Message: "clients of the ring may not trust the new CA: one node gets a leaf of it first, and none is chosen or it is down",
 			Remedy: "wait, or start that node"}}
 	}
-	for _, x := range v.awaited(v.Canary) {
-		out = append(out, Reason{Node: short(v.Canary),
+	for _, x := range v.awaitedClients(v.Canary) {
+		out = append(out, Reason{Node: shortName(v.Canary),
 			Message: "is the first with a leaf of the new CA, and the others wait for a client of it: " + x.Detail,
 			Remedy: "let the client connect anew (its pool keeps old connections), and look at it if it cannot; or do not wait for it: `csm rotation resume --except " +
 				x.Name + " --reason ...`"})
@@ -203,7 +205,7 @@ func canaryGate(v View, who string) (out []Reason) {
 }
 
 func (v View) canaryUp() bool {
-	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up })
+	return slices.ContainsFunc(v.Members, func(m Member) bool { return m.Node == v.Canary && m.Node != "" && m.isGated() && m.Up })
 }
 
 // seenGate waits for seen clients before the retire makes the rotation irreversible.
@@ -211,7 +213,7 @@ func seenGate(v View, _ string) (out []Reason) {
 	if v.relaxes(relaxSeen) {
 		return nil
 	}
-	for _, x := range v.awaited("") {
+	for _, x := range v.awaitedClients("") {
 		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail,
 			Remedy: "let it connect anew, or name it: `csm rotation retire --except " + x.Name + " --reason ...`"})
 	}
@@ -222,16 +224,16 @@ func seenGate(v View, _ string) (out []Reason) {
 func (g Gates) waitsForCanary(v View) (out []Reason) {
 	if v.Phase != phases.Reissue ||
 		!slices.ContainsFunc(v.Members, func(m Member) bool {
-			return m.Node == v.Canary && m.Node != "" && m.counts() && m.Up && !lacks(v, m)
+			return m.Node == v.Canary && m.Node != "" && m.isGated() && m.Up && !memberNeedsMove(v, m)
 		}) {
 		return nil // no canary is chosen yet, or it must move again
 	}
 	return slices.DeleteFunc(g.Ask(StepLeaf, v, ""), func(r Reason) bool { return r.Code != "canary" })
 }
 
-// canary chooses the first node to get a leaf: the previous choice, or else the node with the most clients. It returns
+// chooseCanary chooses the first node to get a leaf: the previous choice, or else the node with the most clients. It returns
 // "" if there is no client to wait for.
-func canary(v View, lacking []string) string {
+func chooseCanary(v View, lacking []string) string {
 	if v.Phase != phases.Reissue || len(canaryGate(v, "")) == 0 {
 		return ""
 	}
@@ -241,7 +243,7 @@ func canary(v View, lacking []string) string {
 			return n
 		}
 		clients := 0
-		for _, x := range v.awaited(n) {
+		for _, x := range v.awaitedClients(n) {
 			if x.Name != exceptUnseen {
 				clients += 2
 			} else {

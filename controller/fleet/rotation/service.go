@@ -38,7 +38,7 @@ type Rotation struct {
 	Phase       phases.Phase `json:"phase" enum:"distribute,reissue,reissued,retire,done,undo-reissue,undo-distribute,rolled-back"`
 	// State is running, waiting (for a gate), paused, halted, done or rolled-back.
 	State string `json:"state" enum:"running,waiting,paused,halted,done,rolled-back"`
-	// Emergency: what Relaxed names is given up.
+	// Emergency is true for an emergency rotation. Relaxed lists the checks that it skips.
 	Emergency  bool      `json:"emergency,omitempty"`
 	Relaxed    []string  `json:"relaxed,omitempty" doc:"what this emergency gives up, as the plan named it"`
 	Before     string    `json:"authorityBefore"`
@@ -53,14 +53,14 @@ type Rotation struct {
 	// Reasons lists the closed gates. Next is what happens when they open.
 	Reasons []Reason `json:"reasons,omitempty"`
 	Next    string   `json:"next,omitempty"`
-	// WayBack is what would refuse a rollback now.
+	// WayBack lists the reasons to refuse a rollback now.
 	WayBack  []Reason        `json:"wayBack,omitempty" doc:"what is in the way of a rollback now"`
 	Members  []MemberState   `json:"members,omitempty"`
 	Asides   []Aside         `json:"setAside,omitempty"`
 	Timeline []TimelineEntry `json:"timeline,omitempty"`
 }
 
-// MemberState is how one member stands.
+// MemberState is the progress of one member.
 type MemberState struct {
 	Name string `json:"name"`
 	Node string `json:"node,omitempty"`
@@ -74,7 +74,7 @@ type MemberState struct {
 	Rack       string       `json:"rack,omitempty"`
 	Aside      string       `json:"setAside,omitempty"`
 	Stores     []StoreState `json:"stores,omitempty"`
-	// OldLinks and Links are about its connections to other nodes.
+	// OldLinks and Links are those of Member.
 	OldLinks int    `json:"oldLinks" doc:"connections to other nodes from before the swap; -1 if unknown"`
 	Links    string `json:"links,omitempty" doc:"why the number is unknown, or what is in the way of cycling them"`
 }
@@ -97,14 +97,14 @@ type TimelineEntry struct {
 	Actor   string       `json:"actor,omitempty"`
 }
 
-// Plan says what a rotation would do, and changes nothing.
+// Plan returns what a rotation would do. It changes nothing.
 func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
 		return RotationPlan{}, err
 	}
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RotationPlan, error) {
-		s := look(ctx, q, r.clock.Now(), row{cluster: w.Cluster})
-		p, _, err := s.plan(w, r.gates)
+		s := newViewLoader(ctx, q, r.clock.Now(), row{cluster: w.Cluster})
+		p, _, err := s.buildPlan(w, r.gates)
 		if err != nil {
 			return p, err
 		}
@@ -113,7 +113,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			if err != nil {
 				return p, err
 			}
-			p.Blockers = append(p.Blockers, needsMarker(v)...)
+			p.Blockers = append(p.Blockers, markerBlockers(v)...)
 		}
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
 		p.Holds = append(obstacles, p.Holds...)
@@ -128,14 +128,14 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
 		return Rotation{}, err
 	}
-	hash, err := hashFrom(planHash)
+	hash, err := parsePlanHash(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
 	if err := r.refuseEndlessTakeover(ctx, w); err != nil {
 		return Rotation{}, err
 	}
-	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, proposal(w.Cluster, actor, reason,
+	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, newProposal(w.Cluster, actor, reason,
 		&clusterv1.StartRotation{Cluster: w.Cluster, Authority: w.Authority, PlanHash: hash, BakeMs: bake.Milliseconds(),
 			Reason: reason, Exceptions: except,
 			Emergency: w.Emergency, Keep: w.Keep}))
@@ -145,7 +145,7 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	return r.Get(ctx, out.Name)
 }
 
-func hashFrom(text string) ([]byte, error) {
+func parsePlanHash(text string) ([]byte, error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != 32 {
 		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).
@@ -154,12 +154,12 @@ func hashFrom(text string) ([]byte, error) {
 	return b, nil
 }
 
-func proposal(name, actor, reason string, c proto.Message) state.Proposal {
+func newProposal(name, actor, reason string, c proto.Message) state.Proposal {
 	return state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason}
 }
 
 func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c proto.Message) error {
-	_, err := r.log.Propose(ctx, proposal(name, actor, reason, c))
+	_, err := r.log.Propose(ctx, newProposal(name, actor, reason, c))
 	return err
 }
 
@@ -184,18 +184,18 @@ func (r *Rotations) SetAside(ctx context.Context, name, member string, incarnati
 // PlanRetire returns what a retire would do, and the clients that would break.
 func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RetirePlan, error) {
-		x, err := get(ctx, q, name)
+		x, err := getRow(ctx, q, name)
 		if err != nil {
 			return RetirePlan{}, err
 		}
-		v, err := look(ctx, q, r.clock.Now(), x).view(r.waves)
+		v, err := newViewLoader(ctx, q, r.clock.Now(), x).fullView(r.waves)
 		return retirePlan(x, v, r.gates), err
 	})
 }
 
 // Retire withdraws the old CA's anchors. except names clients that may break.
 func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []string, reason, actor string) (Rotation, error) {
-	hash, err := hashFrom(planHash)
+	hash, err := parsePlanHash(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
@@ -209,7 +209,7 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 // Get returns a rotation with its reasons and timeline.
 func (r *Rotations) Get(ctx context.Context, name string) (Rotation, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (Rotation, error) {
-		x, err := get(ctx, q, name)
+		x, err := getRow(ctx, q, name)
 		if err != nil {
 			return Rotation{}, err
 		}
@@ -228,7 +228,7 @@ type RotationPart struct {
 // PartOf returns the running rotation of a node's ring and what it awaits from that node, or nil.
 func (r *Rotations) PartOf(ctx context.Context, cluster, node string) (*RotationPart, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (*RotationPart, error) {
-		rows, err := many(ctx, q, `WHERE cluster = ? AND ended_ms = 0`, cluster)
+		rows, err := queryRows(ctx, q, `WHERE cluster = ? AND ended_ms = 0`, cluster)
 		if err != nil || len(rows) == 0 {
 			return nil, err
 		}
@@ -238,7 +238,7 @@ func (r *Rotations) PartOf(ctx context.Context, cluster, node string) (*Rotation
 		}
 		out := &RotationPart{Rotation: x.Name, Phase: x.Phase, State: x.State}
 		for _, reason := range x.Reasons {
-			if reason.Node == "" || reason.Node == short(node) {
+			if reason.Node == "" || reason.Node == shortName(node) {
 				out.Reasons = append(out.Reasons, reason)
 			}
 		}
@@ -249,10 +249,10 @@ func (r *Rotations) PartOf(ctx context.Context, cluster, node string) (*Rotation
 // List reads the rotations of a trust domain, the newest first, without members and timelines.
 func (r *Rotations) List(ctx context.Context, trustDomain string) ([]Rotation, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]Rotation, error) {
-		rows, err := many(ctx, q, `WHERE trust_domain = ? ORDER BY created_ms DESC, name LIMIT 1000`, trustDomain)
+		rows, err := queryRows(ctx, q, `WHERE trust_domain = ? ORDER BY created_ms DESC, name LIMIT 1000`, trustDomain)
 		out := make([]Rotation, len(rows))
 		for i, x := range rows {
-			out[i] = plain(x)
+			out[i] = toRotation(x)
 		}
 		return out, err
 	})
@@ -261,7 +261,7 @@ func (r *Rotations) List(ctx context.Context, trustDomain string) ([]Rotation, e
 // Phases returns the phase number of each running rotation by trust domain, for csm_rotation_phase.
 func (r *Rotations) Phases(ctx context.Context) (map[string]int, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (map[string]int, error) {
-		rows, err := many(ctx, q, `WHERE ended_ms = 0 ORDER BY name`)
+		rows, err := queryRows(ctx, q, `WHERE ended_ms = 0 ORDER BY name`)
 		out := map[string]int{}
 		for _, x := range rows {
 			out[x.trust] = x.phase.Number()
@@ -274,12 +274,12 @@ func (r *Rotations) Phases(ctx context.Context) (map[string]int, error) {
 // now.
 func (r *Rotations) Emergency(ctx context.Context, cluster string) (bool, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (bool, error) {
-		rows, err := many(ctx, q, `WHERE cluster = ? AND ended_ms = 0 AND emergency = 1`, cluster)
+		rows, err := queryRows(ctx, q, `WHERE cluster = ? AND ended_ms = 0 AND emergency = 1`, cluster)
 		return len(rows) > 0, err
 	})
 }
 
-func many(ctx context.Context, q state.Querier, where string, args ...any) ([]row, error) {
+func queryRows(ctx context.Context, q state.Querier, where string, args ...any) ([]row, error) {
 	rows, err := q.QueryContext(ctx, columns+where, args...)
 	if err != nil {
 		return nil, err
@@ -287,7 +287,7 @@ func many(ctx context.Context, q state.Querier, where string, args ...any) ([]ro
 	defer rows.Close()
 	var out []row
 	for rows.Next() {
-		x, err := scan(rows)
+		x, err := scanRow(rows)
 		if err != nil {
 			return nil, err
 		}
@@ -296,11 +296,11 @@ func many(ctx context.Context, q state.Querier, where string, args ...any) ([]ro
 	return out, rows.Err()
 }
 
-func plain(x row) Rotation {
+func toRotation(x row) Rotation {
 	out := Rotation{Name: x.name, Cluster: x.cluster, TrustDomain: x.trust, Kind: x.kind, Phase: x.phase, State: "running",
 		Before: x.before, After: x.after, Reason: x.reason, Emergency: x.emergency, Relaxed: x.relaxed,
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
-	if x.rollout != nothing {
+	if x.rollout != noRollout {
 		out.Rollout = x.rollout
 	}
 	switch {
@@ -316,40 +316,40 @@ func plain(x row) Rotation {
 
 // withDetails adds the gates' current reasons, the members and the timeline.
 func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Rotation, error) {
-	out := plain(x)
+	out := toRotation(x)
 	var err error
 	if out.Asides, err = asidesOf(ctx, q, x.name); err != nil {
 		return out, err
 	}
-	if out.Timeline, err = timeline(ctx, q, x.name); err != nil || x.phase.Ended() {
+	if out.Timeline, err = readTimeline(ctx, q, x.name); err != nil || x.phase.Ended() {
 		return out, err
 	}
-	v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
+	v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 	if err != nil {
 		return out, err
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next, out.WayBack = d.Reasons, next(v, d), r.gates.rollbackReasons(v)
+	out.Reasons, out.Next, out.WayBack = d.Reasons, describeNext(v, d), r.gates.rollbackReasons(v)
 	switch d.Action {
 	case Halt:
-		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrust(v)...)
+		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrustReasons(v)...)
 	case Wait:
 		if !x.paused && v.Rollout.State != rolloutRunning {
 			out.State = "waiting"
 		}
 	}
 	for _, m := range v.Members {
-		out.Members = append(out.Members, m.shown())
+		out.Members = append(out.Members, m.toMemberState())
 	}
-	out.Reasons = append(endlessTakeover(v), out.Reasons...)
+	out.Reasons = append(endlessTakeoverReasons(v), out.Reasons...)
 	return out, explainWaves(ctx, q, r.clock.Now(), &out)
 }
 
-func (m Member) shown() MemberState {
+func (m Member) toMemberState() MemberState {
 	out := MemberState{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State,
 		Datacenter: m.Datacenter, Rack: m.Rack, Aside: m.Aside, OldLinks: m.OldLinks, Links: m.Links}
 	if m.Waiting {
-		out.HostID = "" // it stands under its name until it has one
+		out.HostID = "" // View uses the node's name in place of a host ID
 	}
 	for _, s := range m.Stores {
 		x := StoreState{Name: s.Name, Leaf: s.Leaf, Moving: s.Moving, Behind: s.Behind}
@@ -367,8 +367,8 @@ func (m Member) shown() MemberState {
 	return out
 }
 
-// next describes what happens once the gates are open.
-func next(v View, d Decision) string {
+// describeNext describes what happens once the gates are open.
+func describeNext(v View, d Decision) string {
 	switch {
 	case d.Action == Halt:
 		return "nothing, until a person resumes it or turns it round"
@@ -379,11 +379,11 @@ func next(v View, d Decision) string {
 	case v.Phase == phases.Reissued:
 		return "a person withdraws the CA before: csm rotation retire"
 	}
-	_, to := leaving(v)
+	_, to := phaseExit(v)
 	return "phase " + string(to)
 }
 
-func timeline(ctx context.Context, q state.Querier, name string) ([]TimelineEntry, error) {
+func readTimeline(ctx context.Context, q state.Querier, name string) ([]TimelineEntry, error) {
 	rows, err := q.QueryContext(ctx,
 		`SELECT time_ms, phase, message, actor FROM rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 	if err != nil {

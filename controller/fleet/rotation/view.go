@@ -29,22 +29,22 @@ type viewLoader struct {
 	q   state.Querier
 	now time.Time
 	r   row
-	// issuers remembers who signed which leaf.
+	// issuers maps the SHA-256 of a leaf to the name of its issuer.
 	issuers map[string]string
-	// standings holds the nodes that stores has read, and stored its result.
+	// loadStores caches the nodes in standings, and its result in stored.
 	standings []move.Standing
 	stored    map[string][]Store
 }
 
-func look(ctx context.Context, q state.Querier, now time.Time, r row) *viewLoader {
+func newViewLoader(ctx context.Context, q state.Querier, now time.Time, r row) *viewLoader {
 	return &viewLoader{ctx: ctx, q: q, now: now, r: r, issuers: map[string]string{}}
 }
 
-// view reads all of it.
-func (s *viewLoader) view(waves Waves) (View, error) {
+// fullView reads the complete View.
+func (s *viewLoader) fullView(waves Waves) (View, error) {
 	v, err := s.ringView(waves)
 	if err == nil {
-		v.Clients, err = s.clients()
+		v.Clients, err = s.breakingClients()
 	}
 	return v, err
 }
@@ -52,7 +52,7 @@ func (s *viewLoader) view(waves Waves) (View, error) {
 // phaseView reads what Decide needs. Application certificates matter only in phases that precede a withdrawal.
 func (s *viewLoader) phaseView(waves Waves) (View, error) {
 	if s.r.phase == phases.Reissued || s.r.phase == phases.Undoing {
-		return s.view(waves)
+		return s.fullView(waves)
 	}
 	return s.ringView(waves)
 }
@@ -60,7 +60,7 @@ func (s *viewLoader) phaseView(waves Waves) (View, error) {
 // ringView reads everything except View.Clients, which needs all valid certificates of both CAs. No gate of a claim
 // uses it.
 func (s *viewLoader) ringView(waves Waves) (View, error) {
-	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.idle(),
+	v := View{Phase: s.r.phase, Kind: s.r.kind, Paused: s.r.paused, Canary: s.r.canary, Idle: s.r.isIdle(),
 		Emergency: s.r.emergency, Relaxed: s.r.relaxed}
 	z, err := freeze.At(s.ctx, s.q, s.r.cluster, s.now)
 	if err != nil {
@@ -69,22 +69,22 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if z != nil {
 		v.Frozen = z.Words()
 	}
-	if v.Members, v.Doubts, err = s.members(); err != nil {
+	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err
 	}
-	if v.Wide = wide(s.standings); v.Wide > 1 {
+	if v.Wide = emergencyWidth(s.standings); v.Wide > 1 {
 		if v.Wide, err = ringWidth(s.ctx, s.q, s.standings); err != nil {
 			return v, err
 		}
 	}
-	if v.Signer, err = s.signer(); err != nil {
+	if v.Signer, err = s.signerProblem(); err != nil {
 		return v, err
 	}
 	bundles, err := bundle.OfCluster(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return v, err
 	}
-	if v.Seen, err = s.seen(v.Members, bundles); err != nil {
+	if v.Seen, err = s.seenClients(v.Members, bundles); err != nil {
 		return v, err
 	}
 	named, err := exceptionsOf(s.ctx, s.q, s.r.name)
@@ -94,24 +94,24 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
 	v.LinksAccepted = named[exceptLinks]
 	for i := range v.Members {
-		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepsOurs(*m)] {
+		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepLeafException(*m)] {
 			m.Stores = markKeepOurs(m.Stores)
 		}
 	}
-	v.Rollout, err = s.rollout(waves)
+	v.Rollout, err = s.loadRollout(waves)
 	return v, err
 }
 
-func (s *viewLoader) rollout(waves Waves) (Rollout, error) {
+func (s *viewLoader) loadRollout(waves Waves) (Rollout, error) {
 	if s.r.kind == Rekey && s.r.phase == phases.Distribute { // the first release started these waves but did not wait for them
 		if on, err := state.InForce(s.ctx, s.q, schemaCatchUp); err != nil || !on {
 			return Rollout{State: rolloutDone}, err
 		}
 	}
 	switch {
-	case s.r.idle():
-		return Rollout{State: rolloutDone}, nil // nothing to move
-	case s.r.rollout == nothing:
+	case s.r.isIdle():
+		return Rollout{State: rolloutDone}, nil
+	case s.r.rollout == noRollout:
 		return Rollout{State: rolloutDone}, nil
 	case s.r.rollout == "" || waves == nil:
 		return Rollout{}, nil
@@ -119,8 +119,8 @@ func (s *viewLoader) rollout(waves Waves) (Rollout, error) {
 	return waves.Stand(s.ctx, s.q, s.r.rollout, s.now)
 }
 
-// members returns the ring's members with their stores.
-func (s *viewLoader) members() ([]Member, []string, error) {
+// loadMembers returns the ring's members with their stores.
+func (s *viewLoader) loadMembers() ([]Member, []string, error) {
 	ring, err := ring.Of(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, nil, err
@@ -129,15 +129,15 @@ func (s *viewLoader) members() ([]Member, []string, error) {
 	for _, d := range ring.Doubts {
 		doubts = append(doubts, d.Message)
 	}
-	asides, err := s.r.asides(s.ctx, s.q)
+	asides, err := s.r.effectiveAsides(s.ctx, s.q)
 	if err != nil {
 		return nil, nil, err
 	}
-	stores, err := s.stores()
+	stores, err := s.loadStores()
 	if err != nil {
 		return nil, nil, err
 	}
-	links, err := s.links()
+	links, err := s.loadLinks()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -147,12 +147,12 @@ func (s *viewLoader) members() ([]Member, []string, error) {
 			State: m.State, Version: m.Version,
 			Datacenter: m.Datacenter, Rack: m.Rack, Stores: stores[m.Node]}
 		if m.Node != "" {
-			x.Name = short(m.Node)
+			x.Name = shortName(m.Node)
 		}
 		if n := move.StandingOf(s.standings, m.Node); n != nil {
-			x.Unprovable = unprovable(n.Internode)
+			x.Unprovable = whyUnprovable(n.Internode)
 		}
-		x.linked(links, s.now)
+		x.setOldLinks(links, s.now)
 		for _, a := range asides {
 			if a.HostID == m.HostID && a.Incarnation == m.Incarnation {
 				x.Aside = a.Reason
@@ -160,11 +160,11 @@ func (s *viewLoader) members() ([]Member, []string, error) {
 		}
 		out = append(out, x)
 	}
-	outside, err := s.outside(out, ring.Coordinators, asides, stores, links)
+	outside, err := s.membersOutsideGossip(out, ring.Coordinators, asides, stores, links)
 	return append(out, outside...), doubts, err
 }
 
-func (s *viewLoader) stores() (map[string][]Store, error) {
+func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	if s.stored != nil {
 		return s.stored, nil
 	}
@@ -177,10 +177,10 @@ func (s *viewLoader) stores() (map[string][]Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.signed(all); err != nil {
+	if err := s.loadIssuers(all); err != nil {
 		return nil, err
 	}
-	missed, err := s.r.missed(s.ctx, s.q)
+	missed, err := s.r.missedEarlier(s.ctx, s.q)
 	if err != nil {
 		return nil, err
 	}
@@ -200,17 +200,17 @@ func (s *viewLoader) stores() (map[string][]Store, error) {
 	for _, n := range standings {
 		for _, st := range n.Stores {
 			x := Store{Name: st.Store, Signer: st.Authority, Move: st.Move,
-				Behind: !s.r.idle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved ||
+				Behind: !s.r.isIdle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved ||
 					n.Claim != nil && n.Claim.Store == st.Store}
 			p := all[resource.Store(n.Node, st.Store)]
-			if x.Leaf, err = s.side(p.Leaf); err != nil {
+			if x.Leaf, err = s.sideOfLeaf(p.Leaf); err != nil {
 				return nil, err
 			}
-			if x.Owed, err = s.owed(missed, p); err != nil {
+			if x.Owed, err = s.owedMove(missed, p); err != nil {
 				return nil, err
 			}
-			x.Ports, x.Lacks = s.ports(p, byReload)
-			x.Files = s.written(p.Authority)
+			x.Ports, x.Lacks = s.portTrust(p, byReload)
+			x.Files = s.sideOfFiles(p.Authority)
 			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // a store that is behind gets its request from its wave
 				done, err := trust.Shrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
 				if err != nil {
@@ -219,9 +219,9 @@ func (s *viewLoader) stores() (map[string][]Store, error) {
 				x.Stale = !done
 			}
 			if s.r.kind == Takeover {
-				s.returns(&x, st, p)
+				s.setRestoreFields(&x, st, p)
 				proven[resource.Store(n.Node, st.Store)] = p
-				if k := p.Kept; k != nil && len(k.Anchor) > 0 && !contains(back, k.Anchor) {
+				if k := p.Kept; k != nil && len(k.Anchor) > 0 && !containsSum(back, k.Anchor) {
 					back = append(back, k.Anchor)
 				}
 			}
@@ -230,15 +230,15 @@ func (s *viewLoader) stores() (map[string][]Store, error) {
 	}
 	for node, list := range out {
 		for i := range list {
-			list[i].LacksBefore = untrusted(proven[resource.Store(node, list[i].Name)], back)
+			list[i].LacksBefore = missingPreviousAnchor(proven[resource.Store(node, list[i].Name)], back)
 		}
 	}
 	s.stored = out
 	return out, nil
 }
 
-// signed records the signer of each proved leaf.
-func (s *viewLoader) signed(all map[string]move.Proven) (err error) {
+// loadIssuers fills s.issuers with the issuer of each proved leaf.
+func (s *viewLoader) loadIssuers(all map[string]move.Proven) (err error) {
 	var leaves [][]byte
 	for _, p := range all {
 		if len(p.Leaf) > 0 {
@@ -249,8 +249,8 @@ func (s *viewLoader) signed(all map[string]move.Proven) (err error) {
 	return err
 }
 
-// written returns which CA signed the leaf in the files, proved or not.
-func (s *viewLoader) written(signer string) phases.Side {
+// sideOfFiles returns whether signer, the authority of the leaf in a store's files, is the old or the new CA.
+func (s *viewLoader) sideOfFiles(signer string) phases.Side {
 	switch {
 	case s.r.before == s.r.after && s.r.kind != Takeover:
 		return phases.Unknown
@@ -262,9 +262,9 @@ func (s *viewLoader) written(signer string) phases.Side {
 	return phases.Unknown
 }
 
-// ports returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
+// portTrust returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
 // lacks the new anchors.
-func (s *viewLoader) ports(p move.Proven, byReload bool) (out []Port, lacks bool) {
+func (s *viewLoader) portTrust(p move.Proven, byReload bool) (out []Port, lacks bool) {
 	for _, g := range p.Untrusting(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
@@ -275,9 +275,9 @@ func (s *viewLoader) ports(p move.Proven, byReload bool) (out []Port, lacks bool
 		case x.Asks:
 		case x.Kind == agentv1.PortKind_PORT_KIND_CQL:
 			q.Exempt = "asks clients for no certificate (require_client_auth: false): it trusts no CA, so there is nothing to prove"
-		case byReload && (!x.Marker || lacks): // Served holds only for the truststore with which a move was reloaded and proved
+		case byReload && (!x.Marker || lacks): // Served is true only if a move with this truststore was reloaded and proved
 			q.ByReload, q.Trusts = true, x.Served && !lacks
-		default: // it trusts as a client of its peers
+		default: // the node needs the trust when it connects to its peers
 			q.Marker, q.Trusts = true, x.Served && x.Marker && !lacks
 		}
 		out = append(out, q)
@@ -293,8 +293,8 @@ func portName(p move.PortProven) string {
 	return fmt.Sprintf("%s %s:%d", kind, p.Address, p.Port)
 }
 
-// side finds the CA of a leaf that was proved.
-func (s *viewLoader) side(leaf []byte) (phases.Side, error) {
+// sideOfLeaf returns whether the old or the new CA signed a proved leaf.
+func (s *viewLoader) sideOfLeaf(leaf []byte) (phases.Side, error) {
 	if len(leaf) == 0 {
 		return phases.Unknown, nil
 	}
@@ -311,7 +311,7 @@ func (s *viewLoader) side(leaf []byte) (phases.Side, error) {
 	case issuer == "" && s.r.kind == Takeover:
 		return phases.Before, nil
 	case issuer != "" && s.r.before == s.r.after && signer == s.r.after:
-		return s.rekeyed(issuer)
+		return s.sideOfIssuer(issuer)
 	case signer == s.r.after:
 		return phases.After, nil
 	case signer == s.r.before:
@@ -320,8 +320,8 @@ func (s *viewLoader) side(leaf []byte) (phases.Side, error) {
 	return phases.Neither, nil
 }
 
-// rekeyed tells leaves of an authority's newest issuers from those of its older ones.
-func (s *viewLoader) rekeyed(issuer string) (phases.Side, error) {
+// sideOfIssuer is sideOfLeaf for a rotation within one authority. Only the issuer that now signs for its region counts as new.
+func (s *viewLoader) sideOfIssuer(issuer string) (phases.Side, error) {
 	if s.r.kind == Takeover {
 		return phases.After, nil
 	}
@@ -340,8 +340,8 @@ func (s *viewLoader) rekeyed(issuer string) (phases.Side, error) {
 	return phases.Before, nil
 }
 
-// signer explains why the next CA cannot sign. It is empty if it can.
-func (s *viewLoader) signer() (string, error) {
+// signerProblem explains why the CA for new leaves cannot sign. It returns "" if it can.
+func (s *viewLoader) signerProblem() (string, error) {
 	name := s.r.after
 	if s.r.phase.Undo() {
 		name = s.r.before
@@ -352,23 +352,23 @@ func (s *viewLoader) signer() (string, error) {
 	}
 	switch {
 	case ca.State != authority.Active:
-		return fmt.Sprintf("%s is %s", short(name), ca.State), nil
+		return fmt.Sprintf("%s is %s", shortName(name), ca.State), nil
 	case ca.Signing("", s.now) == nil:
-		return fmt.Sprintf("%s has no active issuer that is valid for another day", short(name)), nil
+		return fmt.Sprintf("%s has no active issuer that is valid for another day", shortName(name)), nil
 	case len(ca.Roots(s.now)) == 0:
-		return fmt.Sprintf("the root of %s has expired", short(name)), nil
+		return fmt.Sprintf("the root of %s has expired", shortName(name)), nil
 	}
 	return "", nil
 }
 
-// maxClients limits the number of named clients. exceptMore covers the rest.
+// maxClients limits the number of clients that a view lists. The exception exceptMore covers the rest.
 var maxClients = 1000
 
 const exceptMore = "more"
 
-// clients returns the subjects with a valid certificate from the outgoing CA and none from the other one. In a
+// breakingClients returns the subjects with a valid certificate from the outgoing CA and none from the other one. In a
 // rollback, the new CA is the outgoing one.
-func (s *viewLoader) clients() ([]Client, error) {
+func (s *viewLoader) breakingClients() ([]Client, error) {
 	withdrawnAnchors, stays, which, other := s.r.before, s.r.after, "the CA before", "the new one"
 	if s.r.phase.Undo() {
 		withdrawnAnchors, stays, which, other = stays, withdrawnAnchors, "the new CA", "the CA before"
@@ -423,8 +423,8 @@ func (s *viewLoader) validCertificates(name string, each func(lookup.Living)) (m
 	return more, nil
 }
 
-// sums are the SHA-256 of certificates.
-func sums(ders [][]byte) (out [][]byte) {
+// fingerprints returns the SHA-256 of each certificate.
+func fingerprints(ders [][]byte) (out [][]byte) {
 	for _, d := range ders {
 		s := sha256.Sum256(d)
 		out = append(out, s[:])
@@ -432,7 +432,7 @@ func sums(ders [][]byte) (out [][]byte) {
 	return out
 }
 
-func contains(all [][]byte, one []byte) bool {
+func containsSum(all [][]byte, one []byte) bool {
 	for _, x := range all {
 		if bytes.Equal(x, one) {
 			return true

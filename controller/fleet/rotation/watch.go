@@ -18,16 +18,16 @@ import (
 // Watch advances each rotation that has something to do. The leader calls it regularly, and Apply repeats the decision.
 func (r *Rotations) Watch(ctx context.Context) error {
 	var rows []row
-	commands, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (_ []due, err error) {
-		if rows, err = many(ctx, q, `WHERE ended_ms = 0 ORDER BY name`); err != nil {
+	commands, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (_ []dueCommand, err error) {
+		if rows, err = queryRows(ctx, q, `WHERE ended_ms = 0 ORDER BY name`); err != nil {
 			return nil, err
 		}
 		return r.lateMemberCommands(ctx, q)
 	})
 	for _, x := range rows {
 		if err == nil {
-			var more []due
-			more, err = r.due(ctx, x.name, len(rows) <= rollout.MaxCached)
+			var more []dueCommand
+			more, err = r.dueCommands(ctx, x.name, len(rows) <= rollout.MaxCached)
 			commands = append(commands, more...)
 		}
 	}
@@ -40,7 +40,7 @@ func (r *Rotations) Watch(ctx context.Context) error {
 }
 
 // lateMemberCommands returns the commands for members that were set aside and have returned after their rotation ended.
-func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (out []due, err error) {
+func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (out []dueCommand, err error) {
 	ended, err := endedWithAsides(ctx, q)
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (ou
 		case !here:
 			continue
 		}
-		v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
+		v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 		if err != nil {
 			return nil, err
 		}
@@ -61,20 +61,20 @@ func (r *Rotations) lateMemberCommands(ctx context.Context, q state.Querier) (ou
 			return nil, err
 		}
 		if len(pendingRequests)+len(x.caughtUp(v)) > 0 {
-			out = append(out, due{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
+			out = append(out, dueCommand{x.name, &clusterv1.AdvanceRotation{Name: x.name}})
 		}
 	}
 	return out, nil
 }
 
-// due is a command to propose now, about the resource of.
-type due struct {
+// A dueCommand is a command to propose now. of names its resource.
+type dueCommand struct {
 	of      string
 	command proto.Message
 }
 
-// due returns the commands for a running rotation.
-func (r *Rotations) due(ctx context.Context, name string, cached bool) (out []due, err error) {
+// dueCommands returns the commands for a running rotation.
+func (r *Rotations) dueCommands(ctx context.Context, name string, cached bool) (out []dueCommand, err error) {
 	known := false
 	if cached {
 		err = state.ViewCached(ctx, r.read, func(ctx context.Context, q state.Querier) (err error) {
@@ -85,31 +85,32 @@ func (r *Rotations) due(ctx context.Context, name string, cached bool) (out []du
 	if err != nil || known {
 		return out, err
 	}
-	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]due, error) { return r.dueOfAll(ctx, q, name) })
+	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]dueCommand, error) { return r.dueOfAll(ctx, q, name) })
 }
 
-func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) ([]due, error) {
-	x, err := get(ctx, q, name)
+func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) ([]dueCommand, error) {
+	x, err := getRow(ctx, q, name)
 	if err != nil || x.phase.Ended() {
 		return nil, err
 	}
-	v, err := look(ctx, q, r.clock.Now(), x).phaseView(r.waves)
+	v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)
 	if err != nil {
 		return nil, err
 	}
-	return r.commands(ctx, q, x, v)
+	return r.commandsFor(ctx, q, x, v)
 }
 
-// dueDuringWaves is like dueOfAll, from a few nodes. That is enough while waves run, because the phase cannot end then.
-func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name string) (out []due, known bool, err error) {
-	x, err := get(ctx, q, name)
+// dueDuringWaves is like dueOfAll, but reads only a subset of the nodes. That is enough while waves run, because the
+// phase cannot end then. known is false if the caller must use dueOfAll.
+func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name string) (out []dueCommand, known bool, err error) {
+	x, err := getRow(ctx, q, name)
 	if err != nil || x.phase.Ended() || x.phase == phases.Reissued {
 		return nil, false, err
 	}
 	if runs, err := rollout.Runs(ctx, q, x.rollout); err != nil || !runs {
 		return nil, false, err
 	}
-	s, _, err := r.gates.brief(ctx, q, r.clock.Now(), x)
+	s, _, err := r.gates.subsetLoader(ctx, q, r.clock.Now(), x)
 	if err != nil || s == nil {
 		return nil, false, err
 	}
@@ -118,25 +119,25 @@ func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name st
 		return nil, false, err
 	}
 	v.Rollout.State = rolloutRunning
-	if out, err = r.commands(ctx, q, x, v); err == nil && derived.Verifies(q) {
+	if out, err = r.commandsFor(ctx, q, x, v); err == nil && derived.Verifies(q) {
 		all, err := r.dueOfAll(ctx, q, name)
-		if err != nil || !slices.EqualFunc(out, all, func(a, b due) bool { return proto.Equal(a.command, b.command) }) {
+		if err != nil || !slices.EqualFunc(out, all, func(a, b dueCommand) bool { return proto.Equal(a.command, b.command) }) {
 			panic(fmt.Sprintf("rotation: a few nodes need %v, all need %v (%v)", out, all, err))
 		}
 	}
 	return out, true, err
 }
 
-// commands returns what the leader proposes for a view: at most one command.
-func (r *Rotations) commands(ctx context.Context, q state.Querier, x row, v View) ([]due, error) {
+// commandsFor returns what the leader proposes for a view: at most one command.
+func (r *Rotations) commandsFor(ctx context.Context, q state.Querier, x row, v View) ([]dueCommand, error) {
 	d := r.gates.Decide(v)
 	pendingRequests, err := x.pendingRequests(ctx, q, r.waves, v)
 	if err != nil {
 		return nil, err
 	}
-	if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.back) ||
+	if d.Action == Begin || d.Action == Enter || d.Action == Cycle || slices.ContainsFunc(v.Members, Member.hasReturned) ||
 		len(pendingRequests) > 0 {
-		return []due{{x.name, &clusterv1.AdvanceRotation{Name: x.name}}}, nil
+		return []dueCommand{{x.name, &clusterv1.AdvanceRotation{Name: x.name}}}, nil
 	}
 	if !slices.ContainsFunc(d.Reasons, Reason.OfRing) {
 		return nil, nil
@@ -144,5 +145,5 @@ func (r *Rotations) commands(ctx context.Context, q state.Querier, x row, v View
 	if again, err := ring.MayLookAgain(ctx, q, x.cluster, r.clock.Now()); err != nil || !again {
 		return nil, err
 	}
-	return []due{{x.cluster, &clusterv1.AskHealth{Cluster: x.cluster}}}, nil
+	return []dueCommand{{x.cluster, &clusterv1.AskHealth{Cluster: x.cluster}}}, nil
 }

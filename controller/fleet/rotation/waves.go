@@ -22,12 +22,12 @@ func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
 		s.Width = w.Width
 	}
 	for _, n := range w.Members {
-		s.Nodes = append(s.Nodes, short(n))
+		s.Nodes = append(s.Nodes, shortName(n))
 	}
 	return rollout.Begin(a, s)
 }
 
-// Set pauses, resumes or aborts it.
+// Set pauses, resumes or aborts a rollout. It does nothing if the rollout has ended or is aborting.
 func (Rollouts) Set(a *state.Apply, name, verb, reason string) error {
 	r, err := rollout.Get(a.Context(), a.Querier(), name, a.Now)
 	if err != nil || !r.Live() || r.State == rollout.Aborting || verb == "pause" && r.State != rollout.Running {
@@ -36,7 +36,7 @@ func (Rollouts) Set(a *state.Apply, name, verb, reason string) error {
 	return rollout.SetState(a, name, verb, reason)
 }
 
-// Excuse names the members that are set aside.
+// Excuse tells a rollout which members are set aside.
 func (Rollouts) Excuse(a *state.Apply, name string, members []string) error {
 	return rollout.Excuse(a, name, members)
 }
@@ -46,7 +46,7 @@ func (Rollouts) Holds(ctx context.Context, q state.Querier, cluster, node, store
 	return rollout.Holds(ctx, q, cluster, node, store)
 }
 
-// Stand says where it stands.
+// Stand returns the state of a rollout, with its note and up to three reasons why it waits.
 func (Rollouts) Stand(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
 	r, err := rollout.Get(ctx, q, name, now)
 	if err != nil {

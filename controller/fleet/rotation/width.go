@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// From schema rackWide on, several nodes of a rack may move at once if they share no replicas. It changes no table.
+// From schemaRackWide on, several nodes of a rack may move at once if they share no replicas. It changes no table.
 const schemaRackWide = 571
 
 // wideLeaf is how many nodes of one rack may move at once. That needs fewestRacks racks in each data centre, so that
@@ -24,10 +24,10 @@ const (
 // From schemaWideRings on, the width grows with a ring of more than 512 nodes. It changes no table.
 const schemaWideRings = 1351
 
-// nodesPerMove keeps the share of a large ring that moves at once at 1 in 32, as in a ring of 512 nodes.
+// nodesPerMove sets the width in a large ring: one node in 32 moves at once, as in a ring of 512 nodes.
 var nodesPerMove = 32
 
-// ringWidth returns how many nodes move at once where several may.
+// ringWidth returns how many nodes move at once, provided that the replica placement allows more than one.
 func ringWidth(ctx context.Context, q state.Querier, nodes []move.Standing) (int, error) {
 	width := min(len(nodes)/nodesPerMove, wideTrust)
 	if width <= wideLeaf {
@@ -39,9 +39,9 @@ func ringWidth(ctx context.Context, q state.Querier, nodes []move.Standing) (int
 	return width, nil
 }
 
-// racks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is
+// countRacks returns the smallest number of racks in any data centre. odd names a node whose rack is unknown, if there is
 // one.
-func racks(nodes []move.Standing) (fewest int, datacenter, odd string) {
+func countRacks(nodes []move.Standing) (fewest int, datacenter, odd string) {
 	all := map[string]map[string]bool{}
 	for _, n := range nodes {
 		if n.Incarnation == 0 {
@@ -66,10 +66,10 @@ func racks(nodes []move.Standing) (fewest int, datacenter, odd string) {
 // maxParallelNodes returns how many nodes of a rack may get a leaf or lose an anchor at once, so that at most one
 // replica of any range moves. If the answer is one, why explains it.
 func maxParallelNodes(nodes []move.Standing, p ring.Placement) (width int, why string) {
-	fewest, datacenter, odd := racks(nodes)
+	fewest, datacenter, odd := countRacks(nodes)
 	switch need := max(fewestRacks, p.Replicas); {
 	case odd != "":
-		return 1, "the rack of " + short(odd) + " is not known"
+		return 1, "the rack of " + shortName(odd) + " is not known"
 	case p.Replicas == 0:
 		return 1, "no agent has read over CQL how replicas are placed"
 	case len(p.Scattered) > 0:
@@ -80,22 +80,22 @@ func maxParallelNodes(nodes []move.Standing, p ring.Placement) (width int, why s
 	return wideLeaf, ""
 }
 
-// RackWidth is maxParallelNodes for restarts, which take a replica away like a failed move.
+// RackWidth returns how many nodes of a rack may restart at once. Like a failed move, a restart makes a replica unavailable.
 func RackWidth(nodes []move.Standing, p ring.Placement) (width int, why string) {
 	return maxParallelNodes(nodes, p)
 }
 
-// pace tells people how fast leaves go.
-func pace(nodes []move.Standing, p ring.Placement, width int) string {
+// paceNote returns the plan's note on how many nodes get a leaf at once.
+func paceNote(nodes []move.Standing, p ring.Placement, width int) string {
 	if most, why := maxParallelNodes(nodes, p); most == 1 {
 		return "new certificates go to one node after the other: " + why
 	}
 	return fmt.Sprintf("new certificates go to at most %d nodes of one rack at once, never to more than have been proved: no two of them hold the same data", width)
 }
 
-// widen moves a rack's nodes together if that affects at most one replica of each range, starting with one node. A
-// rollback stays at one node, because other replicas may be down.
-func (w *Wave) widen(a *state.Apply, nodes []move.Standing) error {
+// setWidth sets the width of the waves. Nodes of a rack move together if that affects at most one replica of each range,
+// and the waves start with one node. A rollback stays at one node, because other replicas may be down.
+func (w *Wave) setWidth(a *state.Apply, nodes []move.Standing) error {
 	if w.Width > 0 || w.Undo || !a.InForce(schemaRackWide) {
 		return nil
 	}

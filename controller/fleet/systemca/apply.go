@@ -23,17 +23,17 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if c.Reason == "" {
 		return nil, fault.NoReason()
 	}
-	p, err := plan(a.Context(), a.Querier(), a.Now)
+	p, err := buildPlan(a.Context(), a.Querier(), a.Now)
 	if err != nil {
 		return nil, err
 	}
 	if len(p.Blockers) > 0 {
-		return nil, refusal(p.Blockers)
+		return nil, gateError(p.Blockers)
 	}
 	if p.Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, stale("controllers or administrators are others now")
+		return nil, errStalePlan("controllers or administrators are others now")
 	}
-	if err := crossed(a, p.issuer, c); err != nil {
+	if err := checkNewRoot(a, p.issuer, c); err != nil {
 		return nil, err
 	}
 	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, a.Index), phase: phases.Distribute,
@@ -45,16 +45,16 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if _, err := a.Exec(`DELETE FROM identity_sightings`); err != nil { // earlier sightings do not count
 		return nil, err
 	}
-	if err := insert(a, r); err != nil {
+	if err := insertRow(a, r); err != nil {
 		return nil, err
 	}
-	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, event(a, r,
-		fmt.Sprintf("started (%s to %s): %s", short(r.before), short(r.after), c.Reason))
+	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, addEvent(a, r,
+		fmt.Sprintf("started (%s to %s): %s", shortName(r.before), shortName(r.after), c.Reason))
 }
 
-// crossed checks that the new root differs from the old one in name and key, and that both cross-certificates are
+// checkNewRoot checks that the new root differs from the old one in name and key, and that both cross-certificates are
 // valid.
-func crossed(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemRotation) error {
+func checkNewRoot(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemRotation) error {
 	next, err := certificate.Parse(c.GetRoot().GetCertificate())
 	if err != nil {
 		return err
@@ -70,11 +70,11 @@ func crossed(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemR
 
 // applyAdvance carries out the result of Decide. It is safe to propose at any time: it only does what is due.
 func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceSystemRotation) (*clusterv1.SystemRotationReply, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	if err != nil {
 		return nil, err
 	}
-	v, err := look(a.Context(), a.Querier(), a.Now, r)
+	v, err := loadView(a.Context(), a.Querier(), a.Now, r)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceSystemRotation
 	case Turn:
 		err = giveTurn(a, r, d.Turn)
 	case Enter:
-		err = m.enter(a, r, d.Next)
+		err = m.prepareAndEnter(a, r, d.Next)
 	}
 	return &clusterv1.SystemRotationReply{Name: r.name, Action: string(d.Action)}, err
 }
@@ -93,33 +93,33 @@ func giveTurn(a *state.Apply, r row, who string) error {
 		return err
 	}
 	if who == Agents {
-		return event(a, r, "every controller is proved: the agents renew")
+		return addEvent(a, r, "every controller is proved: the agents renew")
 	}
-	return event(a, r, short(who)+" takes its new identity")
+	return addEvent(a, r, shortName(who)+" takes its new identity")
 }
 
-// enter switches the roots as the new phase requires, then records the phase. The caller has checked all gates.
-func (m machine) enter(a *state.Apply, r row, to phases.Phase) (err error) {
+// prepareAndEnter switches the roots as the new phase requires, then records the phase. The caller has checked all gates.
+func (m machine) prepareAndEnter(a *state.Apply, r row, to phases.Phase) (err error) {
 	switch to {
 	case phases.Reissue:
-		err = r.set(a, r.after, r.before, authority.Trusted)
+		err = r.switchRoots(a, r.after, r.before, authority.Trusted)
 	case phases.Withdrawing:
-		err = r.set(a, r.before, r.after, authority.Retired)
+		err = r.switchRoots(a, r.before, r.after, authority.Retired)
 	}
 	if err != nil {
 		return err
 	}
-	return enter(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
+	return enterPhase(a, r, to, fmt.Sprintf("every gate of %s holds: %s begins", r.phase, to))
 }
 
 // applyControl pauses, resumes or rolls back a rotation.
 func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlSystemRotation) (*clusterv1.Empty, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.phase.Ended():
-		return nil, ended(r)
+		return nil, errEnded(r)
 	}
 	if len(c.Exceptions) > 0 && c.Verb != "resume" {
 		return nil, fault.New(fault.Invalid, "bad-exceptions", "somebody is named with resume or retire").
@@ -127,27 +127,27 @@ func (m machine) applyControl(a *state.Apply, c *clusterv1.ControlSystemRotation
 	}
 	switch c.Verb {
 	case "pause":
-		return &clusterv1.Empty{}, pause(a, r, 1, "paused: "+c.Reason)
+		return &clusterv1.Empty{}, setPaused(a, r, 1, "paused: "+c.Reason)
 	case "resume":
-		v, err := look(a.Context(), a.Querier(), a.Now, r)
+		v, err := loadView(a.Context(), a.Querier(), a.Now, r)
 		if err == nil {
-			err = except(a, r, v, c.Exceptions, c.Reason)
+			err = recordExceptions(a, r, v, c.Exceptions, c.Reason)
 		}
 		if err != nil {
 			return nil, err
 		}
-		return &clusterv1.Empty{}, pause(a, r, 0, "resumed")
+		return &clusterv1.Empty{}, setPaused(a, r, 0, "resumed")
 	case "rollback":
 		return &clusterv1.Empty{}, rollback(a, r, c.Reason)
 	}
 	return nil, fault.New(fault.Invalid, "bad-verb", "%.16q is nothing that a rotation can do", c.Verb).Do("use pause, resume or rollback")
 }
 
-func pause(a *state.Apply, r row, on int, message string) error {
+func setPaused(a *state.Apply, r row, on int, message string) error {
 	if _, err := a.Exec(`UPDATE system_rotations SET paused = ?, revision = ? WHERE name = ?`, on, int64(a.Index), r.name); err != nil {
 		return err
 	}
-	return event(a, r, message)
+	return addEvent(a, r, message)
 }
 
 // rollback makes the old root sign again; the new root is withdrawn later. It is refused after the retire, because some
@@ -162,23 +162,23 @@ func rollback(a *state.Apply, r row, reason string) error {
 	case reason == "":
 		return fault.NoReason()
 	}
-	if err := r.set(a, r.before, r.after, authority.Trusted); err != nil {
+	if err := r.switchRoots(a, r.before, r.after, authority.Trusted); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`UPDATE system_rotations SET paused = 0 WHERE name = ?`, r.name); err != nil {
 		return err
 	}
-	return enter(a, r, phases.Undoing, "turned round: "+reason)
+	return enterPhase(a, r, phases.Undoing, "turned round: "+reason)
 }
 
 // applyRetire withdraws the old root. An operator requests it, with the hash of the reviewed retire plan.
 func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) (*clusterv1.Empty, error) {
-	r, err := get(a.Context(), a.Querier(), c.Name)
+	r, err := getRow(a.Context(), a.Querier(), c.Name)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.phase.Ended():
-		return nil, ended(r)
+		return nil, errEnded(r)
 	case r.phase != phases.Reissued:
 		return nil, fault.New(fault.Refused, "rotation-phase",
 			"the rotation is in phase %s: the root before goes only when every identity is proved without it", r.phase).
@@ -186,31 +186,31 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 	case c.Reason == "":
 		return nil, fault.NoReason()
 	}
-	v, err := look(a.Context(), a.Querier(), a.Now, r)
+	v, err := loadView(a.Context(), a.Querier(), a.Now, r)
 	if err != nil {
 		return nil, err
 	}
 	if retirePlan(r, v, m.gates).Hash != hex.EncodeToString(c.PlanHash) {
-		return nil, stale("identities are others now")
+		return nil, errStalePlan("identities are others now")
 	}
-	if err := except(a, r, v, c.Exceptions, c.Reason); err != nil {
+	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return nil, err
 	}
-	if v, err = look(a.Context(), a.Querier(), a.Now, r); err != nil {
+	if v, err = loadView(a.Context(), a.Querier(), a.Now, r); err != nil {
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {
-		return nil, refusal(reasons)
+		return nil, gateError(reasons)
 	}
-	if err := r.set(a, r.after, r.before, authority.Retired); err != nil {
+	if err := r.switchRoots(a, r.after, r.before, authority.Retired); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, enter(a, r, phases.Retire, "retired by hand: "+c.Reason)
+	return &clusterv1.Empty{}, enterPhase(a, r, phases.Retire, "retired by hand: "+c.Reason)
 }
 
-// except records the identities that the rotation no longer waits for, named as in the gates' reasons. A controller
+// recordExceptions records the identities that the rotation no longer waits for, named as in the gates' reasons. A controller
 // cannot be excepted; it must be removed.
-func except(a *state.Apply, r row, v View, names []string, reason string) error {
+func recordExceptions(a *state.Apply, r row, v View, names []string, reason string) error {
 	if len(names) > 0 && reason == "" {
 		return fault.NoReason()
 	}
@@ -221,26 +221,26 @@ func except(a *state.Apply, r row, v View, names []string, reason string) error 
 			return fault.New(fault.NotFound, "no-identity", "there is no agent and no administrator %.200q", n).
 				Do("take the names from `csm rotation explain --system`")
 		case v.Identities[i].Kind == Controller:
-			return fault.New(fault.Refused, "controller-named", "%s is a controller: the quorum is never cut", short(n)).
-				Do("start it; one that is gone for good: `csm system remove %s`", short(n))
+			return fault.New(fault.Refused, "controller-named", "%s is a controller: the quorum is never cut", shortName(n)).
+				Do("start it; one that is gone for good: `csm system remove %s`", shortName(n))
 		}
 		if _, err := a.Exec(`INSERT INTO system_rotation_exceptions (rotation, identity, reason, actor) VALUES (?,?,?,?) ON CONFLICT DO NOTHING`,
 			r.name, v.Identities[i].id, reason, a.Envelope.GetActor()); err != nil {
 			return err
 		}
-		if err := event(a, r, "not waited for any more: "+n+": "+reason); err != nil {
+		if err := addEvent(a, r, "not waited for any more: "+n+": "+reason); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func ended(r row) error {
-	return fault.New(fault.Conflict, "ended", "the rotation %s has ended: %s", short(r.name), r.phase).
+func errEnded(r row) error {
+	return fault.New(fault.Conflict, "ended", "the rotation %s has ended: %s", shortName(r.name), r.phase).
 		Do("see `csm rotation list --system`")
 }
 
-func stale(why string) error {
+func errStalePlan(why string) error {
 	return fault.New(fault.Stale, "plan-hash", "the plan is not what would be done now: %s", why).
 		Do("look at it again with `csm rotation plan --system`, or `retire --system --dry-run`")
 }
@@ -248,7 +248,7 @@ func stale(why string) error {
 // applySaw records sightings while a rotation runs. The ledger determines the owner and the issuer of each leaf. A
 // controller may report its own identity only if it is the only controller.
 func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, error) {
-	if _, ok, err := running(a.Context(), a.Querier()); err != nil || !ok {
+	if _, ok, err := runningRotation(a.Context(), a.Querier()); err != nil || !ok {
 		return &clusterv1.Empty{}, err
 	}
 	all, err := members.List(a.Context(), a.Querier())
@@ -274,7 +274,7 @@ func applySaw(a *state.Apply, c *clusterv1.SawIdentities) (*clusterv1.Empty, err
 		if leaf.Issuer == "" {
 			a.Touch(state.Updated, authority.SystemName) // its owner must renew: see DesiredRoots.Foreign
 		}
-		trusts, err := json.Marshal(hexes(s.Trusts))
+		trusts, err := json.Marshal(sortedHex(s.Trusts))
 		if err != nil {
 			return nil, err
 		}

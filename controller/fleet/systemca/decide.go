@@ -35,23 +35,23 @@ func (g Gates) Decide(v View) Decision {
 	case v.Phase == phases.Reissued:
 		return Decision{Action: Wait, Reasons: append(g.Ask(StepRetire, v), Reason{Code: "by-hand",
 			Message: "the root before is withdrawn by a person only", Remedy: "`csm rotation retire --system --plan HASH`"})}
-	case moves(v.Phase):
-		if d, moving := g.turn(v); moving {
+	case renewsIdentities(v.Phase):
+		if d, moving := g.nextTurn(v); moving {
 			return d
 		}
 	}
-	step, next := leaving(v.Phase)
+	step, next := phaseExit(v.Phase)
 	if reasons := g.Ask(step, v); len(reasons) > 0 {
 		return Decision{Action: Wait, Reasons: reasons}
 	}
 	return Decision{Action: Enter, Next: next}
 }
 
-// turn returns the turn to one controller at a time, then to all agents. It returns false once all have had their turn.
-func (g Gates) turn(v View) (Decision, bool) {
+// nextTurn gives the turn to renew to one controller at a time, then to all agents. It returns false once all have had their turn.
+func (g Gates) nextTurn(v View) (Decision, bool) {
 	next := Agents
 	for _, x := range v.Identities {
-		if x.Kind == Controller && (x.Leaf != wanted(v.Phase) || x.Stray) {
+		if x.Kind == Controller && (x.Leaf != wantedRoot(v.Phase) || x.Stray) {
 			next = x.Name
 			break
 		}
@@ -70,8 +70,8 @@ func (g Gates) turn(v View) (Decision, bool) {
 	return Decision{Action: Turn, Turn: next}, true
 }
 
-// leaving returns the step that ends a phase, and the phase after it.
-func leaving(p phases.Phase) (Step, phases.Phase) {
+// phaseExit returns the step that ends a phase, and the phase after it.
+func phaseExit(p phases.Phase) (Step, phases.Phase) {
 	switch p {
 	case phases.Distribute:
 		return StepReissue, phases.Reissue

@@ -18,16 +18,16 @@ const (
 	StepTurn     Step = "turn"     // the next controller renews its identity
 	StepReissued Step = "reissued" // leave reissue
 	StepRetire   Step = "retire"   // the old root is no longer trusted
-	StepDone     Step = "done"     // nothing is left to do
+	StepDone     Step = "done"     // end the rotation
 	StepWithdraw Step = "withdraw" // rollback: the new root is no longer trusted, once no identity uses it
-	StepUndone   Step = "undone"   // the rollback is complete
+	StepUndone   Step = "undone"   // end the rollback
 )
 
 // Gate is one safety condition. Each has a test that fails without it.
 type Gate struct {
 	Code  string
 	steps []Step
-	asks  func(s Step, v View) []Reason
+	check func(s Step, v View) []Reason
 }
 
 // Gates is a list of gates that are checked together.
@@ -40,7 +40,7 @@ func (g Gates) Ask(s Step, v View) []Reason {
 		if !slices.Contains(x.steps, s) {
 			continue
 		}
-		for _, r := range x.asks(s, v) {
+		for _, r := range x.check(s, v) {
 			r.Code = x.Code
 			out = append(out, r)
 		}
@@ -53,28 +53,29 @@ func (g Gates) Without(code string) Gates {
 	return slices.DeleteFunc(slices.Clone(g), func(x Gate) bool { return x.Code == code })
 }
 
-var every = []Step{StepReissue, StepTurn, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
+var allSteps = []Step{StepReissue, StepTurn, StepReissued, StepRetire, StepDone, StepWithdraw, StepUndone}
 
 // All returns the gates in the order in which their reasons are shown.
 func All() Gates {
 	return Gates{
-		{"frozen", every, frozenGate},
-		{"paused", every, pausedGate},
+		{"frozen", allSteps, frozenGate},
+		{"paused", allSteps, pausedGate},
 		{"signer", []Step{StepReissue}, signerGate},
-		{"controller-seen", every, each(Controller, seenGate)},
-		{"controller-trusts", []Step{StepReissue, StepTurn, StepReissued, StepRetire, StepWithdraw}, each(Controller, controllerTrusts)},
-		{"agent-trusts", []Step{StepReissue, StepRetire, StepWithdraw}, each(Agent, agentTrusts)},
-		{"controller-leaf", []Step{StepReissued, StepRetire, StepWithdraw}, each(Controller, leafGate)},
-		{"agent-leaf", []Step{StepReissued, StepRetire, StepWithdraw}, each(Agent, leafGate)},
+		{"controller-seen", allSteps, eachIdentity(Controller, seenGate)},
+		{"controller-trusts", []Step{StepReissue, StepTurn, StepReissued, StepRetire, StepWithdraw},
+			eachIdentity(Controller, controllerTrusts)},
+		{"agent-trusts", []Step{StepReissue, StepRetire, StepWithdraw}, eachIdentity(Agent, agentTrusts)},
+		{"controller-leaf", []Step{StepReissued, StepRetire, StepWithdraw}, eachIdentity(Controller, leafGate)},
+		{"agent-leaf", []Step{StepReissued, StepRetire, StepWithdraw}, eachIdentity(Agent, leafGate)},
 		{"issued", []Step{StepWithdraw}, issuedGate},
-		{"administrator", []Step{StepRetire, StepWithdraw}, each(Admin, leafGate)},
-		{"used", []Step{StepRetire}, each(Admin, usedGate)},
+		{"administrator", []Step{StepRetire, StepWithdraw}, eachIdentity(Admin, leafGate)},
+		{"used", []Step{StepRetire}, eachIdentity(Admin, usedGate)},
 		{"forgotten", []Step{StepDone, StepUndone}, forgottenGate},
 	}
 }
 
-// each builds a gate that checks every identity of a kind, skipping excepted ones. Controllers are never skipped.
-func each(k Kind, ask func(s Step, v View, x Identity) *Reason) func(Step, View) []Reason {
+// eachIdentity returns a gate that checks every identity of a kind. It skips identities with an exception, but never a controller.
+func eachIdentity(k Kind, ask func(s Step, v View, x Identity) *Reason) func(Step, View) []Reason {
 	return func(s Step, v View) (out []Reason) {
 		for _, x := range v.Identities {
 			if x.Kind != k || x.Named != "" && k != Controller {
@@ -110,12 +111,12 @@ func signerGate(_ Step, v View) []Reason {
 	return []Reason{{Message: v.Signer, Remedy: "roll back and start again: `csm rotation rollback --system`"}}
 }
 
-// seenFor is how long a controller counts as reachable after another one spoke with it. Controllers probe each other
+// reachableFor is how long a controller counts as reachable after another one spoke with it. Controllers probe each other
 // far more often.
-const seenFor = 20 * time.Second
+const reachableFor = 20 * time.Second
 
 func seenGate(_ Step, v View, x Identity) *Reason {
-	if v.Now.Sub(x.Seen) <= seenFor {
+	if v.Now.Sub(x.Seen) <= reachableFor {
 		return nil
 	}
 	text := "was seen by no other controller since this began"
@@ -132,8 +133,8 @@ func controllerTrusts(s Step, v View, x Identity) *Reason {
 	return &Reason{Message: "does not hold both roots in its verifier", Remedy: "it takes them from the state by itself; see its log"}
 }
 
-// agentTrusts checks that an agent trusts the root that stays. A disconnected agent does not block the reissue, because
-// controllers send cross-certificates for as long as both roots are trusted.
+// agentTrusts checks that an agent trusts the root that remains. A disconnected agent does not block the reissue,
+// because controllers send cross-certificates for as long as both roots are trusted.
 func agentTrusts(s Step, v View, x Identity) *Reason {
 	trusts := x.TrustsAfter
 	if v.Phase.Undo() {
@@ -143,43 +144,43 @@ func agentTrusts(s Step, v View, x Identity) *Reason {
 	case trusts, s == StepReissue && !x.Connected:
 		return nil
 	case x.Seen.IsZero():
-		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + nameIt(v, x)}
+		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + exceptCommand(v, x)}
 	}
 	return &Reason{Message: "its agent does not hold the root that stays in its verifier",
 		Remedy: "it takes it over its stream by itself; an agent of an older release does not: update it"}
 }
 
 func leafGate(_ Step, v View, x Identity) *Reason {
-	want := wanted(v.Phase)
+	want := wantedRoot(v.Phase)
 	if x.Leaf == want {
 		return nil
 	}
 	r := &Reason{Message: "its identity is not of the root that stays", Remedy: "it renews by itself when its turn comes; see its log"}
 	switch {
 	case x.Kind == Admin:
-		r.Remedy = "`csm-controller admin add " + short(x.Name) + " --out FILE` on a controller; or name it: " + nameIt(v, x)
+		r.Remedy = "`csm-controller admin add " + shortName(x.Name) + " --out FILE` on a controller; or name it: " + exceptCommand(v, x)
 	case x.Leaf == phases.Unknown:
 		r.Message, r.Remedy = "was not seen since this began", "start it"
 	}
 	if x.Kind == Agent {
-		r.Remedy += "; or name it: " + nameIt(v, x)
+		r.Remedy += "; or name it: " + exceptCommand(v, x)
 	}
 	return r
 }
 
-// issuedGate blocks on identities whose last seen leaf is older than a certificate that the outgoing root signed for
-// them. That certificate may still be in flight and be installed at any time. An identity requests one certificate at a
-// time, so once it presents a newer one it cannot install an older one.
+// issuedGate blocks on an identity if the outgoing root signed a certificate for it after its last seen leaf. The owner
+// may still receive and install that certificate. An identity requests one certificate at a time, so once it presents a
+// newer one it cannot install an older one.
 func issuedGate(s Step, v View) (out []Reason) {
 	for _, k := range []Kind{Controller, Agent} {
-		out = append(out, each(k, func(_ Step, v View, x Identity) *Reason {
-			if !x.Stray || x.Leaf != wanted(v.Phase) { // leafGate reports a wrong leaf
+		out = append(out, eachIdentity(k, func(_ Step, v View, x Identity) *Reason {
+			if !x.Stray || x.Leaf != wantedRoot(v.Phase) { // leafGate reports a wrong leaf
 				return nil
 			}
 			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it",
 				Remedy: "it renews by itself when its turn comes; see its log"}
 			if k == Agent {
-				r.Remedy += "; or name it: " + nameIt(v, x)
+				r.Remedy += "; or name it: " + exceptCommand(v, x)
 			}
 			return r
 		})(s, v)...)
@@ -190,15 +191,15 @@ func issuedGate(s Step, v View) (out []Reason) {
 // usedGate checks that an administrator has used the replacement certificate. Issuing it is not enough: the file may
 // never have reached its owner, or the owner may still pin the old root.
 func usedGate(_ Step, v View, x Identity) *Reason {
-	if x.Leaf != wanted(v.Phase) || !x.Seen.IsZero() { // leafGate reports a wrong certificate
+	if x.Leaf != wantedRoot(v.Phase) || !x.Seen.IsZero() { // leafGate reports a wrong certificate
 		return nil
 	}
 	return &Reason{Message: "has not used the certificate of the root that stays",
-		Remedy: "let " + short(x.Name) + " run `csm status` with it; or name " + short(x.Name) + ": " + nameIt(v, x)}
+		Remedy: "let " + shortName(x.Name) + " run `csm status` with it; or name " + shortName(x.Name) + ": " + exceptCommand(v, x)}
 }
 
-// nameIt returns the command with which an operator stops waiting for an identity.
-func nameIt(v View, x Identity) string {
+// exceptCommand returns the command with which an operator stops waiting for an identity.
+func exceptCommand(v View, x Identity) string {
 	verb := "resume"
 	if v.Phase == phases.Reissued {
 		verb = "retire"
@@ -210,7 +211,7 @@ func nameIt(v View, x Identity) string {
 	return fmt.Sprintf("`csm rotation %s --system --except %s --reason ...`%s", verb, x.Name, back)
 }
 
-// forgottenGate checks that no verifier still holds the outgoing root.
+// forgottenGate checks that no verifier still trusts the outgoing root.
 func forgottenGate(_ Step, v View) (out []Reason) {
 	for _, x := range v.Identities {
 		holds := x.TrustsBefore
@@ -223,15 +224,15 @@ func forgottenGate(_ Step, v View) (out []Reason) {
 		r := Reason{Node: x.Name, Message: "still holds the root that goes in its verifier",
 			Remedy: "it drops it by itself when it is connected"}
 		if x.Kind == Agent {
-			r.Remedy += "; or name it: " + nameIt(v, x)
+			r.Remedy += "; or name it: " + exceptCommand(v, x)
 		}
 		out = append(out, r)
 	}
 	return out
 }
 
-// refusal turns reasons into one fault, which gives the first in full and counts the others.
-func refusal(reasons []Reason) error {
+// gateError turns reasons into one fault, which gives the first in full and counts the others.
+func gateError(reasons []Reason) error {
 	first := reasons[0]
 	text := first.Message
 	if first.Node != "" {

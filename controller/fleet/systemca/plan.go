@@ -40,8 +40,8 @@ type SystemPlan struct {
 // maxAway is how many disconnected agents a plan lists.
 const maxAway = 100
 
-// plan computes what a rotation would do. Agent connections change often, so they are shown but left out of the hash.
-func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, error) {
+// buildPlan computes what a rotation would do. Agent connections change often, so they are shown but left out of the hash.
+func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, error) {
 	p := SystemPlan{Kind: "system", Controllers: []string{}, Administrators: []string{}, Away: []string{}, Blockers: []Reason{}}
 	sys, err := authority.InState(ctx, q, authority.SystemName)
 	if err != nil {
@@ -51,7 +51,7 @@ func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, erro
 		return p, fault.New(fault.Unavailable, "no-root", "the system authority has no root that can sign").Do("restore a backup")
 	}
 	p.Before, p.After, p.Pin = p.issuer.Name, "a new root", identity.Pin(p.issuer.Certificate)
-	v, err := look(ctx, q, now, row{before: p.Before})
+	v, err := loadView(ctx, q, now, row{before: p.Before})
 	if err != nil {
 		return p, err
 	}
@@ -70,11 +70,11 @@ func plan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, erro
 			}
 		}
 	}
-	if r, ok, err := running(ctx, q); err != nil {
+	if r, ok, err := runningRotation(ctx, q); err != nil {
 		return p, err
 	} else if ok {
 		p.Blockers = append(p.Blockers,
-			Reason{Code: "one-at-a-time", Message: "the rotation " + short(r.name) + " is under way",
+			Reason{Code: "one-at-a-time", Message: "the rotation " + shortName(r.name) + " is under way",
 				Remedy: "wait for its end, or turn it round: `csm rotation rollback --system`"})
 	}
 	if v.Frozen != "" {
@@ -113,7 +113,7 @@ type SystemRetirePlan struct {
 }
 
 func retirePlan(r row, v View, g Gates) SystemRetirePlan {
-	p := SystemRetirePlan{Rotation: r.name, WithdrawSHA256: []string{short(r.before)}, Reasons: []Reason{}}
+	p := SystemRetirePlan{Rotation: r.name, WithdrawSHA256: []string{shortName(r.before)}, Reasons: []Reason{}}
 	var held []string
 	if r.phase == phases.Reissued {
 		for _, x := range g.Ask(StepRetire, v) {

@@ -13,12 +13,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// row is a rotation as the state holds it.
+// row is a row of the table system_rotations.
 type row struct {
 	name                   string
 	phase                  phases.Phase
 	paused                 bool
-	before, after          string // issuers
+	before, after          string // full names of the old and the new issuer
 	newWithOld, oldWithNew []byte
 	turn                   string
 	planHash               []byte
@@ -29,7 +29,7 @@ type row struct {
 
 const columns = `SELECT name, phase, paused, issuer_before, issuer_after, new_with_old, old_with_new, turn, plan_hash, reason, actor, created_ms, phase_ms, ended_ms, revision FROM system_rotations `
 
-func scan(s interface{ Scan(...any) error }) (r row, err error) {
+func scanRow(s interface{ Scan(...any) error }) (r row, err error) {
 	var created, since, ended int64
 	err = s.Scan(&r.name, &r.phase, &r.paused, &r.before, &r.after, &r.newWithOld, &r.oldWithNew, &r.turn, &r.planHash,
 		&r.reason, &r.actor, &created, &since, &ended, &r.revision)
@@ -37,27 +37,27 @@ func scan(s interface{ Scan(...any) error }) (r row, err error) {
 	return r, err
 }
 
-func short(name string) string { return resource.Last(name) }
+func shortName(name string) string { return resource.Last(name) }
 
-// get reads a rotation by its full name.
-func get(ctx context.Context, q state.Querier, name string) (row, error) {
-	r, err := scan(q.QueryRowContext(ctx, columns+`WHERE name = ?`, name))
+// getRow reads a rotation by its full name.
+func getRow(ctx context.Context, q state.Querier, name string) (row, error) {
+	r, err := scanRow(q.QueryRowContext(ctx, columns+`WHERE name = ?`, name))
 	if errors.Is(err, sql.ErrNoRows) {
 		return r, fault.New(fault.NotFound, "no-rotation", "there is no rotation %.300q", name).Do("see `csm rotation list --system`")
 	}
 	return r, err
 }
 
-// running reads the rotation that has not ended; ok is false without one.
-func running(ctx context.Context, q state.Querier) (r row, ok bool, err error) {
-	r, err = scan(q.QueryRowContext(ctx, columns+`WHERE ended_ms = 0`))
+// runningRotation reads the rotation that has not ended; ok is false without one.
+func runningRotation(ctx context.Context, q state.Querier) (r row, ok bool, err error) {
+	r, err = scanRow(q.QueryRowContext(ctx, columns+`WHERE ended_ms = 0`))
 	if errors.Is(err, sql.ErrNoRows) {
 		return r, false, nil
 	}
 	return r, err == nil, err
 }
 
-func many(ctx context.Context, q state.Querier) ([]row, error) {
+func listRows(ctx context.Context, q state.Querier) ([]row, error) {
 	rows, err := q.QueryContext(ctx, columns+`ORDER BY created_ms DESC, name LIMIT 1000`)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func many(ctx context.Context, q state.Querier) ([]row, error) {
 	defer rows.Close()
 	var out []row
 	for rows.Next() {
-		r, err := scan(rows)
+		r, err := scanRow(rows)
 		if err != nil {
 			return nil, err
 		}
@@ -74,7 +74,7 @@ func many(ctx context.Context, q state.Querier) ([]row, error) {
 	return out, rows.Err()
 }
 
-func insert(a *state.Apply, r row) error {
+func insertRow(a *state.Apply, r row) error {
 	now := a.Now.UnixMilli()
 	_, err := a.Exec(`INSERT INTO system_rotations (name, phase, paused, issuer_before, issuer_after, new_with_old, old_with_new, turn, plan_hash, reason, actor, created_ms, phase_ms, ended_ms, revision)
 		VALUES (?,?,0,?,?,?,?,'',?,?,?,?,?,0,?)`, r.name, string(r.phase), r.before, r.after, r.newWithOld, r.oldWithNew,
@@ -83,8 +83,8 @@ func insert(a *state.Apply, r row) error {
 	return err
 }
 
-// enter moves a rotation to another phase.
-func enter(a *state.Apply, r row, to phases.Phase, message string) error {
+// enterPhase moves a rotation to another phase.
+func enterPhase(a *state.Apply, r row, to phases.Phase, message string) error {
 	now, ended := a.Now.UnixMilli(), int64(0)
 	if to.Ended() {
 		ended = now
@@ -94,11 +94,11 @@ func enter(a *state.Apply, r row, to phases.Phase, message string) error {
 		return err
 	}
 	r.phase = to
-	return event(a, r, message)
+	return addEvent(a, r, message)
 }
 
-// event adds a line to the timeline.
-func event(a *state.Apply, r row, message string) error {
+// addEvent adds a line to the timeline.
+func addEvent(a *state.Apply, r row, message string) error {
 	_, err := a.Exec(`INSERT INTO system_rotation_events (rotation, idx, part, time_ms, phase, message, actor)
 		SELECT ?1, ?2, (SELECT count(*) FROM system_rotation_events WHERE rotation = ?1 AND idx = ?2), ?3, ?4, ?5, ?6`,
 		r.name, int64(a.Index), a.Now.UnixMilli(), string(r.phase), message, a.Envelope.GetActor())
@@ -106,8 +106,8 @@ func event(a *state.Apply, r row, message string) error {
 	return err
 }
 
-// set makes the root signs active, and puts the root other into state st.
-func (r row) set(a *state.Apply, signs, other string, st authority.State) error {
+// switchRoots makes the root named by signs the active one, and puts the root named by other into state st.
+func (r row) switchRoots(a *state.Apply, signs, other string, st authority.State) error {
 	if err := authority.SetSystemRoot(a, other, st); err != nil {
 		return err
 	}

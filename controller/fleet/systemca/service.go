@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Store is what this package needs of the state machine.
+// Store is the part of *state.Store that this package needs.
 type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
@@ -51,7 +51,7 @@ type Rotations struct {
 	used    map[string]Sighting // by identity, since the last call of Used
 }
 
-// New makes Rotations.
+// New returns a Rotations.
 func New(store Store, log state.Log, clock clockwork.Clock, roots Successions) *Rotations {
 	return &Rotations{store: store, log: log, clock: clock, roots: roots, machine: machine{All()}}
 }
@@ -82,7 +82,7 @@ type Rotation struct {
 	Timeline       []SystemTimelineEntry `json:"timeline,omitempty"`
 }
 
-// SystemAgents counts agents.
+// SystemAgents summarises the progress of the agents.
 type SystemAgents struct {
 	Total     int        `json:"total"`
 	Connected int        `json:"connected"`
@@ -104,12 +104,14 @@ const maxShown = 100
 
 // Plan says what a rotation would do, and changes nothing.
 func (r *Rotations) Plan(ctx context.Context) (SystemPlan, error) {
-	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemPlan, error) { return plan(ctx, q, r.clock.Now()) })
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemPlan, error) {
+		return buildPlan(ctx, q, r.clock.Now())
+	})
 }
 
 // Start creates the new root and starts the rotation. It returns a Stale fault if the plan has changed.
 func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (Rotation, error) {
-	hash, err := hashFrom(planHash)
+	hash, err := parsePlanHash(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
@@ -118,9 +120,9 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 	case err != nil:
 		return Rotation{}, err
 	case len(p.Blockers) > 0:
-		return Rotation{}, refusal(p.Blockers)
+		return Rotation{}, gateError(p.Blockers)
 	case p.Hash != planHash: // check before creating a key
-		return Rotation{}, stale("controllers or administrators are others now")
+		return Rotation{}, errStalePlan("controllers or administrators are others now")
 	}
 	s, err := r.roots.Succeed(ctx, actor)
 	if err != nil {
@@ -135,7 +137,7 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 	return r.Get(ctx, out.Name)
 }
 
-func hashFrom(text string) ([]byte, error) {
+func parsePlanHash(text string) ([]byte, error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != 32 {
 		return nil, fault.New(fault.Invalid, "bad-plan-hash", "%.80q is not the hash of a plan", text).
@@ -161,18 +163,18 @@ func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor strin
 // PlanRetire says what a retire would do and what blocks it.
 func (r *Rotations) PlanRetire(ctx context.Context, name string) (SystemRetirePlan, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemRetirePlan, error) {
-		x, err := get(ctx, q, name)
+		x, err := getRow(ctx, q, name)
 		if err != nil {
 			return SystemRetirePlan{}, err
 		}
-		v, err := look(ctx, q, r.clock.Now(), x)
+		v, err := loadView(ctx, q, r.clock.Now(), x)
 		return retirePlan(x, v, r.gates), err
 	})
 }
 
 // Retire withdraws the old root. except names agents and administrators that may lose their identity as a result.
 func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []string, reason, actor string) (Rotation, error) {
-	hash, err := hashFrom(planHash)
+	hash, err := parsePlanHash(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
@@ -186,11 +188,11 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 // Watch advances the running rotation if a step is due. The leader calls it periodically; Apply repeats the decision.
 func (r *Rotations) Watch(ctx context.Context) error {
 	name, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (string, error) {
-		x, ok, err := running(ctx, q)
+		x, ok, err := runningRotation(ctx, q)
 		if err != nil || !ok {
 			return "", err
 		}
-		v, err := look(ctx, q, r.clock.Now(), x)
+		v, err := loadView(ctx, q, r.clock.Now(), x)
 		if d := r.gates.Decide(v); err != nil || d.Action != Enter && d.Action != Turn {
 			return "", err
 		}
@@ -205,27 +207,27 @@ func (r *Rotations) Watch(ctx context.Context) error {
 // Get returns a rotation with its timeline and the reasons for which it waits.
 func (r *Rotations) Get(ctx context.Context, name string) (Rotation, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (Rotation, error) {
-		x, err := get(ctx, q, name)
+		x, err := getRow(ctx, q, name)
 		if err != nil {
 			return Rotation{}, err
 		}
-		return r.whole(ctx, q, x)
+		return r.withDetails(ctx, q, x)
 	})
 }
 
 // List reads the rotations, the newest first, without identities and timelines.
 func (r *Rotations) List(ctx context.Context) ([]Rotation, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rotation, error) {
-		rows, err := many(ctx, q)
+		rows, err := listRows(ctx, q)
 		out := make([]Rotation, len(rows))
 		for i, x := range rows {
-			out[i] = plain(x)
+			out[i] = toRotation(x)
 		}
 		return out, err
 	})
 }
 
-func plain(x row) Rotation {
+func toRotation(x row) Rotation {
 	out := Rotation{Name: x.name, Kind: "system", Phase: x.phase, State: "running", Before: x.before, After: x.after,
 		Turn: x.turn, Reason: x.reason,
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
@@ -240,30 +242,30 @@ func plain(x row) Rotation {
 	return out
 }
 
-// whole returns a rotation with its current gate reasons, the progress of its identities, and its timeline.
-func (r *Rotations) whole(ctx context.Context, q state.Querier, x row) (Rotation, error) {
-	out := plain(x)
+// withDetails returns a rotation with its current gate reasons, the progress of its identities, and its timeline.
+func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Rotation, error) {
+	out := toRotation(x)
 	var err error
-	if out.Timeline, err = timeline(ctx, q, x.name); err != nil {
+	if out.Timeline, err = readTimeline(ctx, q, x.name); err != nil {
 		return out, err
 	}
-	v, err := look(ctx, q, r.clock.Now(), x)
+	v, err := loadView(ctx, q, r.clock.Now(), x)
 	if err != nil {
 		return out, err
 	}
-	out.count(v)
+	out.addIdentities(v)
 	if x.phase.Ended() {
 		return out, nil
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next = d.Reasons[:min(len(d.Reasons), maxShown)], next(v)
+	out.Reasons, out.Next = d.Reasons[:min(len(d.Reasons), maxShown)], describeNext(v)
 	if d.Action == Wait && !x.paused && x.turn == "" {
 		out.State = "waiting"
 	}
 	return out, nil
 }
 
-func (r *Rotation) count(v View) {
+func (r *Rotation) addIdentities(v View) {
 	for _, x := range v.Identities {
 		switch x.Kind {
 		case Controller:
@@ -275,38 +277,38 @@ func (r *Rotation) count(v View) {
 		}
 		t := &r.Agents
 		t.Total++
-		trusts, moved := x.TrustsAfter, x.Leaf == wanted(v.Phase)
+		trusts, moved := x.TrustsAfter, x.Leaf == wantedRoot(v.Phase)
 		if v.Phase.Undo() {
 			trusts = x.TrustsBefore
 		}
-		t.Connected, t.Trusting, t.Moved, t.Named = t.Connected+one(x.Connected), t.Trusting+one(trusts), t.Moved+
-			one(moved), t.Named+one(x.Named != "")
+		t.Connected, t.Trusting, t.Moved, t.Named = t.Connected+oneIf(x.Connected), t.Trusting+oneIf(trusts), t.Moved+
+			oneIf(moved), t.Named+oneIf(x.Named != "")
 		if (!trusts || !moved) && len(t.Behind) < maxShown {
 			t.Behind = append(t.Behind, x)
 		}
 	}
 }
 
-func one(b bool) int {
+func oneIf(b bool) int {
 	if b {
 		return 1
 	}
 	return 0
 }
 
-// next describes what happens once nothing blocks the rotation.
-func next(v View) string {
+// describeNext describes what happens once nothing blocks the rotation.
+func describeNext(v View) string {
 	switch {
 	case v.Paused:
 		return "nothing, until a person resumes it"
 	case v.Phase == phases.Reissued:
 		return "a person withdraws the root before: csm rotation retire --system"
 	}
-	_, to := leaving(v.Phase)
+	_, to := phaseExit(v.Phase)
 	return "phase " + string(to)
 }
 
-func timeline(ctx context.Context, q state.Querier, name string) ([]SystemTimelineEntry, error) {
+func readTimeline(ctx context.Context, q state.Querier, name string) ([]SystemTimelineEntry, error) {
 	rows, err := q.QueryContext(ctx,
 		`SELECT time_ms, phase, message, actor FROM system_rotation_events WHERE rotation = ? ORDER BY idx, part`, name)
 	if err != nil {
@@ -346,15 +348,15 @@ type DesiredRoots struct {
 	Cross [][]byte
 	// Agents is the number of agents.
 	Agents int
-	// Stray holds, during a rollback, the last certificate that the outgoing root signed for each SPIFFE ID. An
-	// identity with an older leaf may be about to install that certificate, so it must renew again.
+	// Stray maps each SPIFFE ID to the last certificate that the outgoing root signed for it. It is set only during a
+	// rollback. An identity with an older leaf may be about to install that certificate, so it must renew again.
 	Stray map[string]lookup.Leaf
 	// Foreign holds, by SPIFFE ID, the SHA-256 of leaves that were seen but are not in the ledger. They were signed
 	// after the backup from which this state was restored.
 	Foreign map[string][]byte
 }
 
-// Due reports whether an identity with this leaf is to be renewed when its turn comes.
+// Due reports whether an identity with this leaf must renew when its turn comes.
 func (w DesiredRoots) Due(id string, leaf *x509.Certificate) bool {
 	if w.Signing == nil {
 		return false
@@ -364,10 +366,9 @@ func (w DesiredRoots) Due(id string, leaf *x509.Certificate) bool {
 		!leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
 }
 
-// Moves reports whether a member should now have an identity from the signing root. Pass a controller's full name, or
-// Agents.
+// Moves reports whether who should now have an identity from the signing root. who is a controller's full name, or Agents.
 func (w DesiredRoots) Moves(who string) bool {
-	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || moves(w.Phase) && who != Agents && w.Turn == Agents)
+	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || renewsIdentities(w.Phase) && who != Agents && w.Turn == Agents)
 }
 
 // DesiredRoots returns the desired state. The result is cached until the state changes.
@@ -406,7 +407,7 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		sum := certificate.Fingerprint(x.Certificate.Raw)
 		w.Bundle, w.Sums, w.Signers = append(w.Bundle, x), append(w.Sums, sum[:]), w.Signers+" "+x.Name
 	}
-	x, ok, err := running(ctx, q)
+	x, ok, err := runningRotation(ctx, q)
 	if err != nil || !ok {
 		return w, err
 	}
@@ -416,7 +417,7 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		return w, err
 	}
 	w.Agents = len(agents)
-	seen, err := sightings(ctx, q)
+	seen, err := currentSightings(ctx, q)
 	if err != nil {
 		return w, err
 	}
@@ -447,8 +448,8 @@ type Sighting struct {
 // maxUsed bounds the identities kept between two calls of Used. The names come only from verified certificates.
 const maxUsed = 256
 
-// Use notes that a client used its certificate at this controller. It only writes to memory, so the request is not
-// delayed; the reporting loop collects the notes with Used.
+// Use notes that a client used its certificate at this controller. It only writes to memory, so it does not delay the
+// request. The reporting loop collects the notes with Used.
 func (r *Rotations) Use(identity string, leaf [32]byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -469,20 +470,20 @@ func (r *Rotations) Used() []Sighting {
 	return out
 }
 
-// again is how often an unchanged sighting is reported again, to show that the peer is still reachable.
-const again = 5 * time.Second
+// sightingRefresh is how often an unchanged sighting is reported again, to show that the peer is still reachable.
+const sightingRefresh = 5 * time.Second
 
-// batch bounds the sightings in one command.
-const batch = 200
+// sightingsPerCommand bounds the sightings in one command.
+const sightingsPerCommand = 200
 
 // Saw reports new or changed sightings while a rotation runs. If keep is set, it also repeats unchanged ones that are
-// older than the constant again.
+// older than sightingRefresh.
 func (r *Rotations) Saw(ctx context.Context, by string, keep bool, saw []Sighting) error {
 	w, err := r.DesiredRoots(ctx)
 	if err != nil || !w.Running || len(saw) == 0 {
 		return err
 	}
-	known, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (map[string]seen, error) {
+	known, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (map[string]sightingRow, error) {
 		var ids []string
 		for _, s := range saw {
 			ids = append(ids, s.Identity)
@@ -495,9 +496,10 @@ func (r *Rotations) Saw(ctx context.Context, by string, keep bool, saw []Sightin
 	now := r.clock.Now()
 	saw = slices.DeleteFunc(slices.Clone(saw), func(s Sighting) bool {
 		k, ok := known[s.Identity]
-		return ok && string(k.leaf) == string(s.Leaf[:]) && slices.Equal(k.trusts, hexes(s.Trusts)) && (!keep || now.Sub(k.at) < again)
+		return ok && string(k.leaf) == string(s.Leaf[:]) && slices.Equal(k.trusts, sortedHex(s.Trusts)) &&
+			(!keep || now.Sub(k.at) < sightingRefresh)
 	})
-	for part := range slices.Chunk(saw, batch) {
+	for part := range slices.Chunk(saw, sightingsPerCommand) {
 		c := &clusterv1.SawIdentities{By: by}
 		for _, s := range part {
 			c.Seen = append(c.Seen, &clusterv1.IdentitySighting{Identity: s.Identity, LeafSha256: s.Leaf[:], Trusts: s.Trusts})

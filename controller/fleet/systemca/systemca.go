@@ -14,21 +14,21 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
-// moves reports whether identities change in this phase.
-func moves(p phases.Phase) bool { return p == phases.Reissue || p == phases.Undoing }
+// renewsIdentities reports whether identities change in this phase.
+func renewsIdentities(p phases.Phase) bool { return p == phases.Reissue || p == phases.Undoing }
 
-// wanted returns the root that should have signed every identity in phase p.
-func wanted(p phases.Phase) phases.Side {
+// wantedRoot returns the root that should have signed every identity in phase p.
+func wantedRoot(p phases.Phase) phases.Side {
 	if p.Undo() {
 		return phases.Before
 	}
 	return phases.After
 }
 
-// Reason is why something waits or is refused; its node is the full name of a controller, node or administrator.
+// Reason explains why a step waits or is refused. Its Node is the full name of a controller, node or administrator.
 type Reason = rollout.Reason
 
-// Kind of an identity.
+// Kind is the kind of an identity.
 type Kind string
 
 // The kinds.
@@ -50,13 +50,13 @@ type Identity struct {
 	TrustsAfter  bool `json:"trustsAfter"`
 	// Connected is true for an agent that has a stream.
 	Connected bool `json:"connected,omitempty"`
-	// Seen is when a controller last saw it. For an administrator, it is the last use of the current certificate. Zero
-	// means not since the rotation began.
+	// Seen is when a controller last saw the identity. For an administrator, it is the last use of the current certificate.
+	// It is zero if there was no sighting since the rotation began.
 	Seen time.Time `json:"seen,omitzero"`
 	// Stray is true during a rollback if the outgoing root signed a certificate for it after the leaf that was seen. It
 	// may be about to install that certificate.
 	Stray bool `json:"stray,omitempty" doc:"on the way back: a certificate of the root that goes was signed for it after the leaf that was seen"`
-	// Named is the operator's reason for not waiting for it; empty if the rotation waits for it.
+	// Named is the reason that an operator gave for an exception. It is empty if the rotation waits for the identity.
 	Named string `json:"named,omitempty"`
 
 	id string // SPIFFE ID

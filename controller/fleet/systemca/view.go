@@ -31,21 +31,21 @@ type viewLoader struct {
 
 	sys   *authority.Authority
 	sums  map[phases.Side]string // SHA-256 of each root, in hex
-	seen  map[string]seen
+	seen  map[string]sightingRow
 	named map[string]string
 	stray map[string]bool
 }
 
-// seen is a row of identity_sightings.
-type seen struct {
+// sightingRow is a row of identity_sightings.
+type sightingRow struct {
 	issuer string
 	leaf   []byte
 	trusts []string
 	at     time.Time
 }
 
-// look reads the view of a rotation.
-func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, error) {
+// loadView reads the view of a rotation.
+func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View, error) {
 	s := &viewLoader{ctx: ctx, q: q, now: now, r: r, sums: map[phases.Side]string{}}
 	v := View{Now: now, Phase: r.phase, Paused: r.paused, Turn: r.turn}
 	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
@@ -69,18 +69,18 @@ func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, err
 			}
 		}
 	}
-	if s.seen, err = sightings(ctx, q); err != nil {
+	if s.seen, err = currentSightings(ctx, q); err != nil {
 		return v, err
 	}
-	if s.named, err = exceptions(ctx, q, r.name); err != nil {
+	if s.named, err = readExceptions(ctx, q, r.name); err != nil {
 		return v, err
 	}
 	if r.phase.Undo() {
-		if err := s.strays(); err != nil {
+		if err := s.loadStrays(); err != nil {
 			return v, err
 		}
 	}
-	for _, read := range []func() ([]Identity, error){s.controllers, s.agents, s.admins} {
+	for _, read := range []func() ([]Identity, error){s.loadControllers, s.loadAgents, s.loadAdmins} {
 		some, err := read()
 		if err != nil {
 			return v, err
@@ -90,20 +90,20 @@ func look(ctx context.Context, q state.Querier, now time.Time, r row) (View, err
 	return v, nil
 }
 
-// judge fills in an identity from its last sighting.
-func (s *viewLoader) judge(x Identity, id identity.ID) Identity {
+// withSighting fills in an identity from its last sighting.
+func (s *viewLoader) withSighting(x Identity, id identity.ID) Identity {
 	x.id = id.String()
 	x.Leaf, x.Named = phases.Unknown, s.named[x.id]
 	x.Stray = s.stray[x.id]
 	if k, ok := s.seen[x.id]; ok {
-		x.Leaf, x.Seen = s.side(k.issuer), k.at
+		x.Leaf, x.Seen = s.sideOfIssuer(k.issuer), k.at
 		x.TrustsBefore, x.TrustsAfter = slices.Contains(k.trusts, s.sums[phases.Before]), slices.Contains(k.trusts, s.sums[phases.After])
 	}
 	return x
 }
 
-// strays finds identities whose last seen leaf is older than a certificate from the root that is being rolled back.
-func (s *viewLoader) strays() error {
+// loadStrays finds identities whose last seen leaf is older than a certificate from the root that is being rolled back.
+func (s *viewLoader) loadStrays() error {
 	last, err := lookup.LastOf(s.ctx, s.q, s.r.after, s.now)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func (s *viewLoader) strays() error {
 	return nil
 }
 
-func (s *viewLoader) side(issuer string) phases.Side {
+func (s *viewLoader) sideOfIssuer(issuer string) phases.Side {
 	switch issuer {
 	case s.r.before:
 		return phases.Before
@@ -133,34 +133,34 @@ func (s *viewLoader) side(issuer string) phases.Side {
 	return phases.Neither
 }
 
-func (s *viewLoader) controllers() (out []Identity, err error) {
+func (s *viewLoader) loadControllers() (out []Identity, err error) {
 	all, err := members.List(s.ctx, s.q)
 	for _, m := range all {
 		if m.Trusted() {
-			out = append(out, s.judge(Identity{Kind: Controller, Name: resource.Controller(m.Name)},
+			out = append(out, s.withSighting(Identity{Kind: Controller, Name: resource.Controller(m.Name)},
 				identity.ControllerID(s.sys.TrustDomain, m.Name)))
 		}
 	}
 	return out, err
 }
 
-func (s *viewLoader) agents() (out []Identity, err error) {
+func (s *viewLoader) loadAgents() (out []Identity, err error) {
 	all, err := fleet.Agents(s.ctx, s.q)
 	for _, g := range all {
-		out = append(out, s.judge(Identity{Kind: Agent, Name: g.Node, Connected: g.Connected},
+		out = append(out, s.withSighting(Identity{Kind: Agent, Name: g.Node, Connected: g.Connected},
 			identity.AgentID(s.sys.TrustDomain, g.UID, g.Incarnation)))
 	}
 	return out, err
 }
 
-// admins returns the active administrators. The ledger gives the root of each certificate, and the API reports its use.
-func (s *viewLoader) admins() (out []Identity, err error) {
+// loadAdmins returns the active administrators. The ledger gives the root of each certificate, and the API reports its use.
+func (s *viewLoader) loadAdmins() (out []Identity, err error) {
 	all, err := access.InState(s.ctx, s.q)
 	for _, a := range all {
 		if err != nil || a.State != access.Active {
 			continue
 		}
-		id := identity.AdminID(s.sys.TrustDomain, short(a.Name)).String()
+		id := identity.AdminID(s.sys.TrustDomain, shortName(a.Name)).String()
 		x := Identity{Kind: Admin, Name: a.Name, Named: s.named[id], id: id}
 		var l lookup.Leaf
 		if l, err = lookup.IdentityLeaf(s.ctx, s.q, id, a.Certificate); err != nil {
@@ -169,7 +169,7 @@ func (s *viewLoader) admins() (out []Identity, err error) {
 		if k, ok := s.seen[id]; ok && (a.Certificate == hex.EncodeToString(k.leaf) || a.Certificate == "" && k.issuer == l.Issuer) {
 			x.Seen = k.at
 		}
-		if x.Leaf = s.side(l.Issuer); !l.NotAfter.After(s.now) {
+		if x.Leaf = s.sideOfIssuer(l.Issuer); !l.NotAfter.After(s.now) {
 			continue // expired: the administrator needs a new certificate anyway
 		}
 		out = append(out, x)
@@ -177,14 +177,14 @@ func (s *viewLoader) admins() (out []Identity, err error) {
 	return out, err
 }
 
-// sightings returns the sightings of the current era. Those from a backup are ignored, because peers may have changed
-// since.
-func sightings(ctx context.Context, q state.Querier) (map[string]seen, error) {
+// currentSightings returns the sightings of the current era. It ignores those restored from a backup, because peers may have
+// changed since.
+func currentSightings(ctx context.Context, q state.Querier) (map[string]sightingRow, error) {
 	return readSightings(q.QueryContext(ctx, selectSightings))
 }
 
-// sightingsOf is sightings for the given identities only.
-func sightingsOf(ctx context.Context, q state.Querier, ids []string) (map[string]seen, error) {
+// sightingsOf is like currentSightings, but only for the given identities.
+func sightingsOf(ctx context.Context, q state.Querier, ids []string) (map[string]sightingRow, error) {
 	list, err := json.Marshal(ids)
 	if err != nil {
 		return nil, err
@@ -195,15 +195,15 @@ func sightingsOf(ctx context.Context, q state.Querier, ids []string) (map[string
 const selectSightings = `SELECT identity, issuer, leaf_sha256, trusts, seen_ms FROM identity_sightings
 	WHERE revision > (SELECT coalesce(max(idx), 0) FROM eras)`
 
-func readSightings(rows *sql.Rows, err error) (map[string]seen, error) {
+func readSightings(rows *sql.Rows, err error) (map[string]sightingRow, error) {
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	out := map[string]seen{}
+	out := map[string]sightingRow{}
 	for rows.Next() {
 		var id, trusts string
-		var x seen
+		var x sightingRow
 		var ms int64
 		if err := rows.Scan(&id, &x.issuer, &x.leaf, &trusts, &ms); err != nil {
 			return nil, err
@@ -217,7 +217,7 @@ func readSightings(rows *sql.Rows, err error) (map[string]seen, error) {
 	return out, rows.Err()
 }
 
-func exceptions(ctx context.Context, q state.Querier, rotation string) (map[string]string, error) {
+func readExceptions(ctx context.Context, q state.Querier, rotation string) (map[string]string, error) {
 	rows, err := q.QueryContext(ctx,
 		`SELECT identity, reason FROM system_rotation_exceptions WHERE rotation = ? ORDER BY identity`, rotation)
 	if err != nil {
@@ -235,8 +235,8 @@ func exceptions(ctx context.Context, q state.Querier, rotation string) (map[stri
 	return out, rows.Err()
 }
 
-// hexes returns sums as a row stores them: in hex and sorted.
-func hexes(sums [][]byte) []string {
+// sortedHex returns sums as a row stores them: in hex and sorted.
+func sortedHex(sums [][]byte) []string {
 	out := []string{}
 	for _, s := range sums {
 		out = append(out, hex.EncodeToString(s))
