@@ -15,10 +15,9 @@ import (
 
 	"github.com/google/uuid"
 
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -140,8 +139,7 @@ func (p *People) CheckWithoutRole(ctx context.Context, name string) error {
 		if bindings, err := bindingsInForce(ctx, q); err != nil {
 			return err
 		} else if !bindings {
-			return fault.New(fault.Unavailable, "not-upgraded", "certificates without a role need a finalized upgrade").
-				Do("%s", state.NotFinalized)
+			return state.NotUpgraded("certificates without a role need a finalized upgrade")
 		}
 		a, err := load(ctx, q, resource.Admin(name))
 		if err == nil && a.Role != None {

@@ -47,8 +47,7 @@ func RequireTree(ctx context.Context, q state.Querier) (Progress, error) {
 	switch {
 	case err != nil:
 	case !p.InForce:
-		err = fault.New(fault.Unavailable, "not-upgraded",
-			"the audit log gets its Merkle tree when the upgrade is finalized").Do(state.NotFinalized)
+		err = state.NotUpgraded("the audit log gets its Merkle tree when the upgrade is finalized")
 	case p.Converting:
 		err = fault.New(fault.Unavailable, "audit-converting",
 			"%d audit rows of an earlier release are not yet sealed into the tree", p.First).

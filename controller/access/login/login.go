@@ -160,8 +160,7 @@ func (s *Service) checkUpgraded() error {
 	if s.env.Store.InForce(schemaLogins) {
 		return nil
 	}
-	return fault.New(fault.Unavailable, "not-upgraded", "logins work once the upgrade of the controllers is finalized").
-		Do(state.NotFinalized)
+	return state.NotUpgraded("logins work once the upgrade of the controllers is finalized")
 }
 
 // attempt runs check, which tests a secret of the user with the given ID, unless the user is locked. check gets the

@@ -167,8 +167,7 @@ func (k *Keyring) protecting(ctx context.Context) error {
 	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		known, err := state.InForce(ctx, q, schemaProtections)
 		if err == nil && !known {
-			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys in HSMs can be used when the upgrade is finalized").
-				Do(state.NotFinalized)
+			err = state.NotUpgraded("keys in HSMs can be used when the upgrade is finalized")
 		}
 		return err
 	})

@@ -60,8 +60,7 @@ func (k *Keyring) ReplaceCiphertext(ctx context.Context, name string, ciphertext
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		known, err := state.InForce(ctx, q, Rewraps)
 		if err == nil && !known {
-			err = fault.New(fault.Unavailable, "upgrade-unfinished", "keys can be rewrapped when the upgrade is finalized").
-				Do(state.NotFinalized)
+			err = state.NotUpgraded("keys can be rewrapped when the upgrade is finalized")
 		}
 		return err
 	})

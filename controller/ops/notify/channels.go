@@ -106,8 +106,7 @@ func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.Chan
 		return err
 	}
 	if !n.Store.InForce(Schema) {
-		return fault.New(fault.Refused, "not-finalized",
-			"channels can be created once the upgrade is finalized").Do(state.NotFinalized)
+		return state.NotUpgraded("channels can be created once the upgrade is finalized")
 	}
 	settings, err := n.Settings(ctx)
 	if err != nil {

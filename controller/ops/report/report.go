@@ -185,7 +185,7 @@ func (s *Reports) requireSchema() error {
 	if s.Store.InForce(Schema) {
 		return nil
 	}
-	return fault.New(fault.Refused, "not-finalized", "reports are available once the upgrade is finalized").Do(state.NotFinalized)
+	return state.NotUpgraded("reports are available once the upgrade is finalized")
 }
 
 func (s *Reports) propose(ctx context.Context, name string, command proto.Message) error {

@@ -58,7 +58,7 @@ func (s *Authorities) Certify(ctx context.Context, authority string, c Certifica
 		return nil, err
 	}
 	err = s.need(ctx, schemaCertified,
-		fault.New(fault.Unavailable, "upgrade-unfinished", "CAs sign other CAs when the upgrade is finalized").Do(state.NotFinalized))
+		state.NotUpgraded("CAs sign other CAs when the upgrade is finalized"))
 	if err != nil {
 		return nil, err
 	}

@@ -123,8 +123,7 @@ func (s *Authorities) CheckSecondKey(ctx context.Context, o CreateOptions) error
 		return fault.New(fault.Refused, "chain-too-large", "with %s and %s, a node's chain would exceed %d bytes", alg, o.SecondKey,
 			keystore.MaxSentChain).Do("use P-384 or P-521, or keep %s", second)
 	}
-	return s.need(ctx, schemaSecondKeyChoice, fault.New(fault.Unavailable, "upgrade-unfinished",
-		"a root can use %s when the upgrade is finalized", o.SecondKey).Do(state.NotFinalized))
+	return s.need(ctx, schemaSecondKeyChoice, state.NotUpgraded("a root can use %s when the upgrade is finalized", o.SecondKey))
 }
 
 // signatures of a new authority: those that were asked for, else the default. While a controller of an older release
@@ -154,7 +153,7 @@ func (s *Authorities) inForce(ctx context.Context, number int) (known bool, err 
 // needHybrid refuses until controllers of an older release cannot come back.
 func (s *Authorities) needHybrid(ctx context.Context) error {
 	return s.need(ctx, Hybrid,
-		fault.New(fault.Unavailable, "upgrade-unfinished", "hybrid authorities can be created when the upgrade is finalized").
+		state.NotUpgraded("hybrid authorities can be created when the upgrade is finalized").
 			Do(state.NotFinalized+"; or create the authority with `--signatures classical`"))
 }
 

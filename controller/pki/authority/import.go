@@ -214,7 +214,7 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 	}
 	known, err := s.inForce(ctx, ledger.Inheritance)
 	if err == nil && !known {
-		err = fault.New(fault.Unavailable, "older-controller", "revocations can be taken over when the upgrade is finalized").
+		err = state.NotUpgraded("revocations can be taken over when the upgrade is finalized").
 			Do(state.NotFinalized + "; then import the CA")
 	}
 	if err != nil {

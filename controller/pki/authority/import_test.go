@@ -205,7 +205,7 @@ func TestRevocationsWaitForTheEndOfAnUpgrade(t *testing.T) {
 	must(t, s.CheckImport(ctx, external, in))
 	in.Revoked, err = x509.ParseRevocationList(list)
 	must(t, err)
-	wantReason(t, s.CheckImport(ctx, external, in), "older-controller")
+	wantReason(t, s.CheckImport(ctx, external, in), "not-upgraded")
 }
 
 func TestAnImportedRootWithALongerRSAKeySigns(t *testing.T) {

@@ -47,7 +47,7 @@ func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
 		return nil
 	}
 	err := s.need(ctx, NamedResponders,
-		fault.New(fault.Unavailable, "upgrade-unfinished", "certificates can name the OCSP responder when the upgrade is finalized").
+		state.NotUpgraded("certificates can name the OCSP responder when the upgrade is finalized").
 			Do(state.NotFinalized+"; or take pki_ocsp out of controller.yaml"))
 	if err != nil {
 		return err

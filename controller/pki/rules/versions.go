@@ -183,7 +183,7 @@ func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text s
 		byRegion = err == nil && p.Uses("region")
 	}
 	if byRegion && !r.store.InForce(regional) { // an earlier release could not read the version, and would stop issuing
-		return 0, fault.New(fault.Unavailable, "not-upgraded", "a %s can name regions once the upgrade is finalized", k).Do(state.NotFinalized)
+		return 0, state.NotUpgraded("a %s can name regions once the upgrade is finalized", k)
 	}
 	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
 		Command: &clusterv1.SetRules{Tenant: tenant, Kind: string(k), Name: name, Text: text, After: after, Grants: grants,

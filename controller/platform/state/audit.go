@@ -214,7 +214,7 @@ func recordEvents(a *Apply, c *clusterv1.RecordEvents) (*clusterv1.Empty, error)
 func AppendEvents(s *Store, log Log) events.Append {
 	return func(ctx context.Context, id string, batch []events.Event) error {
 		if !s.InForce(AuditEvents) { // a leader of an earlier release would not know the command
-			return errNotUpgraded()
+			return NotUpgraded("this opens when the upgrade of the controllers is finalized")
 		}
 		c := &clusterv1.RecordEvents{}
 		for _, e := range batch {

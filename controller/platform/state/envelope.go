@@ -105,13 +105,9 @@ func (s *Store) Check(e *clusterv1.Envelope) error {
 		return err
 	}
 	if n, later := s.registry.since[e.Kind]; later && !s.InForce(n) {
-		return errNotUpgraded()
+		return NotUpgraded("this opens when the upgrade of the controllers is finalized")
 	}
 	return nil
-}
-
-func errNotUpgraded() error {
-	return fault.New(fault.Unavailable, "not-upgraded", "this opens when the upgrade of the controllers is finalized").Do(NotFinalized)
 }
 
 func (s *Store) checkVersion(e *clusterv1.Envelope) *fault.Error {

@@ -23,6 +23,12 @@ const UpgradeName = "system/upgrade"
 // NotFinalized is the remedy for an operation that needs a migration or alteration that is not yet in force.
 const NotFinalized = "upgrade every controller (`csm upgrade plan` shows how far they are), then run `csm system finalize-upgrade`"
 
+// NotUpgraded is the error of an operation that needs a migration or alteration that is not yet in force. Its class is
+// Unavailable, because the same request succeeds later: agents retry it, and csm asks the next controller.
+func NotUpgraded(format string, args ...any) *fault.Error {
+	return fault.New(fault.Unavailable, "not-upgraded", format, args...).Do(NotFinalized)
+}
+
 // finalize handles FinalizeUpgrade.
 func finalize(a *Apply, c *clusterv1.FinalizeUpgrade) (*clusterv1.Empty, error) {
 	if len(c.Numbers) == 0 {

@@ -12,7 +12,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -81,7 +80,7 @@ func (l *Log) ensureBlindingKey(request context.Context, tenant string) (blindin
 		return key, err
 	}
 	if !l.Store.InForce(ledger.SealedBodies) {
-		return nil, fault.New(fault.Unavailable, "not-upgraded", "bound tenants can issue when the upgrade is finalized").Do(state.NotFinalized)
+		return nil, state.NotUpgraded("bound tenants can issue when the upgrade is finalized")
 	}
 	// The request may be a dry run, whose context would keep the key from being stored.
 	ctx, cancel := context.WithTimeout(context.Background(), 2*state.DefaultTimeout)

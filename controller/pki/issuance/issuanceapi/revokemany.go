@@ -47,8 +47,7 @@ func (s *api) revokingMany() {
 				return nil, err
 			}
 			if !s.Store.InForce(ledger.BlockedKeys) {
-				return nil, fault.New(fault.Unavailable, "not-upgraded",
-					"bulk revocation works when the upgrade is finalized; nothing was revoked").
+				return nil, state.NotUpgraded("bulk revocation works when the upgrade is finalized; nothing was revoked").
 					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
 			}
 			ctx = withoutBodies(ctx) // the selection needs no names

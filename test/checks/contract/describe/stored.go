@@ -70,7 +70,7 @@ func textsExceptRefusals(body ast.Node, found map[string]bool) {
 		if call, ok := n.(*ast.CallExpr); ok {
 			if s, ok := call.Fun.(*ast.SelectorExpr); ok {
 				encodes = encodes || s.Sel.Name == "EncodeFault"
-				if s.Sel.Name == "New" || s.Sel.Name == "Do" {
+				if wordsRefusal(s) {
 					texts(call, refusals)
 				}
 			}
@@ -82,6 +82,11 @@ func textsExceptRefusals(body ast.Node, found map[string]bool) {
 			found[text] = true
 		}
 	}
+}
+
+// wordsRefusal reports whether the arguments of a function are the message or the remedy of a fault.
+func wordsRefusal(s *ast.SelectorExpr) bool {
+	return slices.Contains([]string{"New", "Do", "NotUpgraded"}, s.Sel.Name)
 }
 
 // called is a function or method as a call names it: by its package and its own name.
@@ -105,7 +110,7 @@ func (all functions) refusals(k called, found map[string]bool, seen map[called]b
 					all.refusals(called{x.Name, n.Sel.Name}, found, seen)
 				}
 			case *ast.CallExpr:
-				if s, ok := n.Fun.(*ast.SelectorExpr); ok && (s.Sel.Name == "New" || s.Sel.Name == "Do") {
+				if s, ok := n.Fun.(*ast.SelectorExpr); ok && wordsRefusal(s) {
 					for _, a := range n.Args {
 						texts(a, found)
 					}
