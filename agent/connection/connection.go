@@ -22,18 +22,19 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-// The pause between rounds over all controllers doubles each round and is jittered to 20-100%. lastPause is short,
-// because an agent may wait that long after a controller recovers. It is long enough to spread 1000 agents at 250 a
-// second, about the handshake rate of a controller on two cores. A controller without a quorum sees few handshakes,
-// because it holds each new stream for seconds while it waits for a leader.
+// Backoff is the pause between rounds over all controllers. Its maximum is short, because an agent may wait that long
+// after a controller recovers. It is long enough to spread 1000 agents at 250 a second, about the handshake rate of a
+// controller on two cores. A controller without a quorum sees few handshakes, because it holds each new stream for
+// seconds while it waits for a leader.
+var Backoff = backoff.Policy{First: time.Second, Max: 5 * time.Second, Jitter: [2]float64{0.2, 1}}
+
 const (
-	firstPause = time.Second
-	lastPause  = 5 * time.Second
 	// settled is how long a stream must stay open to reset the backoff.
 	settled = 30 * time.Second
 	// openFor limits connecting to one controller. hurriedFor replaces it in the first round, because a whole region
@@ -176,7 +177,7 @@ func (c *Client) round(ctx context.Context, patience time.Duration, said map[str
 func (c *Client) rest(ctx context.Context, round int) {
 	enough := time.Duration(float64(hopelessPause) * (0.5 + 0.5*c.o.Jitter()))
 	for waited := time.Duration(0); waited < enough; {
-		pause := Pause(round, c.o.Jitter())
+		pause := Backoff.Jittered(round, c.o.Jitter())
 		select {
 		case <-c.o.Clock.After(pause):
 		case <-c.again:
@@ -188,13 +189,6 @@ func (c *Client) rest(ctx context.Context, round int) {
 			return
 		}
 	}
-}
-
-// Pause returns the delay after the given number of failed rounds. jitter is in [0, 1).
-func Pause(round int, jitter float64) time.Duration {
-	p := firstPause << min(round, 16)
-	p = min(p, lastPause)
-	return time.Duration(float64(p) * (0.2 + 0.8*jitter))
 }
 
 // Kind returns an error's text without digits, so that errors that differ only in times, ports or counts are logged

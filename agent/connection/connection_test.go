@@ -20,7 +20,7 @@ func TestPausesGrowWithJitterAndEnd(t *testing.T) {
 		jitter float64
 		want   time.Duration
 	}{{0, 0, 200 * time.Millisecond}, {0, 1, time.Second}, {2, 1, 4 * time.Second}, {50, 1, 5 * time.Second}, {50, 0, time.Second}} {
-		if got := connection.Pause(c.round, c.jitter); got != c.want {
+		if got := connection.Backoff.Jittered(c.round, c.jitter); got != c.want {
 			t.Errorf("round %d, jitter %v: %s, want %s", c.round, c.jitter, got, c.want)
 		}
 	}
@@ -107,7 +107,7 @@ func TestWhyThereIsNoStreamIsSaidOnceAndAHopelessAgentAsksSeldom(t *testing.T) {
 	}
 	for round := range 5 {
 		lost()
-		step := connection.Pause(round, 0)
+		step := connection.Backoff.Jittered(round, 0)
 		for waited := time.Duration(0); waited < time.Minute; waited += step {
 			if err := clock.BlockUntilContext(ctx, 1); err != nil { // the client is sleeping, so it makes no attempt
 				t.Fatal(err)

@@ -180,7 +180,7 @@ func (k *Keeper) worked() {
 // fail schedules the next request and logs each cause once.
 func (k *Keeper) fail(err error) error {
 	now, cause := k.o.Clock.Now(), fault.From(err)
-	k.next = now.Add(max(pause(k.tries, k.o.Jitter()), cause.RetryAfter))
+	k.next = now.Add(max(requestBackoff.Jittered(k.tries, k.o.Jitter()), cause.RetryAfter))
 	k.tries++
 	if cause.Reason == "rpc-refused" { // the controller does not know this call
 		cause = fault.New(fault.Unavailable, "old-controller", "the controller is of a release that lends no logins").

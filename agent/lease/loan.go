@@ -1,6 +1,10 @@
 package lease
 
-import "time"
+import (
+	"time"
+
+	"github.com/cassandra-security-manager/csm/internal/backoff"
+)
 
 const (
 	// reserve is the lifetime that a login must have left to start a health check.
@@ -42,9 +46,5 @@ func (l *loan) live(now time.Time, lasts time.Duration, jitter float64) bool {
 	return lasts >= l.full/2
 }
 
-// pause returns the delay after the given number of failed requests. jitter is in [0, 1).
-func pause(tries int, jitter float64) time.Duration {
-	const first, last = 5 * time.Second, 5 * time.Minute
-	p := min(first<<min(tries, 16), last)
-	return time.Duration(float64(p) * (0.5 + 0.5*jitter))
-}
+// requestBackoff is the pause after a failed request.
+var requestBackoff = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute, Jitter: [2]float64{0.5, 1}}

@@ -40,6 +40,7 @@ func TestALoginIsExtendedInTimeAndReplacedBeforeItsMaximum(t *testing.T) {
 }
 
 func TestPausesGrowToFiveMinutes(t *testing.T) {
+	pause := requestBackoff.Jittered
 	if pause(0, 0) != 2500*time.Millisecond || pause(3, 1) != 40*time.Second || pause(1000, 1) != 5*time.Minute {
 		t.Error(pause(0, 0), pause(3, 1), pause(1000, 1))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -76,7 +77,7 @@ func (n *Node) after(store string, a decide.Action, err error) {
 	n.log.Log(context.Background(), level, "not done", "store", store, "do", a.Do, "reason", f.Reason, "error", f.Error(), n.trace.attr())
 	now := n.o.Clock.Now()
 	if a.Do == decide.Reprove {
-		n.rest[store] = now.Add(decide.Pause(n.failures[store]))
+		n.rest[store] = now.Add(stepBackoff.Pause(n.failures[store]))
 		n.failures[store]++
 		return
 	}
@@ -85,7 +86,7 @@ func (n *Node) after(store string, a decide.Action, err error) {
 	case unheard[f.Reason] && decide.Claimed(a):
 		// The controllers have not processed our latest report yet (they accept one a second), or we have not received
 		// their latest target.
-		att.Again = now.Add(min(time.Second<<min(n.failures[store], 6), time.Minute))
+		att.Again = now.Add(staleFactsBackoff.Pause(n.failures[store]))
 		if n.failures[store]++; n.failures[store]%unheardFor == 0 {
 			// The controllers may have missed a report. A new stream starts by sending all facts.
 			n.log.Warn("the controllers have outdated facts of this node; reporting again", "store", store, "reason", f.Reason)
@@ -96,10 +97,10 @@ func (n *Node) after(store string, a decide.Action, err error) {
 	case f.Reason == "wave-busy":
 		att.Again = now.Add(2 * time.Minute) // a fallback: the controllers normally announce a free wave sooner
 	case lacksProof(err) || f.Code == fault.Unavailable || f.Code == fault.Unknown || f.Code == fault.Stale:
-		att.Again = now.Add(min(5*time.Second<<min(n.failures[store], 6), 5*time.Minute))
+		att.Again = now.Add(outageBackoff.Pause(n.failures[store]))
 		n.failures[store]++
 	default:
-		att.Again = now.Add(decide.Pause(n.failures[store]))
+		att.Again = now.Add(stepBackoff.Pause(n.failures[store]))
 		n.failures[store]++
 	}
 	n.attempts[store] = att
@@ -166,12 +167,20 @@ func (n *Node) withdrawn() (out [][32]byte) {
 	return out
 }
 
+// The pauses before a step or a call is retried, by the cause of its failure.
+var (
+	staleFactsBackoff = backoff.Policy{First: time.Second, Max: time.Minute}
+	outageBackoff     = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute}
+	stepBackoff       = backoff.Policy{First: 30 * time.Second, Max: 4 * time.Hour}
+	callBackoff       = backoff.Policy{First: 200 * time.Millisecond, Max: 3 * time.Second}
+)
+
 // call runs f with a deadline and retries it, for up to total, while the outcome is unknown or no controller answers.
 // Retrying is safe: a request ID or a claim makes every call idempotent.
 func (n *Node) call(ctx context.Context, total time.Duration, f func(context.Context, agentv1.AgentServiceClient) error) error {
 	ctx, cancel := context.WithTimeout(ctx, total)
 	defer cancel()
-	for pause := 200 * time.Millisecond; ; pause = min(2*pause, 3*time.Second) {
+	for try := 0; ; try++ {
 		one, stop := context.WithTimeout(ctx, callFor)
 		err := n.client.Call(one, f)
 		stop()
@@ -181,7 +190,7 @@ func (n *Node) call(ctx context.Context, total time.Duration, f func(context.Con
 		select {
 		case <-ctx.Done():
 			return err
-		case <-n.o.Clock.After(pause):
+		case <-n.o.Clock.After(callBackoff.Pause(try)):
 		}
 	}
 }

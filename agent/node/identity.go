@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/join"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/agent/state"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -98,7 +99,7 @@ func (n *Node) renewIdentity(ctx context.Context) {
 	if !connected && !expired {
 		return
 	}
-	n.renewAt = own.Add(identityPause(n.renewTries, n.o.Jitter()))
+	n.renewAt = own.Add(identityBackoff.Jittered(n.renewTries, n.o.Jitter()))
 	n.renewTries++
 	var caller join.Caller = n.client
 	if expired { // an expired identity cannot open a stream, but can be renewed within the grace period
@@ -140,14 +141,6 @@ func (n *Node) expired() bool {
 	return id != nil && n.now().After(id.Chain[0].NotAfter)
 }
 
-const (
-	firstIdentityPause = 10 * time.Second
-	lastIdentityPause  = 5 * time.Minute
-)
-
-// identityPause returns the delay after the given number of failed renewals. The first retries are quick, because an
-// operator may grant a recovering site its grace period while its agents are already asking. jitter is in [0, 1).
-func identityPause(tries int, jitter float64) time.Duration {
-	p := min(firstIdentityPause<<min(tries, 16), lastIdentityPause)
-	return time.Duration(float64(p) * (0.5 + 0.5*jitter))
-}
+// identityBackoff is the pause after a failed renewal. The first retries are quick, because an operator may grant a
+// recovering site its grace period while its agents are already asking.
+var identityBackoff = backoff.Policy{First: 10 * time.Second, Max: 5 * time.Minute, Jitter: [2]float64{0.5, 1}}

@@ -15,7 +15,7 @@ func TestAnIdentityIsAskedForAgainSoonAndThenSeldom(t *testing.T) {
 		want   time.Duration
 	}{{0, 0, 5 * time.Second}, {0, 1, 10 * time.Second}, {1, 1, 20 * time.Second}, {3, 0.5, 60 * time.Second},
 		{5, 1, 5 * time.Minute}, {1 << 30, 0, 150 * time.Second}} {
-		if got := identityPause(c.tries, c.jitter); got != c.want {
+		if got := identityBackoff.Jittered(c.tries, c.jitter); got != c.want {
 			t.Errorf("after %d tries with jitter %v: %s, want %s", c.tries, c.jitter, got, c.want)
 		}
 	}

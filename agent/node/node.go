@@ -334,7 +334,7 @@ func (n *Node) join(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-n.o.Clock.After(connection.Pause(round, n.o.Jitter())):
+		case <-n.o.Clock.After(connection.Backoff.Jittered(round, n.o.Jitter())):
 		}
 		n.look(ctx, true)
 	}

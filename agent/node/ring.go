@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -39,14 +40,13 @@ func (n *Node) watchRing(ctx context.Context) {
 	if _, ok := n.o.Reloader.(reload.Lister); !ok {
 		return
 	}
-	again := ringAgain
-	for {
+	for unsettled := 0; ; {
 		wait := ringEvery
 		n.mu.Lock()
-		if !settled(n.ring.view) {
-			wait, again = again, min(2*again, ringEvery)
+		if settled(n.ring.view) {
+			unsettled = 0
 		} else {
-			again = ringAgain
+			wait, unsettled = backoff.Policy{First: ringAgain, Max: ringEvery}.Pause(unsettled), unsettled+1
 		}
 		n.mu.Unlock()
 		timer := n.o.Clock.NewTimer(time.Duration(float64(wait) * (0.9 + 0.2*n.o.Jitter())))

@@ -325,8 +325,3 @@ func effect(w Action) bool { return w.Do != Reprove }
 
 // Claimed reports whether the action needs a claim.
 func Claimed(w Action) bool { return w.Do == Install || w.Do == Prove }
-
-// Pause returns the delay after n consecutive failures of one step: 30 s, doubling up to 4 h.
-func Pause(n int) time.Duration {
-	return min(30*time.Second<<min(n, 20), 4*time.Hour)
-}

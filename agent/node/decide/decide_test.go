@@ -182,12 +182,6 @@ func TestWhatComesNext(t *testing.T) {
 	}
 }
 
-func TestPausesGrowAndEnd(t *testing.T) {
-	if Pause(0) != 30*time.Second || Pause(1) != time.Minute || Pause(60) != 4*time.Hour {
-		t.Errorf("%s %s %s", Pause(0), Pause(1), Pause(60))
-	}
-}
-
 // Below mode manage the agent changes nothing, whatever the target and the files are.
 func TestNothingRaisesTheLocalMode(t *testing.T) {
 	seen := map[Do]int{}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -28,9 +29,9 @@ func (l Lock) afterFailure(now time.Time, maxFailures int, lockout time.Duration
 	next := Lock{Failures: l.Failures + 1}
 	switch {
 	case next.Failures >= maxFailures:
-		next.Until = now.Add(min(lockout<<min(next.Failures-maxFailures, 11), maxLockout))
+		next.Until = now.Add(backoff.Policy{First: lockout, Max: maxLockout}.Pause(min(next.Failures-maxFailures, 11)))
 	case next.Failures >= backOffFrom:
-		next.Until = now.Add(min(time.Second<<min(next.Failures-backOffFrom, 6), maxBackOff))
+		next.Until = now.Add(backoff.Policy{First: time.Second, Max: maxBackOff}.Pause(next.Failures - backOffFrom))
 	}
 	return next
 }

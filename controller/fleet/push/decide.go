@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 )
 
 const (
@@ -59,7 +60,7 @@ func (t Target) RetryTime() time.Time {
 	if t.Failures == 0 {
 		return time.Time{}
 	}
-	return t.LastAttempt.Add(min(firstRetry<<min(t.Failures-1, 16), lastRetry))
+	return t.LastAttempt.Add(backoff.Policy{First: firstRetry, Max: lastRetry}.Pause(t.Failures - 1))
 }
 
 // automatic reports whether the leader pushes to the target by itself. A join always needs a request.

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -79,11 +80,11 @@ const (
 // run keeps the token open until ctx ends. A token is used only after it was opened and checked.
 func (t *token) run(ctx context.Context) {
 	var given []byte
-	for pause := firstPause; ctx.Err() == nil; {
+	for failures := 0; ctx.Err() == nil; {
 		h, err := t.open(given)
 		given = nil
 		if err == nil {
-			pause = firstPause
+			failures = 0
 			err = t.watch(ctx, h)
 			h.end(err)
 			if ctx.Err() != nil {
@@ -100,11 +101,11 @@ func (t *token) run(ctx context.Context) {
 		}
 		t.set(Failing, err, nil)
 		select {
-		case <-time.After(pause):
+		case <-time.After(backoff.Policy{First: firstPause, Max: longestPause}.Pause(failures)):
 		case given = <-t.activate:
 		case <-ctx.Done():
 		}
-		pause = min(2*pause, longestPause)
+		failures++
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -60,8 +61,7 @@ func (b *breaker) done(now time.Time, o outcome, last *fault.Error, jitter float
 		b.failures++
 		b.last = last
 		if n := b.failures - trips; n >= 0 {
-			pause := min(firstPause<<min(n, 16), maxPause)
-			b.until = now.Add(pause - time.Duration(jitter*float64(pause)/2))
+			b.until = now.Add(backoff.Policy{First: firstPause, Max: maxPause, Jitter: [2]float64{0.5, 1}}.Jittered(n, 1-jitter))
 		}
 	}
 }

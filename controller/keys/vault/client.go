@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/vault/api"
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -89,12 +90,10 @@ func write(path string, body map[string]any) call {
 	}}
 }
 
-// retries is how often a call is repeated within its time limit. retryPause doubles up to maxRetryPause.
-const (
-	retries       = 2
-	retryPause    = 100 * time.Millisecond
-	maxRetryPause = 400 * time.Millisecond
-)
+// retries is how often a call is repeated within its time limit.
+const retries = 2
+
+var retryBackoff = backoff.Policy{First: 100 * time.Millisecond, Max: 400 * time.Millisecond, Jitter: [2]float64{0.5, 1.5}}
 
 // run makes a call as the logged-in controller. A nil secret means that Vault has nothing there.
 func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
@@ -105,7 +104,7 @@ func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
 func (c *Client) guarded(caller context.Context, r call, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
 	ctx, cancel := context.WithTimeout(caller, max(c.cfg.Timeout, r.atLeast))
 	defer cancel()
-	for try, pause := 0, retryPause; ; try, pause = try+1, min(2*pause, maxRetryPause) {
+	for try := 0; ; try++ {
 		if err := c.breaker.allow(c.clock.Now()); err != nil {
 			return nil, err
 		}
@@ -127,7 +126,7 @@ func (c *Client) guarded(caller context.Context, r call, attempt func(context.Co
 		select {
 		case <-ctx.Done():
 			return nil, f
-		case <-time.After(pause/2 + rand.N(pause)):
+		case <-time.After(retryBackoff.Jittered(try, rand.Float64())):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -95,7 +96,7 @@ func (w *worker) step(ctx context.Context) (pause time.Duration, idle bool) {
 
 // failed returns the problem to store and the pause. A single failure is not yet a problem.
 func (w *worker) failed(err error) (problem string, pause time.Duration) {
-	pause = min(firstRetry<<min(w.failures, 10), lastRetry)
+	pause = backoff.Policy{First: firstRetry, Max: lastRetry}.Pause(w.failures)
 	if refusal, ok := errors.AsType[*sender.Error](err); ok {
 		pause = max(pause, min(refusal.RetryAfter, longestRetry))
 	}

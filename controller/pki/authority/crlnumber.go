@@ -44,7 +44,8 @@ func (s *Authorities) checkListNumber(ctx context.Context, list *x509.Revocation
 			list.Number).
 			Do("create another authority with `csm ca create`, and move the ring to it: `csm rotation plan --to NEW`")
 	}
-	return s.need(ctx, schemaCRLFloors, state.NotUpgraded("the revocation list has the number %d; CSM can continue above it when the upgrade is finalized", list.Number).
+	return s.need(ctx, schemaCRLFloors, state.NotUpgraded(
+		"the revocation list has the number %d; CSM can continue above it when the upgrade is finalized", list.Number).
 		Do(state.NotFinalized+"; then import the CA"))
 }
 

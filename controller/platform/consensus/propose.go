@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/gather"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -69,7 +70,7 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, e
 	defer n.proposing.Release(size)
 	var last attempt
 	maybe := false
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 250*time.Millisecond) {
+	for try := 0; ; try++ {
 		changed := n.leaders.wait()
 		a := n.try(ctx, e)
 		switch a.class {
@@ -92,7 +93,7 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, e
 		}
 		select {
 		case <-changed:
-		case <-time.After(pause):
+		case <-time.After(leaderBackoff.Pause(try)):
 		case <-ctx.Done():
 			return state.Result{}, n.gaveUp(ctx, last, maybe, e)
 		case <-n.ctx.Done():
@@ -100,6 +101,9 @@ func (n *Node) Propose(ctx context.Context, p state.Proposal) (_ state.Result, e
 		}
 	}
 }
+
+// leaderBackoff is the pause before the leader is asked again.
+var leaderBackoff = backoff.Policy{First: 10 * time.Millisecond, Max: 250 * time.Millisecond}
 
 // catchUpLimit is how long a reader waits for this controller to have applied what was written through it.
 const catchUpLimit = 3 * time.Second

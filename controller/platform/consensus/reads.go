@@ -92,7 +92,7 @@ func (n *Node) Linearize(ctx context.Context) error {
 		ctx, cancel = context.WithTimeout(ctx, DefaultTimeout)
 		defer cancel()
 	}
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 250*time.Millisecond) {
+	for try := 0; ; try++ {
 		changed := n.leaders.wait()
 		index, err := n.askIndex(ctx)
 		if err == nil {
@@ -100,7 +100,7 @@ func (n *Node) Linearize(ctx context.Context) error {
 		}
 		select {
 		case <-changed:
-		case <-time.After(pause):
+		case <-time.After(leaderBackoff.Pause(try)):
 		case <-ctx.Done():
 			return n.noQuorum()
 		case <-n.ctx.Done():

@@ -14,6 +14,7 @@ import (
 	"github.com/miekg/pkcs11"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 )
 
 // token is one open token. A Ctx may be used by many goroutines at once; a session by one.
@@ -163,8 +164,8 @@ func (t *token) login(seen int) *wire.Problem {
 // tries is how often a call is made in all, when sessions, handles or the login turn out to be stale.
 const tries = 4
 
-// firstBackoff is the pause after a throttled call. It doubles with each try.
-const firstBackoff = 10 * time.Millisecond
+// throttleBackoff is the pause after a throttled call.
+var throttleBackoff = backoff.Policy{First: 10 * time.Millisecond, Max: 40 * time.Millisecond}
 
 // with runs do in a session. If the token has lost the session or the login, it restores them and runs do again. It
 // closes a session after an error, because an operation may still be active in it.
@@ -188,7 +189,7 @@ func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Proble
 			if try == tries-1 {
 				return &wire.Problem{Function: p.Function, Code: p.Code, Class: wire.Busy, Text: "the token throttles calls"}
 			}
-			time.Sleep(firstBackoff << try)
+			time.Sleep(throttleBackoff.Pause(try))
 		case p.Class == wire.Login, p.Class == wire.Missing && !t.loggedInSince(logins):
 			if p := t.login(logins); p != nil {
 				return p

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/backoff"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
@@ -133,19 +134,19 @@ func (t *Transport) own() (*tls.Certificate, error) {
 
 func (t *Transport) accept() {
 	defer t.wg.Done()
-	var pause time.Duration
-	for {
+	for failures := 0; ; {
 		raw, err := t.cfg.Listener.Accept()
 		if err != nil {
 			if t.isClosed() || errors.Is(err, net.ErrClosed) {
 				return
 			}
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
+			pause := backoff.Policy{First: 5 * time.Millisecond, Max: time.Second}.Pause(failures)
+			failures++
 			t.cfg.Logger.Warn("failed to accept a connection on the cluster port", "error", err, "pause", pause)
 			time.Sleep(pause)
 			continue
 		}
-		pause = 0
+		failures = 0
 		select {
 		case t.slots <- struct{}{}:
 			go func() {
