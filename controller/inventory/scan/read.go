@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -99,13 +100,11 @@ func Runs(ctx context.Context, store state.Viewer, scan string) ([]Run, error) {
 
 // NextRun returns when the schedule starts the scan, given its runs. It is zero without a schedule.
 func (s Scan) NextRun(runs []Run) time.Time {
-	switch {
-	case s.Every == 0:
-		return time.Time{}
-	case len(runs) == 0:
-		return s.CreateTime.Add(s.Every)
+	last := s.CreateTime
+	if len(runs) > 0 {
+		last = runs[0].StartTime
 	}
-	return runs[0].StartTime.Add(s.Every)
+	return schedule.Interval(s.Every).Next(last)
 }
 
 // Endpoint is an open port as a scan last saw it.

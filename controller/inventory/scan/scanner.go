@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -129,7 +130,7 @@ func (s *Scanner) StartDue(ctx context.Context) error {
 		AND name NOT IN (SELECT target FROM jobs WHERE end_ms = 0)`)
 	for _, scan := range all {
 		runs, failed := Runs(ctx, s.Store, scan.Name)
-		if next := scan.NextRun(runs); failed == nil && !next.IsZero() && !next.After(s.Clock.Now()) {
+		if failed == nil && schedule.Due(scan.NextRun(runs), s.Clock.Now()) {
 			_, failed = s.Start(ctx, scan)
 		}
 		err = errors.Join(err, failed)

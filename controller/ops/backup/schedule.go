@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -53,17 +54,10 @@ func (b *Backups) onSchedule(ctx context.Context) {
 // due reports whether a scheduled backup should start: the last good one is old enough, none is running, and none
 // failed recently. Manual backups count too, because only the age of the newest one matters.
 func due(all []Backup, every time.Duration, now time.Time) bool {
-	if every <= 0 {
-		return false
-	}
-	for _, k := range all {
-		age := now.Sub(k.Created)
-		switch {
-		case k.State == Running && age < lost, k.State == Ready && age < every, k.State == Failed && age < min(again, every):
-			return false
-		}
-	}
-	return true
+	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, every)}
+	return every > 0 && !slices.ContainsFunc(all, func(k Backup) bool {
+		return schedule.Interval(pause[k.State]).Next(k.Created).After(now)
+	})
 }
 
 // settle marks as failed the backups that were running on this controller when it stopped.

@@ -57,7 +57,7 @@ func Module(gates ...Gate) state.Module {
 			state.HandleSince(r, Runs, Gates(gates).start)
 			state.HandleSince(r, Runs, finish)
 			state.HandleSince(r, Runs, mark)
-			state.HandleSince(r, Schedules, schedule)
+			state.HandleSince(r, Schedules, applySchedule)
 		},
 		SystemTables: "drill_runs drill_marks drill_schedules",
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -52,7 +53,7 @@ func (s Scenario) harmless() error {
 		Do("schedule leader-lost (as a hand-over), slow-link or restore, and run this one yourself")
 }
 
-func schedule(a *state.Apply, c *clusterv1.ScheduleDrill) (*clusterv1.Empty, error) {
+func applySchedule(a *state.Apply, c *clusterv1.ScheduleDrill) (*clusterv1.Empty, error) {
 	s := scenarioOf(c.Scenario)
 	every := time.Duration(c.EveryMs) * time.Millisecond
 	if c.EveryMs == 0 {
@@ -96,7 +97,7 @@ func (s Schedule) due(runs []Run, now time.Time) bool {
 	if r := Newest(runs, s.Scenario.Drill); r != nil && r.CreateTime.After(last) {
 		last = r.CreateTime
 	}
-	return now.Sub(last) >= s.every
+	return schedule.Due(schedule.Interval(s.every).Next(last), now)
 }
 
 // Schedule sets a drill to run at the given interval. An interval of 0 removes the schedule.

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -46,23 +47,16 @@ type ReportSchedule struct {
 	principal []byte
 }
 
-var periods = []string{"day", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday", "month"}
-
 // next returns the first run after a time.
 func (p ReportScheduleSpec) next(after time.Time) (time.Time, error) {
-	if err := content.CheckChoice("period", p.Every, periods); err != nil {
+	if err := content.CheckChoice("period", p.Every, schedule.Periods); err != nil {
 		return after, err
 	}
 	clock, err := time.Parse("15:04", p.At)
 	if err != nil {
 		return after, fault.New(fault.Invalid, "bad-report", "%q is not a time of day", p.At).Do("write it like 18:30, in UTC")
 	}
-	year, month, day := after.UTC().Date()
-	for t := time.Date(year, month, day, clock.Hour(), clock.Minute(), 0, 0, time.UTC); ; t = t.AddDate(0, 0, 1) {
-		if t.After(after) && (p.Every == "day" || p.Every == "month" && t.Day() == 1 || strings.EqualFold(p.Every, t.Weekday().String())) {
-			return t, nil
-		}
-	}
+	return schedule.Calendar{Period: p.Every, Hour: clock.Hour(), Minute: clock.Minute()}.Next(after), nil
 }
 
 func errNoSchedule(name string) error {
