@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -45,14 +46,10 @@ func (s *Session) AwaitApproval(name string) error {
 	id, tenant := resource.Last(name), resource.Segment(name, "tenants")
 	later := fault.New(fault.Running, "approval-required", "approval %s is still pending", id).
 		Do("once it is approved, run `csm approval fetch %s -T %s`", id, tenant)
-	ctx := s.Cmd.Context()
-	if s.Cmd.Flags().Changed("timeout") {
-		limited, cancel := s.Global.Context(ctx)
-		defer cancel()
-		ctx = limited
-	}
+	ctx, cancel := s.WaitContext()
+	defer cancel()
 	for first := true; ; first = false {
-		v, _, err := Read[struct{ State string }](s, name, nil)
+		v, _, err := Get(s, op.GetApproval(name))
 		switch {
 		case err == nil && v.State != "pending":
 			return nil

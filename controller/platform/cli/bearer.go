@@ -12,6 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -120,14 +122,11 @@ func (b *bearer) refresh(ctx context.Context, c *client) error {
 			return err
 		}
 	}
-	a, err := c.send(ctx, Call{Method: http.MethodPost, Path: "/v1/auth:refresh",
-		Body:   map[string]string{"refreshToken": t.Refresh},
-		Header: http.Header{"Idempotency-Key": {t.RetryKey}}})
+	g, _, err := sendBy(op.RefreshSession(api.RefreshSessionRequest{RefreshToken: t.Refresh}), func(q Call) (*Answer, error) {
+		q.Header = http.Header{"Idempotency-Key": {t.RetryKey}}
+		return c.send(ctx, q)
+	})
 	if err != nil {
-		return err
-	}
-	var g Grant
-	if err := Decode(a.Body, &g); err != nil {
 		return err
 	}
 	t.take(g, c.g.Now())
@@ -253,8 +252,7 @@ func (s *Session) EndSession(everywhere bool) (stored bool, err error) {
 	case !t.belongTo(s.Target):
 		err = fault.New(fault.Invalid, "other-system", "the stored session belongs to %s", strings.Join(t.Servers, ", "))
 	default:
-		_, err = s.Client.send(ctx, Call{Method: http.MethodPost, Path: "/v1/auth:logout",
-			Body: map[string]any{"refreshToken": t.Refresh, "everywhere": everywhere}})
+		_, _, err = sendPlain(ctx, s.Client, op.Logout(api.LogoutRequest{RefreshToken: t.Refresh, Everywhere: everywhere}))
 	}
 	if err != nil && everywhere {
 		return true, err

@@ -54,7 +54,7 @@ func Names[T any](a *App, cmd *cobra.Command, list func(*Session) op.Request[op.
 	}
 	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
 	defer cancel()
-	p, _, _ := Do(ctx, s, withResult[op.Page[api.Named]](list(s)).Page(200, ""))
+	p, _, _ := Do(ctx, s, op.As[op.Page[api.Named]](list(s)).Page(200, ""))
 	for _, item := range p.Items {
 		names = append(names, shorten(item.Name))
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -49,7 +50,7 @@ func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64
 		case errors.Is(err, ErrDone):
 			return nil
 		case ctx.Err() != nil:
-			return timedOut(ctx, cmpErr(err, ctx.Err()))
+			return timedOut(ctx, cmp.Or(err, ctx.Err()))
 		case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF):
 			var f *fault.Error
 			if errors.As(err, &f) && f.Reason != "token-expired" { // the next request refreshes the session
@@ -64,11 +65,22 @@ func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64
 	}
 }
 
-func cmpErr(a, b error) error {
-	if a != nil {
-		return a
+// Watch calls see with each changed item of a list after the revision since, until see returns an error. It also calls
+// see with a nil raw from time to time, while nothing changes.
+func Watch[T any](ctx context.Context, s *Session, r op.Request[op.Page[T]], since int, see func(item T, raw json.RawMessage) error) error {
+	if r.Err != nil {
+		return r.Err
 	}
-	return b
+	return s.WatchFrom(ctx, r.Path, uint64(since), func(e Event) error {
+		var item T
+		if e.Type == "BOOKMARK" {
+			return see(item, nil)
+		}
+		if err := Decode(e.Object, &item); err != nil {
+			return err
+		}
+		return see(item, e.Object)
+	})
 }
 
 func readEvents(r io.Reader, see func(Event) error) error {
@@ -98,7 +110,7 @@ func readEvents(r io.Reader, see func(Event) error) error {
 
 // revision returns the revision at which to start a watch.
 func (s *Session) revision() (uint64, error) {
-	v, _, err := Read[struct{ Revision uint64 }](s, "events", url.Values{"pageSize": {"1"}})
+	v, _, err := Get(s, op.WatchEvents().Page(1, ""))
 	return v.Revision, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -44,12 +45,8 @@ type Followed struct {
 // Show displays an operation until it is over, or until --timeout if that is given. Leaving the display does not stop
 // the operation. If the controller fails, Show continues with the next one.
 func (s *Session) Show(f Followed) error {
-	ctx := s.Cmd.Context()
-	if s.Cmd.Flags().Changed("timeout") {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
-		defer cancel()
-	}
+	ctx, cancel := s.WaitContext()
+	defer cancel()
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	changed := s.changes(watching, f.Collection)
@@ -179,8 +176,26 @@ func (s *Session) changes(ctx context.Context, collection string) <-chan struct{
 func (s *Session) revisionWithin(ctx context.Context) (uint64, error) {
 	within, cancel := context.WithTimeout(ctx, readWithin)
 	defer cancel()
-	v, _, err := ReadIn[struct{ Revision uint64 }](within, s, "events", url.Values{"pageSize": {"1"}})
+	v, _, err := Do(within, s, op.WatchEvents().Page(1, "").Linearizable())
 	return v.Revision, err
+}
+
+// WaitContext returns the context for a long wait. Only an explicit --timeout limits it.
+func (s *Session) WaitContext() (context.Context, context.CancelFunc) {
+	if s.Cmd.Flags().Changed("timeout") {
+		return s.Global.Context(s.Cmd.Context())
+	}
+	return context.WithCancel(s.Cmd.Context())
+}
+
+// Refresh reads a resource again into v and raw, and keeps both after an error. The read is linearizable, so that a
+// controller that is cut off cannot return stale data.
+func Refresh[R any](ctx context.Context, s *Session, r op.Request[R], v *R, raw *json.RawMessage) error {
+	result, body, err := Do(ctx, s, r.Linearizable())
+	if err == nil {
+		*v, *raw = result, body
+	}
+	return err
 }
 
 // Pause waits, or returns earlier with the error of the context.

@@ -7,11 +7,12 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"net/http"
 	"os"
 	"sync/atomic"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -97,12 +98,8 @@ func (c *client) exchange(ctx context.Context, pair *tls.Certificate) error {
 		return err
 	}
 	request := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})
-	a, err := c.send(ctx, Call{Method: http.MethodPost, Path: "/v1/whoami:renew", Body: map[string]string{"csr": string(request)}})
+	got, _, err := sendPlain(ctx, c, op.RenewIdentity(api.RenewIdentityRequest{CSR: string(request)}))
 	if err != nil {
-		return err
-	}
-	var got struct{ Certificate, CACertificates string }
-	if err := Decode(a.Body, &got); err != nil {
 		return err
 	}
 	if err := c.login.replace([]byte(got.Certificate), []byte(got.CACertificates)); err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -18,12 +17,8 @@ type page = op.Page[json.RawMessage]
 // pages calls take for each page of a list, up to limit items (all if 0). An explicit --timeout covers the whole list.
 // The default timeout applies to each page, so that a long list can finish.
 func (s *Session) pages(path string, query url.Values, limit int, take func(page) error) error {
-	ctx := s.Cmd.Context()
-	if s.Cmd.Flags().Changed("timeout") {
-		var cancel context.CancelFunc
-		ctx, cancel = s.Global.Context(ctx)
-		defer cancel()
-	}
+	ctx, cancel := s.WaitContext()
+	defer cancel()
 	if query == nil {
 		query = url.Values{}
 	}

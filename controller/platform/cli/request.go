@@ -63,6 +63,11 @@ func (s *Session) SendApproved(a api.Approval) (json.RawMessage, error) {
 	return answer.Body, nil
 }
 
+// sendPlain is Do without a bearer token, and without renewing the credentials.
+func sendPlain[R any](ctx context.Context, c *client, r op.Request[R]) (R, json.RawMessage, error) {
+	return sendBy(r, func(q Call) (*Answer, error) { return c.send(ctx, q) })
+}
+
 func callOf(c op.Call) Call {
 	q := Call{Method: c.Method, Path: "/v1/" + c.Path, Query: c.Query, Body: c.Body}
 	if c.ETag != "" {
@@ -86,6 +91,3 @@ func sendBy[R any](r op.Request[R], send func(Call) (*Answer, error)) (result R,
 	}
 	return result, a.Body, err
 }
-
-// withResult returns r with another result type.
-func withResult[T, R any](r op.Request[R]) op.Request[T] { return op.Request[T]{Call: r.Call} }

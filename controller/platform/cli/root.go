@@ -147,6 +147,27 @@ func (a *App) Run(c *cobra.Command, do func(s *Session, args []string) error) *c
 	return c
 }
 
+// On is Run for a command about one resource. fullName expands the first argument, which may be absent.
+func (a *App) On(c *cobra.Command, fullName func(*Session, string) (string, error), do func(s *Session, name string) error) *cobra.Command {
+	return a.Run(c, func(s *Session, args []string) error {
+		name, err := fullName(s, First(args))
+		if err != nil {
+			return err
+		}
+		return do(s, name)
+	})
+}
+
+// OnCluster is On for the cluster that the first argument names, or else the context.
+func (a *App) OnCluster(c *cobra.Command, do func(s *Session, name string) error) *cobra.Command {
+	return a.On(c, (*Session).ClusterName, do)
+}
+
+// OnNode is On for the node that the first argument names.
+func (a *App) OnNode(c *cobra.Command, do func(s *Session, name string) error) *cobra.Command {
+	return a.On(c, (*Session).NodeName, do)
+}
+
 // Group returns a command that only groups subcommands.
 func Group(use, short string, verbs ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{Use: use, Short: short}
@@ -168,6 +189,14 @@ func (s *Session) ClusterName(arg string) (string, error) {
 			Do("add -c CLUSTER, or set one: csm context set %s --cluster CLUSTER", Pick(s.Target.Name, "NAME"))
 	}
 	return resource.Cluster(s.Target.Tenant, arg), nil
+}
+
+// ClusterOrAll returns the full name of the context's cluster, or else the wildcard for all clusters of the tenant.
+func (s *Session) ClusterOrAll() string {
+	if name, err := s.ClusterName(""); err == nil {
+		return name
+	}
+	return resource.Cluster(s.Target.Tenant, "-")
 }
 
 // NodeName returns a node's full name. arg is a full name, cluster/node, or a node of the context's cluster.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/filelock"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -34,11 +35,7 @@ type tokens struct {
 }
 
 // Grant holds the tokens in the response to a login or a refresh.
-type Grant struct {
-	AccessToken, RefreshToken string
-	// ExpiresIn is in seconds.
-	ExpiresIn int
-}
+type Grant = api.LoginResult
 
 func (t *tokens) take(g Grant, now time.Time) {
 	lifetime := time.Duration(g.ExpiresIn) * time.Second

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -19,13 +21,8 @@ const (
 	readTimeout = 10 * time.Second
 )
 
-type progress struct {
-	Done, Total int64
-	Step        string
-}
-
-// bar draws the progress. It shows the bare count if the total is unknown.
-func (p progress) bar(width int) string {
+// progressBar draws the progress. It shows the bare count if the total is unknown.
+func progressBar(p api.JobProgress, width int) string {
 	if p.Total <= 0 {
 		if p.Done <= 0 {
 			return ""
@@ -43,7 +40,7 @@ func Follow(s *cli.Session, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := show(s, j.raw); err != nil || j.State == "succeeded" {
+	if err := show(s, j); err != nil || j.State == "succeeded" {
 		return err
 	}
 	return failure(j, name)
@@ -69,16 +66,15 @@ func failure(j job, name string) error {
 
 // wait draws a progress bar on stderr until the job has finished, or until --timeout if that is given.
 func wait(s *cli.Session, name string) (job, error) {
-	ctx := s.Cmd.Context()
-	if s.Cmd.Flags().Changed("timeout") {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
-		defer cancel()
-	}
+	ctx, cancel := s.WaitContext()
+	defer cancel()
 	line, id := s.Progress(), resource.Last(name)
 	defer line.Done()
 	for {
-		j, err := read(ctx, s, name)
+		var j job
+		within, stop := context.WithTimeout(ctx, readTimeout)
+		err := cli.Refresh(within, s, op.GetJob(name), &j.Job, &j.raw)
+		stop()
 		switch {
 		case err == nil && !j.EndTime.IsZero():
 			line.Show("%s", j.line())
@@ -102,14 +98,6 @@ func wait(s *cli.Session, name string) (job, error) {
 	}
 }
 
-func read(ctx context.Context, s *cli.Session, name string) (job, error) {
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	j, raw, err := cli.ReadIn[job](ctx, s, name, nil)
-	j.raw = raw
-	return j, err
-}
-
 func (j job) line() string {
 	status := j.status()
 	if j.State == "running" {
@@ -118,6 +106,6 @@ func (j job) line() string {
 	if j.Attempts > 1 {
 		status += fmt.Sprintf(" (attempt %d)", j.Attempts)
 	}
-	parts := []string{resource.Last(j.Name), j.Progress.bar(barWidth), status, j.Progress.Step}
+	parts := []string{resource.Last(j.Name), progressBar(j.Progress, barWidth), status, j.Progress.Step}
 	return strings.TrimSpace(strings.Join(parts, "  "))
 }

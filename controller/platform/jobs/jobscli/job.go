@@ -5,29 +5,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// job is a job with its form for -o json.
 type job struct {
-	Name, Kind, Title, Target, State, Controller, Actor, Reason string
-	Cancelling                                                  bool
-	Attempts                                                    int
-	Progress                                                    progress
-	Result                                                      map[string]json.RawMessage
-	Error                                                       *struct{ Code, Reason, Message, Remedy string }
-	CreateTime, EndTime                                         time.Time
-
+	api.Job
 	raw json.RawMessage
 }
 
@@ -72,19 +66,18 @@ func list(a *cli.App) *cobra.Command {
 
 // visible returns the jobs that the user may see, newest first. Only system-wide roles may list the system's.
 func visible(s *cli.Session, filter string) ([]job, error) {
-	collections := []string{"tenants/-/jobs", "system/jobs"}
+	parents := []string{"tenants/-", "system"}
 	if s.Cmd.Flags().Changed("tenant") {
-		collections = []string{s.TenantName() + "/jobs"}
+		parents = []string{s.TenantName()}
 	}
 	var all []job
-	for i, collection := range collections {
-		items, raws, _, err := cli.List[job](s, collection, url.Values{"filter": {filter}}, 0)
+	for i, parent := range parents {
+		items, raws, _, err := cli.ListAll(s, op.ListJobs(parent).Filter(filter), 0)
 		if err != nil && (i == 0 || !fault.Is(err, fault.Refused)) {
 			return nil, err
 		}
 		for n, j := range items {
-			j.raw, _ = raws[n].(json.RawMessage)
-			all = append(all, j)
+			all = append(all, job{j, raws[n].(json.RawMessage)})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b job) int { return b.CreateTime.Compare(a.CreateTime) })
@@ -100,7 +93,7 @@ func table(s *cli.Session, all []job) *ui.Table {
 		if j.Error != nil {
 			problem = j.Error.Message
 		}
-		t.Add(resource.Last(j.Name), j.status(), j.Progress.bar(10), s.Ago(j.CreateTime), j.Controller,
+		t.Add(resource.Last(j.Name), j.status(), progressBar(j.Progress, 10), s.Ago(j.CreateTime), j.Controller,
 			resource.Segment(j.Name, "tenants"), j.Title, fmt.Sprint(j.Attempts), cli.ActorName(j.Actor), problem)
 	}
 	return t
@@ -110,8 +103,8 @@ func table(s *cli.Session, all []job) *ui.Table {
 func withJob(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
 	c.Args = cobra.ExactArgs(1)
 	c.ValidArgsFunction = a.CompleteWith(func(cmd *cobra.Command) []string {
-		return append(a.Offered(cmd, func(*cli.Session) string { return "system/jobs" }, resource.Last),
-			a.Offered(cmd, func(*cli.Session) string { return "tenants/-/jobs" }, resource.Last)...)
+		inTenants := func(*cli.Session) op.Request[op.Page[api.Job]] { return op.ListJobs("tenants/-") }
+		return append(cli.Names(a, cmd, cli.InSystem(op.ListSystemJobs), resource.Last), cli.Names(a, cmd, inTenants, resource.Last)...)
 	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if strings.Contains(args[0], "/jobs/") {
@@ -134,29 +127,21 @@ func withJob(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) 
 func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get JOB", Short: "Show a job, with its result or error", Example: "  csm job get backup-1842"}
 	return withJob(a, c, func(s *cli.Session, name string) error {
-		ans, err := s.Get(name, nil)
+		j, raw, err := cli.Get(s, op.GetJob(name))
 		if err != nil {
 			return err
 		}
-		return show(s, ans.Body)
+		return show(s, job{j, raw})
 	})
 }
 
-func show(s *cli.Session, raw json.RawMessage) error {
-	var j job
-	if err := cli.Decode(raw, &j); err != nil {
-		return err
-	}
+func show(s *cli.Session, j job) error {
 	var p ui.Pairs
-	add := func(key, value string) {
-		if value != "" {
-			p.Add(key, "%s", value)
-		}
-	}
+	add := func(key, value string) { p.Add(key, "%s", value) }
 	add("job", j.Name)
 	add("title", j.Title)
 	add("state", j.status())
-	add("progress", strings.TrimSpace(j.Progress.bar(barWidth)+"  "+j.Progress.Step))
+	add("progress", strings.TrimSpace(progressBar(j.Progress, barWidth)+"  "+j.Progress.Step))
 	add("controller", j.Controller)
 	add("attempts", fmt.Sprint(j.Attempts))
 	add("started by", cli.ActorName(j.Actor))
@@ -172,7 +157,7 @@ func show(s *cli.Session, raw json.RawMessage) error {
 		add("error", j.Error.Message)
 		add("next", j.Error.Remedy)
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return s.Print(ui.View{Object: j.raw, Pairs: p})
 }
 
 func watch(a *cli.App) *cobra.Command {
@@ -188,39 +173,41 @@ func cancel(a *cli.App) *cobra.Command {
 		Long:    "The job stops at its next step, and what it has done stays. `csm job retry` continues it.",
 		Example: "  csm job cancel backup-1842 --wait --reason 'wrong disk'"}
 	return withJob(a, c, func(s *cli.Session, name string) error {
-		ans, err := s.Post(name+":cancel", nil)
+		accepted, raw, err := cli.Send(s, op.CancelJob(name))
 		if err != nil || s.DryRun {
 			return err
 		}
-		if !s.Wait {
-			return show(s, ans.Body)
+		j := job{accepted, raw}
+		if s.Wait {
+			if j, err = wait(s, name); err != nil {
+				return err
+			}
 		}
-		j, err := wait(s, name)
-		if err != nil {
-			return err
-		}
-		return show(s, j.raw)
+		return show(s, j)
 	})
 }
 
 func retry(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "retry JOB", Short: "Continue a failed or cancelled job", Aliases: []string{"resume"},
 		Long: "The job continues from its last checkpoint, with your rights.", Example: "  csm job retry backup-1842 --wait"}
-	return withJob(a, c, func(s *cli.Session, name string) error { return Start(s, name+":retry", nil) })
+	return withJob(a, c, func(s *cli.Session, name string) error { return Submit(s, op.RetryJob(name)) })
 }
 
-// Start posts to a route that answers with a job, and prints the job. With --wait it first follows the job to its end.
-func Start(s *cli.Session, path string, body any) error {
-	ans, err := s.Post(path, body)
+// Submit sends a request that starts a job, and prints the job. With --wait it first follows the job to its end.
+func Submit(s *cli.Session, r op.Request[api.Job]) error {
+	j, raw, err := cli.Send(s, r)
 	if err != nil || s.DryRun {
 		return err
 	}
-	if !s.Wait {
-		return show(s, ans.Body)
+	if s.Wait {
+		return Follow(s, j.Name)
 	}
-	var j job
-	if err := cli.Decode(ans.Body, &j); err != nil {
-		return err
-	}
-	return Follow(s, j.Name)
+	return show(s, job{j, raw})
+}
+
+// Start is Submit with a path.
+//
+// Deprecated: use Submit.
+func Start(s *cli.Session, path string, body any) error {
+	return Submit(s, op.Request[api.Job]{Call: op.Call{Method: "POST", Path: path, Body: body}})
 }
