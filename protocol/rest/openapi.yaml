@@ -2255,6 +2255,7 @@ components:
           format: int64
           minimum: 0
           type: integer
+          x-csm-zero-differs: true
         severity:
           enum:
             - info
@@ -3152,6 +3153,7 @@ components:
           description: 'levels of CAs that may stand below it; absent: any number'
           format: int64
           type: integer
+          x-csm-zero-differs: true
         pem:
           type: string
         permitted:
@@ -3393,10 +3395,12 @@ components:
           description: PEM; replaces the trusted roots of the controller's machine
           maxLength: 32768
           type: string
+          x-csm-zero-differs: true
         clientCertificate:
           description: PEM
           maxLength: 16384
           type: string
+          x-csm-zero-differs: true
         clientKey:
           description: PEM, at most 16 KiB
           type: string
@@ -3405,12 +3409,14 @@ components:
           description: 'email: sender'
           maxLength: 320
           type: string
+          x-csm-zero-differs: true
         rules:
           description: replaces all rules
           items:
             $ref: '#/components/schemas/ChannelRule'
           maxItems: 32
           type: array
+          x-csm-zero-differs: true
         secret:
           description: SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
           type: string
@@ -3421,16 +3427,19 @@ components:
             type: string
           maxItems: 50
           type: array
+          x-csm-zero-differs: true
         url:
           description: not for slack; optional for pagerduty
           examples:
             - tls://siem.example.net:6514
           maxLength: 2048
           type: string
+          x-csm-zero-differs: true
         username:
           description: 'email: SMTP login'
           maxLength: 320
           type: string
+          x-csm-zero-differs: true
       type: object
     ChannelRule:
       additionalProperties: false
@@ -4287,6 +4296,7 @@ components:
           maximum: 8
           minimum: 0
           type: integer
+          x-csm-zero-differs: true
         permitted:
           description: 'names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example; default all'
           items:
@@ -5686,14 +5696,17 @@ components:
           description: share of warnings that came true; absent without a warning
           format: double
           type: number
+          x-csm-zero-differs: true
         recall:
           description: share of failures that had a warning; absent without a failure
           format: double
           type: number
+          x-csm-zero-differs: true
         warningDays:
           description: median time from a true warning to the due time
           format: double
           type: number
+          x-csm-zero-differs: true
       required:
         - falseAlarms
         - falseAlarmsPerWeek
@@ -8727,10 +8740,12 @@ components:
           description: PEM; replaces the trusted roots of the controller's machine
           maxLength: 32768
           type: string
+          x-csm-zero-differs: true
         clientCertificate:
           description: PEM
           maxLength: 16384
           type: string
+          x-csm-zero-differs: true
         clientKey:
           description: PEM, at most 16 KiB
           type: string
@@ -8739,6 +8754,7 @@ components:
           description: 'email: sender'
           maxLength: 320
           type: string
+          x-csm-zero-differs: true
         id:
           examples:
             - siem
@@ -8750,6 +8766,7 @@ components:
             $ref: '#/components/schemas/ChannelRule'
           maxItems: 32
           type: array
+          x-csm-zero-differs: true
         secret:
           description: SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
           type: string
@@ -8760,6 +8777,7 @@ components:
             type: string
           maxItems: 50
           type: array
+          x-csm-zero-differs: true
         type:
           description: email, webhook, slack, pagerduty, syslog, cef or ocsf
           examples:
@@ -8772,10 +8790,12 @@ components:
             - tls://siem.example.net:6514
           maxLength: 2048
           type: string
+          x-csm-zero-differs: true
         username:
           description: 'email: SMTP login'
           maxLength: 320
           type: string
+          x-csm-zero-differs: true
       required:
         - id
         - type
@@ -9415,12 +9435,14 @@ components:
             type: string
           maxItems: 256
           type: array
+          x-csm-zero-differs: true
         expiryThresholds:
           description: time spans in whole hours, such as 30d
           items:
             type: string
           maxItems: 10
           type: array
+          x-csm-zero-differs: true
         raiseAfter:
           examples:
             - 1m
@@ -12104,11 +12126,13 @@ components:
           description: SSH user certificate for the key; empty removes it
           maxLength: 16384
           type: string
+          x-csm-zero-differs: true
         jumpHosts:
           items:
             $ref: '#/components/schemas/SSHHost'
           maxItems: 3
           type: array
+          x-csm-zero-differs: true
         mode:
           description: default manage
           enum:
@@ -14076,6 +14100,7 @@ components:
           examples:
             - 'roles: [{name: reader}]'
           type: string
+          x-csm-zero-differs: true
         fileName:
           description: for error messages
           examples:
@@ -14203,6 +14228,7 @@ components:
           maximum: 1000
           minimum: 0
           type: integer
+          x-csm-zero-differs: true
         failureBudget:
           description: failed nodes that do not halt it; default 0
           format: int64
@@ -14275,6 +14301,7 @@ components:
           maximum: 1000
           minimum: 0
           type: integer
+          x-csm-zero-differs: true
         failureBudget:
           description: failed nodes that do not halt it; default 0
           format: int64
@@ -15420,10 +15447,12 @@ components:
           description: percent; absent if nothing was measured
           format: double
           type: number
+          x-csm-zero-differs: true
         errorBudgetLeft:
           description: percent; negative if the objective is missed
           format: double
           type: number
+          x-csm-zero-differs: true
         failedRenewals:
           description: renewals that were rolled back or failed
           format: int64
@@ -15640,6 +15669,7 @@ components:
           maximum: 8
           minimum: 0
           type: integer
+          x-csm-zero-differs: true
         permitted:
           description: 'names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example; default all'
           items:

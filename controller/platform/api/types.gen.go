@@ -401,7 +401,7 @@ type AuditEntry struct {
 	Revision      int               `json:"revision"`          // raft index of the command that recorded it
 	Sealed        bool              `json:"sealed,omitzero"`   // its reason, message or values are left out, because its tenant's key is in other regions or shredded
 	Security      bool              `json:"security,omitzero"` // of interest to a security team
-	Seq           int               `json:"seq,omitzero"`      // position in the log, for proofs; absent until an upgrade has sealed the entry
+	Seq           *int              `json:"seq,omitzero"`      // position in the log, for proofs; absent until an upgrade has sealed the entry
 	Severity      string            `json:"severity"`          // (known values: info, low, medium, high, critical)
 	Source        string            `json:"source,omitzero"`   // IP address of the caller
 	Tenant        string            `json:"tenant,omitzero"`
@@ -652,7 +652,7 @@ type CertifiedCA struct {
 	Name       string    `json:"name,omitzero"` // of the certificate in the ledger, for certificates:revoke; empty in a dry run
 	NotAfter   time.Time `json:"notAfter"`
 	NotBefore  time.Time `json:"notBefore"`
-	PathLength int       `json:"pathLength,omitzero"` // levels of CAs that may stand below it; absent: any number
+	PathLength *int      `json:"pathLength,omitzero"` // levels of CAs that may stand below it; absent: any number
 	PEM        string    `json:"pem,omitzero"`
 	Permitted  []string  `json:"permitted,omitzero"`
 	Policies   []string  `json:"policies,omitzero"`
@@ -713,15 +713,15 @@ type Channel struct {
 }
 
 type ChannelChange struct {
-	CACertificates    string        `json:"caCertificates,omitzero"`    // PEM; replaces the trusted roots of the controller's machine
-	ClientCertificate string        `json:"clientCertificate,omitzero"` // PEM
-	ClientKey         string        `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
-	From              string        `json:"from,omitzero"`              // email: sender
-	Rules             []ChannelRule `json:"rules,omitzero"`             // replaces all rules
-	Secret            string        `json:"secret,omitzero"`            // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
-	To                []string      `json:"to,omitzero"`                // email: recipients
-	URL               string        `json:"url,omitzero"`               // not for slack; optional for pagerduty
-	Username          string        `json:"username,omitzero"`          // email: SMTP login
+	CACertificates    *string        `json:"caCertificates,omitzero"`    // PEM; replaces the trusted roots of the controller's machine
+	ClientCertificate *string        `json:"clientCertificate,omitzero"` // PEM
+	ClientKey         string         `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
+	From              *string        `json:"from,omitzero"`              // email: sender
+	Rules             *[]ChannelRule `json:"rules,omitzero"`             // replaces all rules
+	Secret            string         `json:"secret,omitzero"`            // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
+	To                *[]string      `json:"to,omitzero"`                // email: recipients
+	URL               *string        `json:"url,omitzero"`               // not for slack; optional for pagerduty
+	Username          *string        `json:"username,omitzero"`          // email: SMTP login
 }
 
 type ChannelRule struct {
@@ -959,7 +959,7 @@ type CrossSignCARequest struct {
 	Certificate string   `json:"certificate"`         // certificate of the other CA, in PEM or base64
 	Excluded    []string `json:"excluded,omitzero"`   // names that certificates below may not have
 	Issuer      string   `json:"issuer,omitzero"`     // issuer of the authority that signs; default its root
-	PathLength  int      `json:"pathLength,omitzero"` // levels of CAs that may stand below the new one; default as many as the chain above permits
+	PathLength  *int     `json:"pathLength,omitzero"` // levels of CAs that may stand below the new one; default as many as the chain above permits
 	Permitted   []string `json:"permitted,omitzero"`  // names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example; default all
 	Policies    []string `json:"policies,omitzero"`   // OIDs of certificate policies
 	Usages      []string `json:"usages,omitzero"`     // extended key usages of certificates below; default all
@@ -1349,11 +1349,11 @@ type ForecastAccuracy struct {
 }
 
 type ForecastScore struct {
-	FalseAlarms        int     `json:"falseAlarms"`
-	FalseAlarmsPerWeek float64 `json:"falseAlarmsPerWeek"`
-	Precision          float64 `json:"precision,omitzero"`   // share of warnings that came true; absent without a warning
-	Recall             float64 `json:"recall,omitzero"`      // share of failures that had a warning; absent without a failure
-	WarningDays        float64 `json:"warningDays,omitzero"` // median time from a true warning to the due time
+	FalseAlarms        int      `json:"falseAlarms"`
+	FalseAlarmsPerWeek float64  `json:"falseAlarmsPerWeek"`
+	Precision          *float64 `json:"precision,omitzero"`   // share of warnings that came true; absent without a warning
+	Recall             *float64 `json:"recall,omitzero"`      // share of failures that had a warning; absent without a failure
+	WarningDays        *float64 `json:"warningDays,omitzero"` // median time from a true warning to the due time
 }
 
 type FoundCertificate struct {
@@ -2171,17 +2171,17 @@ type NewBundleBody struct {
 }
 
 type NewChannel struct {
-	CACertificates    string        `json:"caCertificates,omitzero"`    // PEM; replaces the trusted roots of the controller's machine
-	ClientCertificate string        `json:"clientCertificate,omitzero"` // PEM
-	ClientKey         string        `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
-	From              string        `json:"from,omitzero"`              // email: sender
-	ID                string        `json:"id"`
-	Rules             []ChannelRule `json:"rules,omitzero"`    // replaces all rules
-	Secret            string        `json:"secret,omitzero"`   // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
-	To                []string      `json:"to,omitzero"`       // email: recipients
-	Type              string        `json:"type"`              // email, webhook, slack, pagerduty, syslog, cef or ocsf
-	URL               string        `json:"url,omitzero"`      // not for slack; optional for pagerduty
-	Username          string        `json:"username,omitzero"` // email: SMTP login
+	CACertificates    *string        `json:"caCertificates,omitzero"`    // PEM; replaces the trusted roots of the controller's machine
+	ClientCertificate *string        `json:"clientCertificate,omitzero"` // PEM
+	ClientKey         string         `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
+	From              *string        `json:"from,omitzero"`              // email: sender
+	ID                string         `json:"id"`
+	Rules             *[]ChannelRule `json:"rules,omitzero"`    // replaces all rules
+	Secret            string         `json:"secret,omitzero"`   // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
+	To                *[]string      `json:"to,omitzero"`       // email: recipients
+	Type              string         `json:"type"`              // email, webhook, slack, pagerduty, syslog, cef or ocsf
+	URL               *string        `json:"url,omitzero"`      // not for slack; optional for pagerduty
+	Username          *string        `json:"username,omitzero"` // email: SMTP login
 }
 
 type NewDatabaseRole struct {
@@ -2339,10 +2339,10 @@ type NotificationSettings struct {
 }
 
 type NotificationSettingsChange struct {
-	AllowedDestinations []string `json:"allowedDestinations,omitzero"` // addresses, networks, host names or *.DOMAIN, each with an optional port
-	ExpiryThresholds    []string `json:"expiryThresholds,omitzero"`    // time spans in whole hours, such as 30d
-	RaiseAfter          string   `json:"raiseAfter,omitzero"`
-	ResolveAfter        string   `json:"resolveAfter,omitzero"`
+	AllowedDestinations *[]string `json:"allowedDestinations,omitzero"` // addresses, networks, host names or *.DOMAIN, each with an optional port
+	ExpiryThresholds    *[]string `json:"expiryThresholds,omitzero"`    // time spans in whole hours, such as 30d
+	RaiseAfter          string    `json:"raiseAfter,omitzero"`
+	ResolveAfter        string    `json:"resolveAfter,omitzero"`
 }
 
 type Obstacle struct {
@@ -2544,15 +2544,15 @@ type PushSettings struct {
 }
 
 type PushSettingsChange struct {
-	Certificate string    `json:"certificate,omitzero"` // SSH user certificate for the key; empty removes it
-	JumpHosts   []SSHHost `json:"jumpHosts,omitzero"`
-	Mode        string    `json:"mode,omitzero"`       // default manage (known values: observe, stage, manage)
-	NewKey      bool      `json:"newKey,omitzero"`     // generate a key; the default for new settings
-	PrivateKey  string    `json:"privateKey,omitzero"` // a key without a passphrase, at most 16 KiB
-	RunAs       string    `json:"runAs,omitzero"`      // the user of Cassandra; default cassandra
-	UploadDir   string    `json:"uploadDir,omitzero"`  // holds the agent while it runs; default /tmp
-	User        string    `json:"user,omitzero"`       // logs in over SSH; required at first
-	VaultKey    string    `json:"vaultKey,omitzero"`   // name of a secret in the tenant's folder below push.vault
+	Certificate *string    `json:"certificate,omitzero"` // SSH user certificate for the key; empty removes it
+	JumpHosts   *[]SSHHost `json:"jumpHosts,omitzero"`
+	Mode        string     `json:"mode,omitzero"`       // default manage (known values: observe, stage, manage)
+	NewKey      bool       `json:"newKey,omitzero"`     // generate a key; the default for new settings
+	PrivateKey  string     `json:"privateKey,omitzero"` // a key without a passphrase, at most 16 KiB
+	RunAs       string     `json:"runAs,omitzero"`      // the user of Cassandra; default cassandra
+	UploadDir   string     `json:"uploadDir,omitzero"`  // holds the agent while it runs; default /tmp
+	User        string     `json:"user,omitzero"`       // logs in over SSH; required at first
+	VaultKey    string     `json:"vaultKey,omitzero"`   // name of a secret in the tenant's folder below push.vault
 }
 
 type PushTarget struct {
@@ -3088,8 +3088,8 @@ type RoleStatement struct {
 }
 
 type RolesFile struct {
-	File     string `json:"file,omitzero"`     // YAML; default: the file that was last applied
-	FileName string `json:"fileName,omitzero"` // for error messages
+	File     *string `json:"file,omitzero"`     // YAML; default: the file that was last applied
+	FileName string  `json:"fileName,omitzero"` // for error messages
 }
 
 type RollbackRolloutRequest struct {
@@ -3123,7 +3123,7 @@ type Rollout struct {
 type RolloutBody struct {
 	Bake           string    `json:"bake,omitzero"`           // rest between waves; default 1m
 	Blackouts      []string  `json:"blackouts,omitzero"`      // no node begins then: two RFC 3339 times with a slash between
-	Canary         int       `json:"canary,omitzero"`         // nodes of the first wave; default 1
+	Canary         *int      `json:"canary,omitzero"`         // nodes of the first wave; default 1
 	FailureBudget  int       `json:"failureBudget,omitzero"`  // failed nodes that do not halt it; default 0
 	Kind           string    `json:"kind,omitzero"`           // default renew; the others are steps of a rotation (known values: renew, trust, leaf, shrink, back)
 	MaxUnavailable int       `json:"maxUnavailable,omitzero"` // members that may be down or unproved while further nodes begin; default 0
@@ -3136,7 +3136,7 @@ type RolloutBody struct {
 type RolloutStart struct {
 	Bake           string    `json:"bake,omitzero"`           // rest between waves; default 1m
 	Blackouts      []string  `json:"blackouts,omitzero"`      // no node begins then: two RFC 3339 times with a slash between
-	Canary         int       `json:"canary,omitzero"`         // nodes of the first wave; default 1
+	Canary         *int      `json:"canary,omitzero"`         // nodes of the first wave; default 1
 	FailureBudget  int       `json:"failureBudget,omitzero"`  // failed nodes that do not halt it; default 0
 	Kind           string    `json:"kind,omitzero"`           // default renew; the others are steps of a rotation (known values: renew, trust, leaf, shrink, back)
 	MaxUnavailable int       `json:"maxUnavailable,omitzero"` // members that may be down or unproved while further nodes begin; default 0
@@ -3411,15 +3411,15 @@ type ScheduleDrillRequest struct {
 }
 
 type ServiceLevel struct {
-	Availability          float64 `json:"availability,omitzero"`    // percent; absent if nothing was measured
-	ErrorBudgetLeft       float64 `json:"errorBudgetLeft,omitzero"` // percent; negative if the objective is missed
-	FailedRenewals        int     `json:"failedRenewals"`           // renewals that were rolled back or failed
-	LongestRenewalSeconds float64 `json:"longestRenewalSeconds"`
-	MeanRenewalSeconds    float64 `json:"meanRenewalSeconds"` // from the claim to the proof
-	MeasuredSeconds       float64 `json:"measuredSeconds"`    // summed over all stores
-	Name                  string  `json:"name"`
-	Renewals              int     `json:"renewals"` // renewals that were proved
-	UnavailableSeconds    float64 `json:"unavailableSeconds"`
+	Availability          *float64 `json:"availability,omitzero"`    // percent; absent if nothing was measured
+	ErrorBudgetLeft       *float64 `json:"errorBudgetLeft,omitzero"` // percent; negative if the objective is missed
+	FailedRenewals        int      `json:"failedRenewals"`           // renewals that were rolled back or failed
+	LongestRenewalSeconds float64  `json:"longestRenewalSeconds"`
+	MeanRenewalSeconds    float64  `json:"meanRenewalSeconds"` // from the claim to the proof
+	MeasuredSeconds       float64  `json:"measuredSeconds"`    // summed over all stores
+	Name                  string   `json:"name"`
+	Renewals              int      `json:"renewals"` // renewals that were proved
+	UnavailableSeconds    float64  `json:"unavailableSeconds"`
 }
 
 type ServiceLevels struct {
@@ -3467,7 +3467,7 @@ type SignCARequest struct {
 	CSR        string   `json:"csr"`                 // PKCS#10 request in PEM or base64
 	Excluded   []string `json:"excluded,omitzero"`   // names that certificates below may not have
 	Issuer     string   `json:"issuer,omitzero"`     // issuer of the authority that signs; default its root
-	PathLength int      `json:"pathLength,omitzero"` // levels of CAs that may stand below the new one; default as many as the chain above permits
+	PathLength *int     `json:"pathLength,omitzero"` // levels of CAs that may stand below the new one; default as many as the chain above permits
 	Permitted  []string `json:"permitted,omitzero"`  // names that certificates below may have: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example; default all
 	Policies   []string `json:"policies,omitzero"`   // OIDs of certificate policies
 	Usages     []string `json:"usages,omitzero"`     // extended key usages of certificates below; default all
