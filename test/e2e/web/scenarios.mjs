@@ -15,7 +15,7 @@ import {
   settled,
   visit,
 } from './browser.mjs'
-import { admin, allProved, createUser, harness, issue, logIn, populate, tenant, totp } from './system.mjs'
+import { admin, allProved, createUser, eventually, harness, issue, logIn, populate, tenant, totp } from './system.mjs'
 
 const markup = `<img src=x onerror=alert(1)>"'</b>`
 const password = 'a sentence nobody guesses 42'
@@ -185,6 +185,14 @@ scenario('a viewer of one ring sees no trace of another, and no actions', async 
     .click()
   await viewer.getByRole('heading', { name: 'Search the manual' }).waitFor()
   await viewer.context().close()
+})
+
+scenario('a backup is made by its button', async () => {
+  const ready = async () => (await admin('system/backups')).items.filter(({ state }) => state === 'ready').length
+  const before = await ready()
+  await visit(page, '/system/backups')
+  await act(page, 'Back up now', { Reason: 'before the upgrade' }, 'Back up now')
+  await eventually(async () => (await ready()) > before)
 })
 
 scenario('every screen passes axe, and markup stays text', async () => {

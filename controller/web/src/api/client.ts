@@ -1,4 +1,4 @@
-import type { BodyOf, ChangePlan, Operation, OperationId, QueryOf, ResultOf } from './operation'
+import type { BodyOf, ChangePlan, IfBodyRequired, Operation, OperationId, QueryOf, ResultOf } from './operation'
 import { type Problem, problemOf, unreachable } from './problem'
 
 export interface CallOptions<Id extends OperationId> {
@@ -10,6 +10,13 @@ export interface CallOptions<Id extends OperationId> {
   onWarning?: (warning: string) => void
 }
 
+/** The arguments after the operation. They cannot leave out a body that it requires. */
+type Arguments<Id extends OperationId> = IfBodyRequired<
+  Id,
+  [name: string, options: CallOptions<Id> & { body: object }],
+  [name?: string, options?: CallOptions<Id>]
+>
+
 // The controller gives up after 30 s.
 const timeout = 40_000
 
@@ -17,7 +24,16 @@ const timeout = 40_000
 export const sessionChanges = new EventTarget()
 
 /** Calls an operation on the named resource, or on the named parent of a collection. It throws a Problem. */
-export async function call<Id extends OperationId>(operation: Operation<Id>, name = '', options: CallOptions<Id> = {}) {
+export function call<Id extends OperationId>(operation: Operation<Id>, ...[name, options]: Arguments<Id>) {
+  return callUnchecked(operation, name ?? '', options ?? {})
+}
+
+/** Like call, for generic code whose own types require the body. */
+export async function callUnchecked<Id extends OperationId>(
+  operation: Operation<Id>,
+  name: string,
+  options: CallOptions<Id>,
+) {
   const response = await send(operation, name, options)
   const warning = response.headers.get('CSM-Warning')
   if (warning) options.onWarning?.(warning)
@@ -37,12 +53,8 @@ export function reasonHeader(reason: string | undefined): Record<string, string>
 }
 
 /** Calls an operation whose response is a file. */
-export async function download<Id extends OperationId>(
-  operation: Operation<Id>,
-  name: string,
-  options: CallOptions<Id> = {},
-) {
-  return (await send(operation, name, options)).blob()
+export async function download<Id extends OperationId>(operation: Operation<Id>, ...[name, options]: Arguments<Id>) {
+  return (await send(operation, name ?? '', options ?? {})).blob()
 }
 
 async function send<Id extends OperationId>(operation: Operation, name: string, options: CallOptions<Id>) {

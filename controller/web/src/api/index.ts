@@ -1,5 +1,5 @@
-export { call, download, planOf, reasonHeader } from './client'
+export { call, callUnchecked, download, planOf, reasonHeader } from './client'
 export * as api from './generated/operations'
-export type { BodyOf, ChangePlan, Operation, OperationId, ResultOf, Schemas } from './operation'
+export type { BodyOf, ChangePlan, IfBodyRequired, Operation, OperationId, ResultOf, Schemas } from './operation'
 export { Problem } from './problem'
 export { type List, refreshAll, useList, useRead } from './queries'

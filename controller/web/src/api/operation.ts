@@ -20,6 +20,10 @@ type OrUndefined<T> = [T] extends [never] ? undefined : T
 type Success<Responses> = Responses[keyof Responses & (200 | 201 | 202 | 204)]
 
 export type BodyOf<Id extends OperationId> = OrUndefined<Json<NonNullable<operations[Id]['requestBody']>>>
+/** Yes if the operation requires a body, and else No. */
+export type IfBodyRequired<Id extends OperationId, Yes, No = unknown> = operations[Id] extends { requestBody: object }
+  ? Yes
+  : No
 export type QueryOf<Id extends OperationId> = operations[Id]['parameters']['query']
 export type ResultOf<Id extends OperationId> = OrUndefined<Json<Success<operations[Id]['responses']>>>
 export type ItemOf<Id extends OperationId> = ResultOf<Id> extends { items: (infer Item)[] | null } ? Item : never

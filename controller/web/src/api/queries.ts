@@ -1,6 +1,6 @@
 import { keepPreviousData, QueryClient, queryOptions, useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { call } from './client'
+import { callUnchecked } from './client'
 import { type ItemOf, type Operation, type OperationId, type QueryOf, targetOf } from './operation'
 import { Problem } from './problem'
 
@@ -37,7 +37,7 @@ export function readOptions<Id extends OperationId>(
 ) {
   return queryOptions({
     queryKey: ['read', name + operation.suffix, options.query],
-    queryFn: ({ signal }) => call(operation, name, { query: options.query, signal }),
+    queryFn: ({ signal }) => callUnchecked(operation, name, { query: options.query, signal }),
     meta: { follows: [targetOf(operation, name), ...(options.follows ?? [])] },
     enabled: options.enabled,
   })
@@ -62,7 +62,7 @@ export function useList<Id extends OperationId>(operation: Operation<Id>, parent
     queryKey: ['list', parent + operation.suffix, options.query],
     queryFn: async ({ pageParam, signal }) => {
       const query = { ...options.query, pageToken: pageParam } as QueryOf<Id>
-      return (await call(operation, parent, { query, signal })) as Page<ItemOf<Id>>
+      return (await callUnchecked(operation, parent, { query, signal })) as Page<ItemOf<Id>>
     },
     initialPageParam: '',
     getNextPageParam: (page) => page.nextPageToken || undefined,

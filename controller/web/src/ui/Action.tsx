@@ -1,7 +1,7 @@
 import { Button, Modal } from '@mantine/core'
 import type { LucideIcon } from 'lucide-react'
 import { type ReactNode, useState } from 'react'
-import type { BodyOf, Operation, OperationId, ResultOf } from '@/api'
+import type { BodyOf, IfBodyRequired, Operation, OperationId, ResultOf } from '@/api'
 import { useCan } from '@/session/permissions'
 import type { Word } from '@/text/command'
 import { ActionForm } from './ActionForm'
@@ -54,7 +54,9 @@ export interface ActionProps<Id extends OperationId, Plan> {
 }
 
 /** A button with a dialog that asks, shows the plan, and confirms. Users without the permission do not see it. */
-export function Action<Id extends OperationId, Plan = undefined>(props: ActionProps<Id, Plan>) {
+export function Action<Id extends OperationId, Plan = undefined>(
+  props: ActionProps<Id, Plan> & IfBodyRequired<Id, { body: unknown } | { run: unknown }>,
+) {
   const { operation, name, guard, label, icon: Icon, primary, small, hidden, title = label } = props
   const allowed = useCan(operation, name, guard)
   const [opened, setOpened] = useState(false)

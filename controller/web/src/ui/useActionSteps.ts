@@ -1,5 +1,13 @@
 import { useMutation } from '@tanstack/react-query'
-import { type ChangePlan, call, type OperationId, planOf, type ResultOf, reasonHeader, refreshAll } from '@/api'
+import {
+  type ChangePlan,
+  callUnchecked,
+  type OperationId,
+  planOf,
+  type ResultOf,
+  reasonHeader,
+  refreshAll,
+} from '@/api'
 import type { ActionProps } from './Action'
 import { announce } from './Announcements'
 import type { Values } from './Fields'
@@ -34,7 +42,7 @@ export function useActionSteps<Id extends OperationId, Plan>(
     mutationFn: async () => {
       if (action.run) return (await action.run(values)) as ResultOf<Id>
       const hash = review.data?.change?.hash
-      const result = await call(operation, name, {
+      const result = await callUnchecked(operation, name, {
         body: action.body?.(values, review.data?.own as Plan),
         headers: { ...headers, ...action.headers, ...(hash && { 'CSM-Plan': hash }) },
         onWarning: (warning) => announce(warning, 'warn'),

@@ -71,6 +71,7 @@ export default function BackupsScreen() {
       icon={Plus}
       primary
       fields={[optionalReasonField]}
+      body={({ reason }) => ({ reason })}
       command={({ reason }) => ['backup', 'create', ...(reason ? ['--reason', reason] : [])]}
     />
   )
