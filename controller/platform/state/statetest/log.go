@@ -43,13 +43,17 @@ var _ state.Log = (*Log)(nil)
 // New opens an empty state in a temporary directory, with the whole schema in force. Fatal errors panic.
 func New(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
-	return NewAt(t, Start, modules...)
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, preparedState(t, modules)); err != nil {
+		t.Fatalf("copy the prepared state: %v", err)
+	}
+	return open(t, dir, Start, modules...)
 }
 
 // NewAt is like New but starts the clock at start. Use it with programs that read the real clock.
 func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
-	l := open(t, start, modules...)
+	l := open(t, t.TempDir(), start, modules...)
 	l.Upgrade(t)
 	return l
 }
@@ -57,13 +61,13 @@ func NewAt(t testing.TB, start time.Time, modules ...state.Module) *Log {
 // Released is like New, but only the first release's schema is in force, as in the middle of an upgrade.
 func Released(t testing.TB, modules ...state.Module) *Log {
 	t.Helper()
-	return open(t, Start, modules...)
+	return open(t, t.TempDir(), Start, modules...)
 }
 
 // Measured marks a test that counts work. Its Log, like a benchmark's, does not compare cached lists with their rows.
 type Measured struct{ testing.TB }
 
-func open(t testing.TB, start time.Time, modules ...state.Module) *Log {
+func open(t testing.TB, dir string, start time.Time, modules ...state.Module) *Log {
 	t.Helper()
 	clock := clockwork.NewFakeClockAt(start)
 	measured := false
@@ -72,14 +76,14 @@ func open(t testing.TB, start time.Time, modules ...state.Module) *Log {
 		measured = true
 	}
 	store, err := state.Open(context.Background(), state.Options{
-		Dir: t.TempDir(), ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock, VerifyDerived: !measured,
-		Logger: slog.New(slog.NewTextHandler(writer{t}, nil)),
-		Fatal:  func(err error) { panic(fmt.Sprintf("the state machine would end the process: %v", err)) },
+		Dir: dir, ClusterID: "testcluster00000", NodeID: "controller-1", Modules: modules, Clock: clock, VerifyDerived: !measured,
+		Checked: true, Logger: slog.New(slog.NewTextHandler(writer{t}, nil)),
+		Fatal: func(err error) { panic(fmt.Sprintf("the state machine would end the process: %v", err)) },
 	})
 	if err != nil {
 		t.Fatalf("open the state: %v", err)
 	}
-	l := &Log{Store: store, Clock: clock}
+	l := &Log{Store: store, Clock: clock, index: store.Applied()}
 	l.close = sync.OnceFunc(func() {
 		if err := store.Close(); err != nil {
 			t.Errorf("close the state: %v", err)
