@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Join is an approved join. Incarnation is the incarnation that it replaces.
+// Join is an approved join. Incarnation is the node's previous incarnation, or 0.
 type Join struct {
 	Node, UID       string
 	Incarnation     uint64
@@ -35,7 +35,7 @@ func Enrol(a *state.Apply, e Join) (*clusterv1.JoinNodeReply, error) {
 	if err := freeze.MayJoin(a, e.Node); err != nil {
 		return nil, err
 	}
-	if err := replace(a, e); err != nil {
+	if err := endPreviousIncarnation(a, e); err != nil {
 		return nil, err
 	}
 	now := a.Now.UnixMilli()
@@ -53,7 +53,8 @@ func Enrol(a *state.Apply, e Join) (*clusterv1.JoinNodeReply, error) {
 	return &clusterv1.JoinNodeReply{Node: e.Node, Uid: e.UID, Incarnation: e.Incarnation + 1}, nil
 }
 
-// SameRing refuses an agent whose Cassandra belongs to another ring, and learns the ring's name from the first one.
+// SameRing refuses an agent whose Cassandra belongs to another ring. If the cluster has no Cassandra name yet, it
+// records the agent's.
 func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 	var want string
 	if err := a.QueryRow(`SELECT cassandra_name FROM clusters WHERE name = ?`, cluster).Scan(&want); err != nil {
@@ -77,10 +78,10 @@ func SameRing(a *state.Apply, cluster string, i *agentv1.InstanceFacts) error {
 // Without the proofs, the node and a rotation that has issued leaves would block each other. It changes no table.
 const SchemaKeepProofs = 559
 
-// replace ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
-// records. If the same Cassandra keeps running, the store records stay, and those that contradict the new agent's
-// report are dropped later.
-func replace(a *state.Apply, e Join) error {
+// endPreviousIncarnation ends the node's previous incarnation: it revokes the identity, lapses the claims and deletes the store
+// records. If the same Cassandra keeps running, the store records stay. Those that contradict the new agent's report
+// are dropped later.
+func endPreviousIncarnation(a *state.Apply, e Join) error {
 	if e.Incarnation == 0 {
 		return nil
 	}

@@ -35,7 +35,7 @@ func (s *api) listNodes(ctx context.Context, cluster string, l rest.List) (*rest
 		})
 }
 
-// requestInReach decides for a join request, which belongs to the cluster that it asks to join.
+// requestInReach reports whether the caller may see a join request. A request belongs to the cluster that it asks to join.
 func (s *api) requestInReach(ctx context.Context, reach rest.Reach, name string) bool {
 	r, err := s.Joining.GetJoinRequest(ctx, name)
 	return err == nil && reach.Covers(r.Cluster)

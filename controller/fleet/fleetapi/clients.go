@@ -35,7 +35,7 @@ type Asked struct {
 	Look uint64 `json:"look" doc:"answers to this question carry at least this number"`
 }
 
-func (s *api) seen() {
+func (s *api) healthRoutes() {
 	tags := []string{"clusters"}
 	rest.Handle(s.API, huma.Operation{OperationID: "listClusterClients", Method: http.MethodGet,
 		Path: "/v1/tenants/{tenant}/clusters/{cluster}/clients", Tags: tags,

@@ -48,7 +48,7 @@ func FrozenETag(revision uint64, z *freeze.Freeze) string {
 	return strconv.Quote(fmt.Sprintf("%d-%d", revision, z.Since.UnixMilli()))
 }
 
-// JoinTokenBody asks for a token.
+// JoinTokenBody is the request to create a join token.
 type JoinTokenBody struct {
 	Node   string   `json:"node" maxLength:"63" doc:"short name of the node that it is for; made if it is new"`
 	DNS    []string `json:"dns,omitempty" maxItems:"64" doc:"DNS names its certificates may carry"`

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// compromised has nodes replace certificates whose keys were revoked as compromised. For any other reason a person
-// decides: `csm node renew`.
-func (d Deps) compromised() feature.Loop {
+// replaceCompromisedLoop returns the loop that replaces certificates which were revoked for key compromise. After any other
+// revocation an operator decides whether to run `csm node renew`.
+func (d Deps) replaceCompromisedLoop() feature.Loop {
 	return feature.Loop{Name: "replace certificates with compromised keys", Leader: true, Every: 5 * time.Second,
 		Run: func(ctx context.Context) error {
 			var leaves []fleet.Leaf

@@ -9,7 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// conditions reports that the state is older than what agents received from it. Package fleet judges the nodes.
+// conditions reports a rolled-back state, which is older than what agents have received from it. The conditions of
+// nodes come from package fleet.
 func (d Deps) conditions(context.Context) ([]health.Condition, error) {
 	nodes := d.Fleet.NodesAhead()
 	if len(nodes) == 0 {

@@ -37,10 +37,10 @@ func (s *api) clusterExists(ctx context.Context, name string) error {
 	short := resource.Last(name)
 	return fault.New(fault.NotFound, "no-cluster", "there is no cluster %.80q in %.80s", short,
 		strings.TrimSuffix(name, "/clusters/"+short)).
-		Do("%s`csm cluster list` shows them", meant(short, names))
+		Do("%s`csm cluster list` shows them", didYouMean(short, names))
 }
 
-func meant(word string, names []string) string {
+func didYouMean(word string, names []string) string {
 	if best := config.Nearest(word, names); best != "" {
 		return fmt.Sprintf("did you mean %q? ", best)
 	}

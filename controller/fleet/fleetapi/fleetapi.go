@@ -36,7 +36,7 @@ func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions,
 		Events:      []events.Type{record.AlarmRaised, agentapi.Denied},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
-		Loops: []feature.Loop{d.compromised(),
+		Loops: []feature.Loop{d.replaceCompromisedLoop(),
 			{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
 }
 
@@ -45,7 +45,7 @@ func (d Deps) routes(a *rest.API) {
 	s.Exists = s.clustersExist
 	s.clusters()
 	s.readiness()
-	s.seen()
+	s.healthRoutes()
 	s.trust()
 	s.requests()
 	s.nodes()

@@ -9,9 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
-// forgetting registers the routes that delete removed nodes and clusters from every list. Certificates, moves and audit
+// forgetRoutes registers the routes that delete removed nodes and clusters from every list. Certificates, moves and audit
 // entries stay.
-func (s *api) forgetting() {
+func (s *api) forgetRoutes() {
 	const base = "/v1/tenants/{tenant}/clusters/{cluster}"
 	rest.Handle(s.API, huma.Operation{OperationID: "forgetNode", Method: http.MethodPost, Path: base + "/nodes/{node}:forget",
 		Tags: []string{"nodes"}, DefaultStatus: http.StatusNoContent,

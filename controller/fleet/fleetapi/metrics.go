@@ -28,13 +28,13 @@ var (
 func (d Deps) metrics() []feature.Metrics {
 	failed := &failures{fleet: d.Fleet}
 	return []feature.Metrics{
-		{Descs: []*prometheus.Desc{expiringNow, agentsNow, conflicts, freezes}, Collect: d.tally},
-		{Descs: []*prometheus.Desc{troubles}, Collect: d.troubles},
+		{Descs: []*prometheus.Desc{expiringNow, agentsNow, conflicts, freezes}, Collect: d.collectCounts},
+		{Descs: []*prometheus.Desc{troubles}, Collect: d.collectTroubles},
 		{Descs: []*prometheus.Desc{proofsFailed, rolledBack}, Collect: failed.collect},
 	}
 }
 
-func (d Deps) tally(ctx context.Context, to chan<- prometheus.Metric) error {
+func (d Deps) collectCounts(ctx context.Context, to chan<- prometheus.Metric) error {
 	t, err := d.Fleet.Count(ctx)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (d Deps) tally(ctx context.Context, to chan<- prometheus.Metric) error {
 	return nil
 }
 
-func (d Deps) troubles(ctx context.Context, to chan<- prometheus.Metric) error {
+func (d Deps) collectTroubles(ctx context.Context, to chan<- prometheus.Metric) error {
 	list, err := d.Fleet.Troubles(ctx)
 	for _, t := range list {
 		feature.Gauge(to, troubles, float64(t.Nodes), t.Cluster, t.Type, t.Severity)

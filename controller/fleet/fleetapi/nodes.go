@@ -45,7 +45,7 @@ type Renewal struct {
 	Generation uint64 `json:"generation" doc:"the renewal is done when each store has it installed and proven"`
 }
 
-// RenewBody asks for a renewal.
+// RenewBody is the request to renew a node's certificates.
 type RenewBody struct {
 	Store  string `json:"store,omitempty" maxLength:"63" doc:"all stores of the node when empty"`
 	Reason string `json:"reason,omitempty" maxLength:"1024"`
@@ -92,7 +92,7 @@ func (s *api) nodes() {
 	s.nodeVerb("suspendNode", "suspend", "Suspend a node's agent until it is resumed; files on the node stay", s.Fleet.Suspend)
 	s.resumeNode()
 	s.nodeTokens()
-	s.forgetting()
+	s.forgetRoutes()
 	s.nodeVerb("removeNode", "remove",
 		"Remove a node: revoke its agent's identity; files on the node stay, and it can only join again with a rejoin token",
 		s.Fleet.Revoke)
@@ -217,7 +217,7 @@ func (s *api) oneNode(ctx context.Context, name string) (*rest.One[Node], error)
 	n, err := s.Fleet.GetNode(ctx, name)
 	out := nodeOf(n)
 	if err == nil {
-		err = s.underWay(ctx, &out)
+		err = s.addRolloutAndRotation(ctx, &out)
 	}
 	return &rest.One[Node]{ETag: out.ETag, Body: out}, err
 }
@@ -262,8 +262,8 @@ func (s *api) moves() {
 		})
 }
 
-// underWay adds the node's status in its active rollout and rotation.
-func (s *api) underWay(ctx context.Context, n *Node) (err error) {
+// addRolloutAndRotation adds the node's status in its active rollout and rotation.
+func (s *api) addRolloutAndRotation(ctx context.Context, n *Node) (err error) {
 	if n.Rollout, err = s.Rollouts.PartOf(ctx, n.Cluster, n.Name); err != nil {
 		return err
 	}

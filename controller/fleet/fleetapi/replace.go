@@ -13,13 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ResumeBody lets a suspended agent work again.
+// ResumeBody is the request to resume a suspended agent.
 type ResumeBody struct {
 	rest.ReasonBody
 	Keep string `json:"keep,omitempty" maxLength:"64" pattern:"^[0-9a-fA-F]*$" doc:"when two machines came with one identity: the one that stays, by the beginning of its hash"`
 }
 
-// ReplaceBody gives a node's name to another host.
+// ReplaceBody is the request to give a node's name to another host.
 type ReplaceBody struct {
 	NamesBody
 	TTL    string `json:"ttl,omitempty" doc:"how long the token for the new host lives; default 1h" example:"1h"`

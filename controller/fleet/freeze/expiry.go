@@ -62,7 +62,7 @@ func UnfreezeCommand(scope string) string {
 
 // ExpiringUnder finds the stores in a scope that CSM wrote and that would expire during a freeze.
 func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze, now time.Time) (e Expiry, err error) {
-	limit := now.Add(noEnd)
+	limit := now.Add(openEndedHorizon)
 	if !z.Until.IsZero() {
 		limit = z.Until.Add(expireMargin)
 	}
@@ -87,7 +87,7 @@ func Alarmed(ctx context.Context, q state.Querier, z Freeze) (n int, err error) 
 	return n, err
 }
 
-// ApplyAlarmFreeze raises an alarm if more certificates expire under a freeze than at the last one.
+// ApplyAlarmFreeze raises an alarm if more stores expire during a freeze than its last alarm reported.
 func ApplyAlarmFreeze(a *state.Apply, c *clusterv1.AlarmFreeze) (*clusterv1.Empty, error) {
 	list, err := ListInForce(a.Context(), a.Querier(), a.Now)
 	if err != nil {

@@ -22,9 +22,8 @@ func ListInForce(ctx context.Context, q state.Querier, now time.Time) ([]Freeze,
 // expireMargin extends a freeze when looking for expiring stores: a renewal just after the freeze may come too late.
 const expireMargin = 24 * time.Hour
 
-// noEnd is how far to look ahead for a freeze without an end. It equals the repair floor, below which a node is
-// unhealthy.
-const noEnd = 21 * 24 * time.Hour
+// openEndedHorizon is how far to look ahead for a freeze without an end. A certificate with less lifetime left counts as unhealthy.
+const openEndedHorizon = 21 * 24 * time.Hour
 
 // CheckScope returns an error unless the name is one that can be frozen.
 func CheckScope(scope string) error {
@@ -78,7 +77,7 @@ func scopesOf(name string) []string {
 	return list
 }
 
-// List lists the active freezes, widest scope first, for callers that check many names.
+// List holds the active freezes, widest scope first, for callers that check many names.
 type List []Freeze
 
 // ListAt reads the freezes that are active at the given time.

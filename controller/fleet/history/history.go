@@ -1,4 +1,4 @@
-// Package history bounds what the fleet keeps about the past.
+// Package history prunes the fleet's old records.
 package history
 
 import (
@@ -9,10 +9,10 @@ import (
 // keepAlarms is how many alarms stay in the state. The audit log has all of them.
 const keepAlarms = 1000
 
-// Migration creates Schema.
+// Migration is the number of the migration that creates Schema.
 const Migration = 951
 
-// Schema counts the pruned alarms. That keeps the metric of alarms from falling, which would look like a restart.
+// Schema counts the pruned alarms, so that the metric of alarms never decreases. A decrease would look like a restart.
 const Schema = `
 CREATE TABLE pruned_alarms (
   kind TEXT PRIMARY KEY,
@@ -20,7 +20,7 @@ CREATE TABLE pruned_alarms (
 ) STRICT, WITHOUT ROWID;
 `
 
-// Prune is the fleet's archive.Pruner. It deletes old alarms, and what agents found on nodes that are forgotten.
+// Prune is the fleet's archive.Pruner. It deletes old alarms, and the scan results of forgotten nodes.
 func Prune(a *state.Apply) (int64, error) {
 	if !a.InForce(Migration) {
 		return 0, nil

@@ -71,12 +71,12 @@ func (g AllGates) ApplyAskProofs(a *state.Apply, c *clusterv1.AskProofs) (*clust
 	if err != nil || prober == "" {
 		return &clusterv1.AskProofsReply{NeighbourExists: exists}, err
 	}
-	trustDomain, err := g.trustToProve(a, n.Name, m.Store)
+	authorities, err := g.trustToProve(a, n.Name, m.Store)
 	if err != nil {
 		return nil, err
 	}
 	tasks, err := createTasks(a, proofRequest{node: n, store: m.Store, claim: m.Claim, prober: prober, leaf: c.LeafSha256, ports: c.Ports,
-		ids: c.Tasks, authorities: trustDomain, ttl: c.TtlMs})
+		ids: c.Tasks, authorities: authorities, ttl: c.TtlMs})
 	return &clusterv1.AskProofsReply{Prober: prober, Tasks: tasks, NeighbourExists: exists}, err
 }
 
@@ -297,7 +297,7 @@ func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.Comple
 			return err
 		}
 	}
-	trustDomain, err := g.trustToProve(a, n.Name, m.Store)
+	authorities, err := g.trustToProve(a, n.Name, m.Store)
 	if err != nil {
 		return err
 	}
@@ -318,7 +318,7 @@ func (g AllGates) checkProofs(a *state.Apply, n record.Node, c *clusterv1.Comple
 		if !asks(p.Kind) || !exists && self == "" { // the ring has other members but no prober, so gates that need trust stay closed
 			continue
 		}
-		for _, authority := range trustDomain {
+		for _, authority := range authorities {
 			if good, err := hasAcceptedProof(a, m, p, c.AfterSha256, authority, self); err != nil {
 				return err
 			} else if !good {

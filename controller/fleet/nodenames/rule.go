@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Rule defines which names a node that proves possession may get without an operator's approval. The zero Rule allows
-// none.
+// Rule defines which names a node that joins by proof of possession may get without an operator's approval. The zero
+// Rule allows none.
 type Rule struct {
 	DNS        []string `json:"dns,omitempty" maxItems:"64" doc:"patterns of DNS names, label by label; * stands for any part of one label"`
 	Networks   []string `json:"networks,omitempty" maxItems:"64" doc:"networks of addresses, like 10.1.0.0/16"`

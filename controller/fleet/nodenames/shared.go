@@ -31,8 +31,8 @@ func Sharers(ctx context.Context, q state.Querier, cluster string) ([]string, er
 	return readShared(ctx, q, `SELECT owner FROM shared_names WHERE cluster = ? ORDER BY owner`, cluster)
 }
 
-// WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. A store that
-// serves only other nodes gets no shared name.
+// WithShared returns the names of a store's certificate: the node's own, and those that its cluster shares. The
+// internode store gets no shared name.
 func (n Names) WithShared(ctx context.Context, q state.Querier, cluster, store string) (Names, error) {
 	if store == "internode" {
 		return n, nil

@@ -33,11 +33,11 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	if err != nil {
 		return none, err
 	}
-	rule, pod, err := p.verify(ctx, s.Token, rules)
+	rule, pod, err := p.verifyToken(ctx, s.Token, rules)
 	if err != nil {
 		return none, err
 	}
-	names, err := rule.grant(pod.name, requested)
+	names, err := rule.grantNames(pod.name, requested)
 	if err != nil {
 		return none, err
 	}
@@ -59,7 +59,7 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	return joining.Joined{Node: r.Node, UID: r.Uid, Incarnation: r.Incarnation, Repeated: r.Repeated}, nil
 }
 
-// lastJoin is how a node's current incarnation joined. It is zero unless that was by a pod rule.
+// lastJoin describes how a node's current incarnation joined. It is zero unless the node joined by a pod rule.
 type lastJoin struct {
 	rule, podUID string
 	issuedMs     int64
@@ -80,7 +80,7 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 		return nil, err
 	}
 	if !known {
-		return enrol(a, c, record.Node{Name: name, UID: c.NodeUid}, state.Created)
+		return enrolPod(a, c, record.Node{Name: name, UID: c.NodeUid}, state.Created)
 	}
 	var last lastJoin
 	if _, err := state.Found(a.QueryRow(`SELECT rule, pod_uid, issued_ms, key_sha256 FROM pod_joins WHERE node = ? AND incarnation = ?`,
@@ -92,7 +92,7 @@ func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, 
 	}
 	switch {
 	case last.podUID != c.PodUid:
-		return enrol(a, c, node, state.Updated)
+		return enrolPod(a, c, node, state.Updated)
 	case bytes.Equal(last.key, c.KeySha256):
 		return &clusterv1.JoinNodeReply{Node: name, Uid: node.UID, Incarnation: node.Incarnation, Repeated: true}, nil
 	}
@@ -120,8 +120,8 @@ func mayReplace(node record.Node, last lastJoin, c *clusterv1.JoinPod) error {
 	return nil
 }
 
-// enrol sets the node's names and starts its next incarnation.
-func enrol(a *state.Apply, c *clusterv1.JoinPod, node record.Node, verb state.Verb) (*clusterv1.JoinNodeReply, error) {
+// enrolPod sets the node's names and starts its next incarnation.
+func enrolPod(a *state.Apply, c *clusterv1.JoinPod, node record.Node, verb state.Verb) (*clusterv1.JoinNodeReply, error) {
 	var agent agentv1.AgentFacts
 	var instance agentv1.InstanceFacts
 	if proto.Unmarshal(c.Agent, &agent) != nil || proto.Unmarshal(c.Instance, &instance) != nil {

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// maxRules limits the rules of one cluster, and with it the signatures that one join may cost.
+// maxRules limits the rules of one cluster, and so the signature checks that one join may cost.
 const maxRules = 32
 
 // RuleSpec says which pods may join, and which names they get.
@@ -70,7 +70,7 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	if err != nil {
 		return err
 	}
-	if _, err := p.verifier(s); err != nil {
+	if _, err := p.newVerifier(s); err != nil {
 		return err
 	}
 	_, err = fleet.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: RuleName(cluster, id), Issuer: s.Issuer,

@@ -22,17 +22,17 @@ type boundPod struct {
 	issuedMs  int64
 }
 
-func (p Pods) verifier(s RuleSpec) (*idtoken.Verifier, error) {
+func (p Pods) newVerifier(s RuleSpec) (*idtoken.Verifier, error) {
 	if s.Keys == "" { // idtoken would fetch them
 		return nil, fault.New(fault.Invalid, "bad-rule", "the rule has no keys").Do("use the output of `kubectl get --raw /openid/v1/jwks`")
 	}
 	return idtoken.New(idtoken.Issuer{URL: s.Issuer, JWKS: s.Keys}, p.Clock)
 }
 
-// verify returns the first rule that covers a token, and the token's pod.
-func (p Pods) verify(ctx context.Context, token string, rules []PodRule) (PodRule, boundPod, error) {
+// verifyToken returns the first rule that covers a token, and the token's pod.
+func (p Pods) verifyToken(ctx context.Context, token string, rules []PodRule) (PodRule, boundPod, error) {
 	for _, r := range rules {
-		v, err := p.verifier(r.RuleSpec)
+		v, err := p.newVerifier(r.RuleSpec)
 		if err != nil {
 			return r, boundPod{}, err
 		}
@@ -65,8 +65,8 @@ func invalidToken(problem string) error {
 		Do("mount a projected serviceAccountToken with audience %s, and without subPath, which stops its renewal", Audience)
 }
 
-// grant returns the names of a pod's certificates. It refuses a requested name that the rule does not cover. It is pure.
-func (r PodRule) grant(pod string, requested nodenames.Names) (nodenames.Names, error) {
+// grantNames returns the names of a pod's certificates. It refuses a requested name that the rule does not cover. It is pure.
+func (r PodRule) grantNames(pod string, requested nodenames.Names) (nodenames.Names, error) {
 	requested, err := requested.Normalise()
 	if err != nil {
 		return requested, err

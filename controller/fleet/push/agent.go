@@ -15,19 +15,19 @@ import (
 )
 
 const (
-	// finishWait limits the agent's last step. exitWait limits the end of its command after that.
+	// finishWait limits the agent's last step. exitWait limits how long its command may then take to exit.
 	finishWait, exitWait = 4 * time.Minute, 15 * time.Second
-	// maxStreams bounds what one host can open. An agent needs two or three.
+	// maxStreams limits the streams that one host can open. An agent needs two or three.
 	maxStreams = 16
 )
 
 // runAgent uploads the agent's program and runs it until the session is told to finish.
-func (v *visit) runAgent(ctx context.Context) error {
+func (v *hostSession) runAgent(ctx context.Context) error {
 	if v.folder.NoExec {
 		return fault.New(fault.Refused, "upload-dir-noexec", "%s on %s is mounted noexec, so the agent cannot run there",
 			v.settings.UploadDir, v.spec.Host.Address).Do("choose another folder with `csm push setup --upload-dir`")
 	}
-	local, err := v.Config.program(v.folder.Platform)
+	local, err := v.Config.agentProgram(v.folder.Platform)
 	if err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (v *visit) runAgent(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v.freePlace()
+	v.releaseSlot()
 	if !v.awaitStart(ctx) {
 		return fault.New(fault.Unavailable, "push-cancelled", "the target was removed before its agent started")
 	}
@@ -55,7 +55,7 @@ func (v *visit) runAgent(ctx context.Context) error {
 		_ = command.Wait(exitWait) // the agent only reports that no request came, which would hide the cause
 		return err
 	}
-	result, err := v.serve(request, streams)
+	result, err := v.serveAgent(request, streams)
 	streams.Close()
 	exit := command.Wait(exitWait)
 	switch {
@@ -68,7 +68,7 @@ func (v *visit) runAgent(ctx context.Context) error {
 }
 
 // newRequest returns the request for the agent, with a new token if the node has to join.
-func (v *visit) newRequest(ctx context.Context) (request tunnel.Request, err error) {
+func (v *hostSession) newRequest(ctx context.Context) (request tunnel.Request, err error) {
 	request = tunnel.Request{Controllers: v.Controllers(), Pin: v.Pin(ctx), Cluster: v.target.Cluster, Node: resource.Last(v.target.Node),
 		Mode: v.settings.Mode, CassandraYAML: v.spec.CassandraYAML, AgentYAML: v.spec.AgentYAML}
 	if v.target.MayJoin {
@@ -78,8 +78,8 @@ func (v *visit) newRequest(ctx context.Context) (request tunnel.Request, err err
 	return request, err
 }
 
-// serve sends the request, passes the agent's connections to the agent port, and returns the agent's result.
-func (v *visit) serve(request tunnel.Request, streams *yamux.Session) (result tunnel.Result, err error) {
+// serveAgent sends the request, passes the agent's connections to the agent port, and returns the agent's result.
+func (v *hostSession) serveAgent(request tunnel.Request, streams *yamux.Session) (result tunnel.Result, err error) {
 	control, err := streams.Open()
 	if err == nil {
 		err = json.NewEncoder(control).Encode(request)
@@ -87,7 +87,7 @@ func (v *visit) serve(request tunnel.Request, streams *yamux.Session) (result tu
 	if err != nil {
 		return result, v.host.Lost(err)
 	}
-	go v.forward(streams)
+	go v.forwardStreams(streams)
 	go func() {
 		select {
 		case <-v.finished:
@@ -102,7 +102,7 @@ func (v *visit) serve(request tunnel.Request, streams *yamux.Session) (result tu
 	return result, nil
 }
 
-func (v *visit) forward(streams *yamux.Session) {
+func (v *hostSession) forwardStreams(streams *yamux.Session) {
 	defer streams.Close()
 	for {
 		stream, err := streams.Accept()

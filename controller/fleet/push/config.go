@@ -27,10 +27,10 @@ type Config struct {
 	Vault string `yaml:"vault"`
 }
 
-// DefaultConfig is what an absent section means.
+// DefaultConfig returns the values that apply if the section is absent.
 func DefaultConfig() Config { return Config{Agents: "/usr/share/csm/agents", Parallel: 20} }
 
-// Check adds what cannot work.
+// Check adds each invalid setting to p.
 func (c Config) Check(p *config.Problems) {
 	if _, err := egress.ParseAllowlist(c.Allow); err != nil {
 		p.Add("push.allow", fault.From(err).Message, "write 10.20.0.0/16 (no host bits) or 10.20.0.7:22")
@@ -52,8 +52,8 @@ func (c Config) vaultReference(tenant, name, field string) string {
 	return vault.Scheme + c.Vault + "/" + tenant + "/" + name + "#" + field
 }
 
-// program returns the csm-agent for a platform: the one in Agents, else the one beside this controller's program.
-func (c Config) program(platform string) (string, error) {
+// agentProgram returns the path of csm-agent for a platform. It looks in Agents first, then beside this controller's program.
+func (c Config) agentProgram(platform string) (string, error) {
 	if !platformName.MatchString(platform) {
 		return "", fault.New(fault.Refused, "platform-unsupported", "the host runs %.40q", platform).Do("push needs Linux")
 	}

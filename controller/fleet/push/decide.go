@@ -8,22 +8,22 @@ import (
 )
 
 const (
-	// checkEvery is the pause between two pushes without work. Such a push renews the agent's identity and its facts.
+	// checkEvery is the interval between pushes to a target without work. Such a push renews the agent's identity and its facts.
 	checkEvery = 24 * time.Hour
 	// A failed push is retried after firstRetry, and the pause doubles up to lastRetry.
 	firstRetry, lastRetry = 5 * time.Second, time.Hour
-	// connectWait is how long a started agent may be without a stream before it is asked to finish and to say why.
+	// connectWait is how long a started agent may be without a stream. The leader then tells it to finish and report the cause.
 	connectWait = time.Minute
 	// neighbourWait is how long an uploaded agent waits for the uploads to its neighbours.
 	neighbourWait = time.Minute
 )
 
-// phase is how far the push to one target is.
+// phase is the stage of the push to one target.
 type phase int
 
 const (
 	idle phase = iota
-	// uploading includes the wait for a free place, and the whole installation of a packaged agent.
+	// uploading includes the wait for a free upload slot, and the whole installation of a packaged agent.
 	uploading
 	uploaded
 	// connecting means that the agent runs and has no stream.
@@ -38,7 +38,7 @@ type progress struct {
 	since time.Time
 }
 
-// clusterFacts is what the decision for one target needs to know about the others.
+// clusterFacts holds what decide needs to know about the other targets of the cluster.
 type clusterFacts struct {
 	hasWork bool
 	// uploading and connecting are set if any push is in that phase. connecting includes uploaded.
@@ -63,20 +63,20 @@ func (t Target) RetryTime() time.Time {
 	return t.LastAttempt.Add(backoff.Policy{First: firstRetry, Max: lastRetry}.Pause(t.Failures - 1))
 }
 
-// automatic reports whether the leader pushes to the target by itself. A join always needs a request.
-func (t Target) automatic() bool { return !t.dormant && !t.MayJoin && t.AgentState == record.Active }
+// isAutomatic reports whether the leader pushes to the target by itself. A join always needs a request.
+func (t Target) isAutomatic() bool { return !t.dormant && !t.MayJoin && t.AgentState == record.Active }
 
-func (t Target) mayStart(now time.Time) bool { return t.automatic() && !now.Before(t.RetryTime()) }
+func (t Target) mayStart(now time.Time) bool { return t.isAutomatic() && !now.Before(t.RetryTime()) }
 
 // decide returns the next step for a target. It is pure.
 //
 // The agents of a cluster start together and finish together, because each needs its neighbours for its proof.
 func decide(t Target, p progress, c clusterFacts, now time.Time) step {
-	needed := t.automatic() && (c.hasWork || now.Before(t.StayUntil))
+	needed := t.isAutomatic() && (c.hasWork || now.Before(t.StayUntil))
 	switch p.phase {
 	case idle:
 		switch {
-		case t.InstallAgent && (!c.hasWork || !t.automatic()): // a new identity must not interrupt a change
+		case t.InstallAgent && (!c.hasWork || !t.isAutomatic()): // a new identity must not interrupt a change
 			return startInstall
 		case t.Pending() && !t.InstallAgent,
 			t.mayStart(now) && (needed || t.Failures > 0 || now.Sub(t.LastAttempt) >= checkEvery):

@@ -4,4 +4,4 @@ package push
 var HasWork = hasWork
 
 // Signer opens a cluster's key.
-var Signer = (*Pusher).signer
+var Signer = (*Pusher).openSigner

@@ -21,14 +21,15 @@ const (
 		`elif [ -x /usr/bin/dpkg ]; then echo deb; fi; fi`
 )
 
-// installers keep an agent.yaml that exists, and succeed if the package is installed already.
+// installers holds the install command of each package format. Both keep an existing agent.yaml, and succeed if the
+// package is already installed.
 var installers = map[string][]string{
 	"deb": {"/usr/bin/dpkg", "--force-confold", "--install"},
 	"rpm": {"/usr/bin/rpm", "--upgrade", "--replacepkgs"},
 }
 
 // installAgent installs the package, joins, starts the service, and waits for its stream. Each step can be repeated.
-func (v *visit) installAgent(ctx context.Context) error {
+func (v *hostSession) installAgent(ctx context.Context) error {
 	if user := v.settings.RunAs; user != packagedUser && user != "root" {
 		return fault.New(fault.Refused, "unexpected-user", "the packaged agent runs as %s, but Cassandra runs as %s", packagedUser, user).
 			Do("install the agent by hand; docs/start/packages.md shows how to change its user")
@@ -62,8 +63,9 @@ func (v *visit) installAgent(ctx context.Context) error {
 	return v.awaitService(ctx)
 }
 
-// joinCommand reads the token from standard input, because sudo logs arguments.
-func (v *visit) joinCommand(ctx context.Context) []string {
+// joinCommand returns the command that joins the installed agent. The token goes on standard input, because sudo logs
+// arguments.
+func (v *hostSession) joinCommand(ctx context.Context) []string {
 	words := []string{packagedProgram, "join", "--controllers", strings.Join(v.Controllers(), ","), "--pin", v.Pin(ctx),
 		"--cluster", v.target.Cluster, "--node", resource.Last(v.target.Node), "--mode", v.settings.Mode,
 		"--user", packagedUser, "--token", "-", "--start"}
@@ -76,7 +78,7 @@ func (v *visit) joinCommand(ctx context.Context) []string {
 	return words
 }
 
-func (v *visit) awaitService(ctx context.Context) error {
+func (v *hostSession) awaitService(ctx context.Context) error {
 	for deadline := v.Clock.Now().Add(connectWait); v.Clock.Now().Before(deadline); {
 		t, err := GetTarget(ctx, v.Store, v.target.Name)
 		if err != nil || t.Incarnation > v.target.Incarnation && !t.ConnectedSince.IsZero() {

@@ -40,10 +40,10 @@ func NewKey() (keyring.Secret, error) {
 	return keyring.NewSecret(pem.EncodeToMemory(block)), nil
 }
 
-// SaveSettings stores settings that ReadSettings returned, or new ones. A non-empty key replaces the sealed one.
-// Settings that would have no key get a new one.
+// SaveSettings stores new settings, or changed ones from ReadSettings. A non-empty key replaces the sealed one. If the
+// settings would have no key, SaveSettings generates one.
 func (p *Pusher) SaveSettings(ctx context.Context, actor, cluster string, s Settings, key keyring.Secret) (err error) {
-	if err := s.complete(); err != nil {
+	if err := s.applyDefaults(); err != nil {
 		return err
 	}
 	switch {
@@ -68,7 +68,7 @@ func (p *Pusher) SaveSettings(ctx context.Context, actor, cluster string, s Sett
 			return err
 		}
 	}
-	if _, err := p.signer(ctx, cluster, s); err != nil {
+	if _, err := p.openSigner(ctx, cluster, s); err != nil {
 		return err
 	}
 	text, err := json.Marshal(s)
@@ -79,8 +79,8 @@ func (p *Pusher) SaveSettings(ctx context.Context, actor, cluster string, s Sett
 		&clusterv1.SetPushSettings{Cluster: cluster, Settings: text, SealedKey: s.sealedKey, Revision: s.revision})
 }
 
-// signer opens the cluster's key. Each push does so again, so that a key or certificate renewed in Vault is used.
-func (p *Pusher) signer(ctx context.Context, cluster string, s Settings) (ssh.Signer, error) {
+// openSigner opens the cluster's SSH key. Each push calls it, so that it uses a key or certificate that was renewed in Vault.
+func (p *Pusher) openSigner(ctx context.Context, cluster string, s Settings) (ssh.Signer, error) {
 	if s.VaultKey == "" {
 		key, err := p.Keyring.Open(ctx, SettingsName(cluster), s.sealedKey)
 		if err != nil {

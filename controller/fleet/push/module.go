@@ -53,14 +53,14 @@ var (
 		Doc: "The SSH address and host keys of a node were set."}
 	targetDeleted = events.Type{Name: "push-target.delete", Severity: events.Low, Doc: "A node is no longer reached over SSH."}
 	requested     = events.Type{Name: "push.request", Severity: events.Low, Doc: "A push, or the installation of agents, was requested."}
-	ran           = events.Type{Name: "push.run", Severity: events.Low, Doc: "A controller ran the agent on a node over SSH."}
+	pushRan       = events.Type{Name: "push.run", Severity: events.Low, Doc: "A controller ran the agent on a node over SSH."}
 	installed     = events.Type{Name: "push.install-agent", Severity: events.Medium, Security: true,
 		Doc: "A controller installed the packaged agent on a node over SSH."}
 )
 
 // Events returns the types of this package's audit events.
 func Events() []events.Type {
-	return []events.Type{settingsSet, settingsDeleted, targetSet, targetDeleted, requested, ran, installed}
+	return []events.Type{settingsSet, settingsDeleted, targetSet, targetDeleted, requested, pushRan, installed}
 }
 
 // Module returns the tables and commands of this package.
@@ -80,7 +80,7 @@ func Module() state.Module {
 			r.Audit(&clusterv1.SetPushTarget{}, targetSet)
 			r.Audit(&clusterv1.DeletePushTarget{}, targetDeleted)
 			r.Audit(&clusterv1.RequestPush{}, requested)
-			r.Audit(&clusterv1.RecordPush{}, ran)
+			r.Audit(&clusterv1.RecordPush{}, pushRan)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "push_settings.cluster push_targets.cluster", Readable: "SSH targets and their settings"},
@@ -122,17 +122,18 @@ func deleteSettings(a *state.Apply, c *clusterv1.DeletePushSettings) (*clusterv1
 	return &clusterv1.Empty{}, err
 }
 
-// countTargets refuses a cluster without settings.
+// countTargets returns the number of a cluster's targets. It returns an error if the cluster has no push settings.
 func countTargets(a *state.Apply, cluster string) (n int, err error) {
 	found, err := state.Found(a.QueryRow(`SELECT (SELECT count(*) FROM push_targets WHERE cluster = ?1)
 		FROM push_settings WHERE cluster = ?1`, cluster).Scan(&n))
 	if err == nil && !found {
-		err = noSettings(cluster)
+		err = errNoSettings(cluster)
 	}
 	return n, err
 }
 
-// setTarget stores the incarnation that the host may replace by joining. The permission thus ends with the join.
+// setTarget creates or replaces a target. It stores the incarnation that the host may replace by joining, so the
+// permission ends with the join.
 func setTarget(a *state.Apply, c *clusterv1.SetPushTarget) (*clusterv1.Empty, error) {
 	cluster := resource.Parent(c.Name)
 	node := cluster + "/nodes/" + resource.Last(c.Name)
@@ -167,7 +168,7 @@ func setTarget(a *state.Apply, c *clusterv1.SetPushTarget) (*clusterv1.Empty, er
 func deleteTarget(a *state.Apply, c *clusterv1.DeletePushTarget) (*clusterv1.Empty, error) {
 	n, err := state.Affected(a.Exec(`DELETE FROM push_targets WHERE name = ?`, c.Name))
 	if err == nil && n == 0 {
-		err = noTarget(c.Name)
+		err = errNoTarget(c.Name)
 	}
 	a.Touch(state.Deleted, c.Name)
 	a.Record(targetDeleted.On(c.Name))
@@ -196,7 +197,7 @@ func requestPush(a *state.Apply, c *clusterv1.RequestPush) (*clusterv1.Empty, er
 			return nil, err
 		}
 		if n == 0 {
-			return nil, noTarget(name)
+			return nil, errNoTarget(name)
 		}
 		a.Touch(state.Updated, name)
 	}
@@ -204,9 +205,9 @@ func requestPush(a *state.Apply, c *clusterv1.RequestPush) (*clusterv1.Empty, er
 	return &clusterv1.Empty{}, nil
 }
 
-// recordPush also audits a push whose target was removed while it ran.
+// recordPush stores the result of a push. It audits the push even if its target was removed meanwhile.
 func recordPush(a *state.Apply, c *clusterv1.RecordPush) (_ *clusterv1.Empty, err error) {
-	event := ran.On(c.Target)
+	event := pushRan.On(c.Target)
 	if c.InstallAgent {
 		event = installed.On(c.Target)
 	}

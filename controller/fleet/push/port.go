@@ -35,7 +35,8 @@ func (p *Port) Close() error {
 // Addr implements net.Listener.
 func (p *Port) Addr() net.Addr { return sshAddress("push") }
 
-// deliver gives the connection the host's address, because joins are limited and logged by address.
+// deliver passes a connection to Accept. It sets the host's address as the remote address, because joins are limited
+// and logged by address.
 func (p *Port) deliver(c net.Conn, address string) {
 	select {
 	case p.conns <- hostConn{c, sshAddress(address)}:

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The leader decides this often: while pushes run, and otherwise.
+// The leader's loop runs every busyTick while pushes are running, and every idleTick otherwise.
 const busyTick, idleTick = 250 * time.Millisecond, time.Second
 
 // Pusher stores settings and targets, and runs the pushes on the leader.
@@ -24,7 +24,7 @@ type Pusher struct {
 	feature.Env
 	Config  Config
 	Keyring Sealer
-	// Vault is nil without one.
+	// Vault is nil if none is configured.
 	Vault   SecretReader
 	Joining *joining.Joining
 	// Port takes the connections of pushed agents.
@@ -44,14 +44,14 @@ func (p *Pusher) Propose(ctx context.Context, actor, cluster string, command pro
 type leader struct {
 	*Pusher
 	sessions map[string]*session // by target
-	// places limits the concurrent uploads.
-	places chan struct{}
-	wg     sync.WaitGroup
+	// uploadSlots is a semaphore that limits concurrent uploads.
+	uploadSlots chan struct{}
+	wg          sync.WaitGroup
 }
 
-// Lead starts and ends pushes until ctx ends, and then cuts those that run. The next leader starts them again.
+// Lead starts and finishes pushes until ctx ends, and then disconnects the running ones. The next leader starts them again.
 func (p *Pusher) Lead(ctx context.Context) error {
-	l := &leader{Pusher: p, sessions: map[string]*session{}, places: make(chan struct{}, p.Config.Parallel)}
+	l := &leader{Pusher: p, sessions: map[string]*session{}, uploadSlots: make(chan struct{}, p.Config.Parallel)}
 	defer l.wg.Wait()
 	for {
 		pause := idleTick
@@ -94,7 +94,7 @@ func (l *leader) tick(ctx context.Context) error {
 
 func (l *leader) tickCluster(ctx context.Context, cluster string, targets []Target) error {
 	now := l.Clock.Now()
-	// The targets were read first. An agent that they show as connected has therefore reported its stores.
+	// The targets were read before this query, so an agent that they show as connected has already reported its stores.
 	busy, err := state.Read(ctx, l.Store, func(ctx context.Context, q state.Querier) (bool, error) {
 		return hasWork(ctx, q, cluster, targets, now)
 	})

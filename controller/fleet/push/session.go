@@ -38,7 +38,7 @@ type session struct {
 
 	mu sync.Mutex
 	progress
-	// agentStart tells this agent's stream from one that the state still shows for an earlier agent.
+	// agentStart is when this push started its agent. A stream that is older belongs to an earlier agent.
 	agentStart time.Time
 	// request is the newest request that this push serves.
 	request uint64
@@ -136,25 +136,25 @@ func printable(text string, limit int) string {
 	}, text)
 }
 
-// visit is a host that a session has logged in to.
-type visit struct {
+// A hostSession is a session that has logged in to its host.
+type hostSession struct {
 	*session
 	settings Settings
 	spec     TargetSpec
 	host     *sshhost.Client
 	folder   *sshhost.Folder
-	// freePlace lets the next upload begin.
-	freePlace func()
+	// releaseSlot lets the next upload begin.
+	releaseSlot func()
 }
 
 func (s *session) push(ctx context.Context) (err error) {
 	select {
-	case s.places <- struct{}{}:
+	case s.uploadSlots <- struct{}{}:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	v := &visit{session: s, freePlace: sync.OnceFunc(func() { <-s.places })}
-	defer v.freePlace()
+	v := &hostSession{session: s, releaseSlot: sync.OnceFunc(func() { <-s.uploadSlots })}
+	defer v.releaseSlot()
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
 	if err := v.login(ctx); err != nil {
@@ -178,7 +178,7 @@ func (s *session) push(ctx context.Context) (err error) {
 	return err
 }
 
-func (v *visit) login(ctx context.Context) (err error) {
+func (v *hostSession) login(ctx context.Context) (err error) {
 	if v.settings, err = ReadSettings(ctx, v.Store, v.target.Cluster); err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (v *visit) login(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	signer, err := v.signer(ctx, v.target.Cluster, v.settings)
+	signer, err := v.openSigner(ctx, v.target.Cluster, v.settings)
 	if err != nil {
 		return err
 	}
@@ -198,7 +198,7 @@ func (v *visit) login(ctx context.Context) (err error) {
 }
 
 // createToken returns a join token for the node, and creates the node if it is new.
-func (v *visit) createToken(ctx context.Context) (string, error) {
+func (v *hostSession) createToken(ctx context.Context) (string, error) {
 	spec := joining.TokenSpec{Node: resource.Last(v.target.Node), TTL: tokenTTL, Rejoin: v.target.Incarnation > 0}
 	if !v.target.nodeExists {
 		spec.Names = v.spec.namesOfNewNode()

@@ -54,7 +54,7 @@ func ReadSettings(ctx context.Context, store state.Viewer, cluster string) (Sett
 				cluster).Scan(&text, &s.sealedKey, &s.revision))
 		}
 		if !found {
-			return s, cmp.Or(err, noSettings(cluster))
+			return s, cmp.Or(err, errNoSettings(cluster))
 		}
 		return s, json.Unmarshal(text, &s)
 	})
@@ -63,13 +63,13 @@ func ReadSettings(ctx context.Context, store state.Viewer, cluster string) (Sett
 // NoSettings is the reason of the fault for a cluster without settings.
 const NoSettings = "no-push-settings"
 
-func noSettings(cluster string) error {
+func errNoSettings(cluster string) error {
 	return fault.New(fault.NotFound, NoSettings, "%s has no push settings", resource.Short(cluster)).
 		Do("run `csm push setup -c %s --user USER`", resource.Last(cluster))
 }
 
-// complete fills in the defaults and validates everything but the key.
-func (s *Settings) complete() error {
+// applyDefaults fills in the defaults and validates everything but the key.
+func (s *Settings) applyDefaults() error {
 	s.RunAs, s.UploadDir, s.Mode = cmp.Or(s.RunAs, "cassandra"), cmp.Or(s.UploadDir, "/tmp"), cmp.Or(s.Mode, "manage")
 	switch {
 	case s.User == "":
@@ -96,7 +96,7 @@ func (s *Settings) complete() error {
 	return cmp.Or(sshhost.CheckUser(s.User), sshhost.CheckUser(s.RunAs), checkPath(s.UploadDir))
 }
 
-// checkPath accepts an empty path.
+// checkPath refuses a path that is relative, too long or has control characters. It accepts an empty path.
 func checkPath(p string) error {
 	if p != "" && (!path.IsAbs(p) || len(p) > 1024 || strings.ContainsFunc(p, unicode.IsControl)) {
 		return fault.New(fault.Invalid, "bad-path", "%.100q is not an absolute path on one line", p).Do("begin it with /")

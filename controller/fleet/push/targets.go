@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// TargetSpec says where a node is.
+// TargetSpec describes how to reach a node.
 type TargetSpec struct {
 	Host sshhost.Host `json:"host"`
 	// Names go into the certificates of a node that does not exist yet. The default is the name or address of Host.
@@ -33,7 +33,7 @@ type Target struct {
 	// Incarnation is 0 before the node's first join. MayJoin is set until the host has joined as this target.
 	Incarnation uint64
 	MayJoin     bool
-	// AgentState is that of the agent's identity. ConnectedSince is zero while the agent is not connected.
+	// AgentState is the state of the agent's identity. ConnectedSince is zero while the agent is not connected.
 	AgentState     string
 	ConnectedSince time.Time
 	// Requested is the log index of the newest request, and Served that of the newest one whose push has ended.
@@ -58,11 +58,11 @@ func TargetName(cluster, node string) string { return cluster + "/pushTargets/" 
 // Pending reports whether a request waits for its push to end.
 func (t Target) Pending() bool { return t.Requested > t.Served }
 
-// Connected reports whether a push is running and its agent has a stream. The state shows a stream for a moment after
-// its end.
+// Connected reports whether a push is running and its agent has a stream. It compares with LastAttempt, because the
+// state shows a stream as open for a moment after it has ended.
 func (t Target) Connected() bool { return t.ConnectedSince.After(t.LastAttempt) }
 
-// Spec decodes where the node is.
+// Spec decodes the target's TargetSpec.
 func (t Target) Spec() (s TargetSpec, err error) { return s, json.Unmarshal(t.spec, &s) }
 
 // SaveTarget creates or replaces a target. With rejoin, its next push replaces the identity that the node has now.
@@ -103,7 +103,7 @@ func ListTargets(ctx context.Context, store state.Viewer, cluster string) ([]Tar
 func GetTarget(ctx context.Context, store state.Viewer, name string) (Target, error) {
 	found, err := selectTargets(ctx, store, `t.name = ?`, name)
 	if len(found) == 0 {
-		return Target{}, cmp.Or(err, noTarget(name))
+		return Target{}, cmp.Or(err, errNoTarget(name))
 	}
 	return found[0], nil
 }
@@ -133,7 +133,7 @@ func scanTarget(r state.Scanner) (t Target, err error) {
 	return t, err
 }
 
-func noTarget(name string) error {
+func errNoTarget(name string) error {
 	return fault.New(fault.NotFound, "no-push-target", "there is no push target %.100q", resource.Last(name)).
 		Do("`csm push list` shows them")
 }

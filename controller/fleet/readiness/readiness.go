@@ -1,4 +1,4 @@
-// Package readiness builds the first-day report of a cluster. It combines the agents' facts (package fleet) with their
+// Package readiness builds the readiness report of a cluster. It combines the agents' facts (package fleet) with their
 // scan results (package ledger), and passes them to shared/readiness for evaluation. It changes and stores nothing.
 package readiness
 
@@ -19,17 +19,17 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Facts is what the report needs of package fleet.
+// Facts is the part of package fleet that the report needs.
 type Facts interface {
 	Facts(ctx context.Context, cluster string) ([]fleet.NodeFacts, error)
 }
 
-// Inventory is what the report needs of package ledger.
+// Inventory is the part of package ledger that the report needs.
 type Inventory interface {
 	Found(ctx context.Context, f ledger.FoundFilter, p ledger.Page) ([]ledger.Found, string, error)
 }
 
-// Sources are what the report is made from. Rules may be nil. Only rules that name regions need Clusters and Issuers.
+// Sources holds the inputs of the report. Rules may be nil. Clusters and Issuers are needed only for rules that name regions.
 type Sources struct {
 	Fleet  Facts
 	Ledger Inventory
@@ -45,11 +45,11 @@ const pageSize = 1000
 // Cluster reports on the cluster with the given full name, as of now. A CA certificate that is on every node is parsed
 // only once.
 func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
-	return s.report(ctx, cluster, "", now)
+	return s.buildReport(ctx, cluster, "", now)
 }
 
-// report assumes that authority signs the next certificates. Empty selects the cluster's authority.
-func (s Sources) report(ctx context.Context, cluster, authority string, now time.Time) (readiness.Report, error) {
+// buildReport builds the report for the case that authority signs the next certificates. An empty authority selects the cluster's.
+func (s Sources) buildReport(ctx context.Context, cluster, authority string, now time.Time) (readiness.Report, error) {
 	all, err := s.Fleet.Facts(ctx, cluster)
 	if err != nil {
 		return readiness.Report{}, err
@@ -84,7 +84,7 @@ func (s Sources) report(ctx context.Context, cluster, authority string, now time
 			p := parsed[f.SHA256]
 			if p == nil {
 				if p, err = readiness.Parse(f.DER); err != nil {
-					continue // recorded only if it could be parsed; a newer parser may be stricter
+					continue // it parsed when it was recorded, but a newer parser may be stricter
 				}
 				parsed[hex.EncodeToString(p.SHA256[:])] = p
 			}

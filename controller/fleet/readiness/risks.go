@@ -18,12 +18,12 @@ type Risk struct {
 
 // Codes of the findings that apply to every new certificate, and of those that apply only if the CA changes.
 var (
-	ofNewCertificates = []string{"names-required", "names-lost", "names-not-keepable", "link-address-lost", "link-address-missing",
+	newCertificateCodes = []string{"names-required", "names-lost", "names-not-keepable", "link-address-lost", "link-address-missing",
 		"rsa-only-suites", "key-not-allowed", "peer-needs-rsa", "store-read-at-start", "jmx-node-keystore"}
-	ofNewCA = []string{"jmx-restart-needed", "jmx-node-truststore"}
+	newCACodes = []string{"jmx-restart-needed", "jmx-node-truststore"}
 )
 
-// Change is what a plan would do.
+// Change describes the certificates that a plan would issue.
 type Change struct {
 	Cluster string
 	// Authority signs the new certificates. Empty selects the cluster's authority.
@@ -41,7 +41,7 @@ func (s Sources) Risks(ctx context.Context, c Change, now time.Time) (out []Risk
 		return readiness.Concern{Severity: readiness.Warning, Code: "not-compared", Message: "the current names were not compared: " + why,
 			Remedy: "plan again, or see `csm cluster readiness " + resource.Short(c.Cluster) + "`"}
 	}
-	report, err := s.report(ctx, c.Cluster, c.Authority, now)
+	report, err := s.buildReport(ctx, c.Cluster, c.Authority, now)
 	if err != nil {
 		return []Risk{{Concern: notCompared(fault.From(err).Message)}}
 	}
@@ -61,7 +61,7 @@ func (s Sources) Risks(ctx context.Context, c Change, now time.Time) (out []Risk
 			continue
 		}
 		for _, f := range n.Findings {
-			if slices.Contains(ofNewCertificates, f.Code) || c.NewCA && slices.Contains(ofNewCA, f.Code) {
+			if slices.Contains(newCertificateCodes, f.Code) || c.NewCA && slices.Contains(newCACodes, f.Code) {
 				add(f, n.Node)
 			}
 		}

@@ -17,9 +17,9 @@ type Caller struct {
 	Cluster     string
 	State       string
 	Reason      string
-	// Ended is the agent's last stream if the state records it as ended, and empty otherwise.
+	// Ended is the ID of the agent's last stream if the state records it as ended, and empty otherwise.
 	Ended string
-	// Open is its stream if the state records it as open.
+	// Open is the ID of that stream if the state records it as open, and empty otherwise.
 	Open string
 }
 

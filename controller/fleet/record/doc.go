@@ -1,3 +1,3 @@
-// Package record reads the rows of nodes, agents, stores and moves for the handlers of the fleet, and names the signals
-// that wake agents' streams. It decides nothing.
+// Package record reads the rows of nodes, agents, stores and moves for the fleet's command handlers. It also names the
+// signals that wake agents' streams. It makes no decisions.
 package record

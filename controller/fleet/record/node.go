@@ -78,7 +78,7 @@ func NodeOfAgent(a *state.Apply, uid string, incarnation uint64) (Node, error) {
 	return n, nil
 }
 
-// ActiveAgent is like nodeOfAgent, but also refuses a suspended agent.
+// ActiveAgent is like NodeOfAgent, but also refuses a suspended agent.
 func ActiveAgent(a *state.Apply, uid string, incarnation uint64) (Node, error) {
 	n, err := NodeOfAgent(a, uid, incarnation)
 	if err != nil {

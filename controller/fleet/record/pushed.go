@@ -9,8 +9,8 @@ import (
 // PushSchema is the migration that creates the tables of package push.
 const PushSchema = 1160
 
-// PushedNodes returns the nodes of a cluster that are push targets. Their agents run only while there is work, so a
-// disconnected one is no fault.
+// PushedNodes returns the nodes of a cluster that are push targets. Their agents run only while there is work, so it is
+// normal for them to be disconnected.
 func PushedNodes(ctx context.Context, q state.Querier, cluster string) (map[string]bool, error) {
 	if in, err := state.InForce(ctx, q, PushSchema); !in {
 		return nil, err

@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Foreign reports whether the installed leaf belongs to another CA: the files were reported as foreign, or they hold a
-// leaf and CSM never issued one. A leaf that CSM issued is always ours, even if an agent that lost its state folder
-// reports it as foreign.
+// Foreign reports whether the installed leaf belongs to another CA. Either the agent reported the files as foreign, or
+// they hold a leaf and CSM never issued one. A leaf that CSM issued is always ours, even if an agent that lost its
+// state folder reports it as foreign.
 func (s Store) Foreign() bool {
 	return !s.given && (s.State == agentv1.InstallState_INSTALL_STATE_FOREIGN ||
 		len(s.Leaf) > 0 && len(s.Wanted) == 0 && (s.Installed > 0 || s.State == agentv1.InstallState_INSTALL_STATE_FAILED))

@@ -10,8 +10,8 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// word turns MODE_MANAGE into "manage". Users see protobuf enum names without their prefix.
-func word(name, prefix string) string {
+// enumWord converts a protobuf enum name to the form that users see: MODE_MANAGE becomes "manage".
+func enumWord(name, prefix string) string {
 	w := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(name, prefix)), "_", "-")
 	if w == "unspecified" {
 		return ""
@@ -20,31 +20,31 @@ func word(name, prefix string) string {
 }
 
 // ModeName returns the word that users see for a mode.
-func ModeName(m agentv1.Mode) string { return word(m.String(), "MODE_") }
+func ModeName(m agentv1.Mode) string { return enumWord(m.String(), "MODE_") }
 
 // FormatName returns the word that users see for a store format.
-func FormatName(f agentv1.StoreFormat) string { return word(f.String(), "STORE_FORMAT_") }
+func FormatName(f agentv1.StoreFormat) string { return enumWord(f.String(), "STORE_FORMAT_") }
 
 // StateName returns the word that users see for an install state.
 func StateName(s agentv1.InstallState) string {
-	if w := word(s.String(), "INSTALL_STATE_"); w != "" {
+	if w := enumWord(s.String(), "INSTALL_STATE_"); w != "" {
 		return w
 	}
 	return "unknown"
 }
 
 // PortName returns the word that users see for a kind of port.
-func PortName(k agentv1.PortKind) string { return word(k.String(), "PORT_KIND_") }
+func PortName(k agentv1.PortKind) string { return enumWord(k.String(), "PORT_KIND_") }
 
 // KindName returns the word that users see for a kind of move.
-func KindName(k agentv1.MoveKind) string { return word(k.String(), "MOVE_KIND_") }
+func KindName(k agentv1.MoveKind) string { return enumWord(k.String(), "MOVE_KIND_") }
 
 // OutcomeName returns the word that users see for an outcome.
-func OutcomeName(o agentv1.MoveOutcome) string { return word(o.String(), "MOVE_OUTCOME_") }
+func OutcomeName(o agentv1.MoveOutcome) string { return enumWord(o.String(), "MOVE_OUTCOME_") }
 
 // VerdictName returns the word that users see for the verdict of a proof.
 func VerdictName(v agentv1.Verdict) string {
-	if w := word(v.String(), "VERDICT_"); w != "" {
+	if w := enumWord(v.String(), "VERDICT_"); w != "" {
 		return w
 	}
 	return "pending"
@@ -58,7 +58,7 @@ func UnixMillis(t *timestamppb.Timestamp) int64 {
 	return t.AsTime().UnixMilli()
 }
 
-// Contains reports whether one is among all.
+// Contains reports whether all has an element equal to one.
 func Contains(all [][]byte, one []byte) bool {
 	for _, x := range all {
 		if bytes.Equal(x, one) {
@@ -68,5 +68,5 @@ func Contains(all [][]byte, one []byte) bool {
 	return false
 }
 
-// HexText returns a hash as users see it.
+// HexText returns b in hex.
 func HexText(b []byte) string { return hex.EncodeToString(b) }

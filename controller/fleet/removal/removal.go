@@ -52,7 +52,7 @@ func (r Proposal) message() string {
 		r.hostID, strings.Join(who, " and "))
 }
 
-// Condition tells the operator what to do.
+// Condition returns the proposal as a condition, with its remedy.
 func (r Proposal) Condition() health.Condition {
 	return health.Condition{Type: "removal-proposed", Severity: "warning", Resource: r.node, Message: r.message(), Since: r.since,
 		Remedy: fmt.Sprintf("if it is meant to be: `csm node remove %s --reason decommissioned --dry-run`, then with --plan; nothing is removed by itself",
@@ -73,7 +73,7 @@ func List(ctx context.Context, q state.Querier, name string) ([]Proposal, error)
 // hostID is the identity that a node has in its ring.
 type hostID struct{ node, id string }
 
-// hostIDs is cached, because every node of a ring reports when one goes down.
+// hostIDs is cached, because all nodes of a ring report when one of them goes down.
 var hostIDs = derived.List[hostID]{Name: "host IDs", Child: func(h *hostID) string { return h.node },
 	From: map[string]string{"nodes": "name", "agents": "node", "ring_seen": "node"},
 	Read: func(ctx context.Context, q state.Querier, first, last string) ([]hostID, error) {

@@ -161,8 +161,8 @@ func (m machine) includeReturned(a *state.Apply, r row, v *View) error {
 
 // raiseLateMembers raises the stores of members outside the waves, so that their agents catch up when they return.
 func (m machine) raiseLateMembers(a *state.Apply, r row, v View) error {
-	wishes, err := r.pendingRequests(a.Context(), a.Querier(), m.waves, v)
-	for _, w := range wishes {
+	requests, err := r.pendingRequests(a.Context(), a.Querier(), m.waves, v)
+	for _, w := range requests {
 		if err == nil {
 			_, err = move.RaiseStore(a, w)
 		}

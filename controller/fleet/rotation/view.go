@@ -369,11 +369,11 @@ const exceptMore = "more"
 // breakingClients returns the subjects with a valid certificate from the outgoing CA and none from the other one. In a
 // rollback, the new CA is the outgoing one.
 func (s *viewLoader) breakingClients() ([]Client, error) {
-	withdrawnAnchors, stays, which, other := s.r.before, s.r.after, "the CA before", "the new one"
+	outgoing, stays, which, other := s.r.before, s.r.after, "the CA before", "the new one"
 	if s.r.phase.Undo() {
-		withdrawnAnchors, stays, which, other = stays, withdrawnAnchors, "the new CA", "the CA before"
+		outgoing, stays, which, other = stays, outgoing, "the new CA", "the CA before"
 	}
-	if withdrawnAnchors == stays {
+	if outgoing == stays {
 		return nil, nil
 	}
 	named, err := exceptionsOf(s.ctx, s.q, s.r.name)
@@ -389,7 +389,7 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 		return nil, err
 	}
 	var out []Client
-	more, err := s.validCertificates(withdrawnAnchors, func(l lookup.Living) {
+	more, err := s.validCertificates(outgoing, func(l lookup.Living) {
 		if !have[l.Subject] && !ofBundles[hex.EncodeToString(l.SHA256)] {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],

@@ -57,7 +57,7 @@ func AddAnchors(a *state.Apply, cluster string, ders [][]byte) (added int64, err
 			return 0, err
 		}
 	}
-	return added, bundleMoved(a, cluster, trustDomain)
+	return added, signalNewBundle(a, cluster, trustDomain)
 }
 
 // WithdrawAnchors removes anchors, identified by SHA-256, from a trust domain and lists them as withdrawn in the nodes'
@@ -80,7 +80,7 @@ func WithdrawAnchors(a *state.Apply, trustDomain string, sums [][]byte) error {
 			return err
 		}
 		if !held {
-			if err := isWithdrawn(a, trustDomain, sum); err != nil {
+			if err := requireWithdrawn(a, trustDomain, sum); err != nil {
 				return err
 			}
 			continue
@@ -105,7 +105,7 @@ func WithdrawAnchors(a *state.Apply, trustDomain string, sums [][]byte) error {
 		return fault.New(fault.Refused, "last-anchor", "%s would be left without an anchor: its nodes could trust nobody",
 			resource.Short(cluster)).Do("add the new anchors first")
 	}
-	return bundleMoved(a, cluster, trustDomain)
+	return signalNewBundle(a, cluster, trustDomain)
 }
 
 // ClustersTrusting returns the clusters, in all tenants, whose bundle contains one of these anchors (SHA-256).
@@ -122,7 +122,7 @@ func ClustersTrusting(ctx context.Context, q state.Querier, sums [][]byte) (out 
 	return slices.Compact(out), nil
 }
 
-func isWithdrawn(a *state.Apply, trustDomain string, sum []byte) error {
+func requireWithdrawn(a *state.Apply, trustDomain string, sum []byte) error {
 	var n int
 	if err := a.QueryRow(`SELECT count(*) FROM withdrawn_anchors WHERE trust_domain = ? AND sha256 = ?`, trustDomain, sum).
 		Scan(&n); err != nil || n > 0 {
@@ -140,7 +140,7 @@ func trustDomainOf(a *state.Apply, cluster string) (trustDomain string, err erro
 	return trustDomain, err
 }
 
-func bundleMoved(a *state.Apply, cluster, trustDomain string) error {
+func signalNewBundle(a *state.Apply, cluster, trustDomain string) error {
 	if _, err := a.Exec(`UPDATE clusters SET bundle_version = ? WHERE name = ?`, a.Index, cluster); err != nil {
 		return err
 	}
@@ -154,8 +154,8 @@ func Withdrawn(ctx context.Context, q state.Querier, trustDomain string) ([][]by
 		`SELECT sha256 FROM withdrawn_anchors WHERE trust_domain = ? ORDER BY withdrawn DESC, sha256 LIMIT ?`, trustDomain, maxWithdrawn)
 }
 
-// Shrunk reports whether a store has completed a shrink move at generation since or later. If so, CSM did not put any
-// remaining withdrawn anchor there.
+// Shrunk reports whether a store has completed a shrink move at generation since or later. If so, any withdrawn anchor
+// that is still in the truststore was not put there by CSM.
 func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint64) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx,

@@ -12,7 +12,7 @@ func RegisterCommands(r *state.Registry) {
 	state.Handle(r, applyReleaseCluster)
 }
 
-// JoinSchema is migration 510. Times are unix milliseconds.
+// JoinSchema is migration 510. Times are Unix milliseconds.
 const JoinSchema = `
 CREATE TABLE external_anchors (
 	name TEXT PRIMARY KEY,

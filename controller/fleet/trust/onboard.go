@@ -93,7 +93,7 @@ type Lifecycle struct {
 	Releaser, Reason    string
 }
 
-// LifecycleOf returns whether a cluster was onboarded or released.
+// LifecycleOf returns when a cluster was onboarded and released.
 func LifecycleOf(ctx context.Context, q state.Querier, cluster string) (l Lifecycle, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx,
 		`SELECT onboarded_ms, released_ms, releaser, reason FROM cluster_lives WHERE cluster = ?`, cluster).

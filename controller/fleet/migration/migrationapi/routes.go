@@ -40,7 +40,7 @@ type MigrationPath struct {
 
 func (p MigrationPath) name() string { return p.ClusterPath.Name() + "/migrations/" + p.Migration }
 
-// MigrationBody is what is asked for.
+// MigrationBody describes a requested migration.
 type MigrationBody struct {
 	Goal            string   `json:"goal,omitempty" enum:"mutual-tls,logins,restart" doc:"default mutual-tls"`
 	Quiet           string   `json:"quiet,omitempty" maxLength:"32" example:"168h" doc:"how long no client may have been seen that a pass would cut off; default 24h"`
@@ -60,7 +60,7 @@ func (b MigrationBody) spec(cluster string) (migration.Spec, error) {
 	return s, nil
 }
 
-// MigrationStart begins a plan that was looked at.
+// MigrationStart is the request to start a reviewed plan.
 type MigrationStart struct {
 	MigrationBody
 	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of migrations:plan for the same body"`
@@ -166,7 +166,7 @@ func (s api) start(ctx context.Context, in *struct {
 	return s.one(ctx, name)
 }
 
-// verb registers a verb of a migration. One with effects must be confirmed.
+// verb registers the route of a verb. A verb with effects needs a confirmation.
 func verb[B interface {
 	command() *clusterv1.SetMigration
 }](s api, verb, summary string, effects ...string) {
@@ -185,7 +185,7 @@ func verb[B interface {
 			return s.one(ctx, in.name())
 		})
 	if len(effects) > 0 {
-		// Not the etag: each health request changes it, so a confirmation would soon be stale.
+		// The ETag is no use as the version: each health request changes it, so a confirmation would soon be stale.
 		s.Dangerous(rest.Danger{Effects: effects, Describe: rest.Versioned(func(ctx context.Context, name string) (string, error) {
 			m, err := s.migrations.Get(ctx, name)
 			return fmt.Sprint(m.State, m.Back, m.Passes), err

@@ -1,5 +1,5 @@
-// Package nodetarget stores what a migration asks of each node. It is apart from package migration so that package fleet,
-// on which migrations build, can put it into a node's target.
+// Package nodetarget stores what a migration asks of each node. Package migration imports fleet, so this part is
+// separate for fleet to put it into a node's target.
 package nodetarget
 
 import (
@@ -13,7 +13,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-// Since is the schema number of migrations, and Schema this package's part of it.
+// Since is the schema number that introduces ring migrations. Schema is this package's part of it.
 const (
 	Since  = 1140
 	Schema = `CREATE TABLE migration_targets (node TEXT PRIMARY KEY, target BLOB NOT NULL) STRICT, WITHOUT ROWID;`
@@ -27,7 +27,7 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 	if in, err := state.InForce(ctx, q, Since); !in {
 		return nil, err
 	}
-	data, found, err := read(ctx, q, node)
+	data, found, err := readEncoded(ctx, q, node)
 	if !found {
 		return nil, err
 	}
@@ -35,14 +35,14 @@ func Read(ctx context.Context, q state.Querier, node string) (*agentv1.Migration
 	return t, proto.Unmarshal(data, t)
 }
 
-func read(ctx context.Context, q state.Querier, node string) (data []byte, found bool, err error) {
+func readEncoded(ctx context.Context, q state.Querier, node string) (data []byte, found bool, err error) {
 	found, err = state.Found(q.QueryRowContext(ctx, `SELECT target FROM migration_targets WHERE node = ?`, node).Scan(&data))
 	return data, found, err
 }
 
-// Write sets a node's target, or deletes it if t is nil. It wakes the node's stream if that is a change.
+// Write sets a node's target, or deletes it if t is nil. It wakes the node's stream if the target has changed.
 func Write(a *state.Apply, node string, t *agentv1.MigrationTarget) error {
-	was, found, err := read(a.Context(), a.Querier(), node)
+	was, found, err := readEncoded(a.Context(), a.Querier(), node)
 	if err != nil {
 		return err
 	}

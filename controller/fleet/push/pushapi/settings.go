@@ -51,7 +51,8 @@ type PushSettingsChange struct {
 
 const maxPrivateKey = 16 << 10
 
-// applyTo returns the key that replaces the stored one, if any. A certificate does not outlive its key.
+// applyTo applies the change to s, and returns the key that replaces the stored one, if any. A new key drops the old
+// key's certificate.
 func (c PushSettingsChange) applyTo(s *push.Settings) (key keyring.Secret, err error) {
 	s.User, s.RunAs = cmp.Or(c.User, s.User), cmp.Or(c.RunAs, s.RunAs)
 	s.UploadDir, s.Mode = cmp.Or(c.UploadDir, s.UploadDir), cmp.Or(c.Mode, s.Mode)

@@ -12,11 +12,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxOutput is how much of the end of a command's output is kept, in bytes.
+// maxOutput is how many bytes are kept from the end of a command's output.
 const maxOutput = 1024
 
-// quote joins words into a command line for the user's login shell.
-func quote(words []string) string {
+// shellQuote joins words into a command line for the user's login shell.
+func shellQuote(words []string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
 		quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
@@ -24,12 +24,13 @@ func quote(words []string) string {
 	return strings.Join(quoted, " ")
 }
 
-// Script returns the command that runs a fixed shell script. The arguments become $1 and so on, and never code.
+// Script returns the command that runs a fixed shell script. The arguments become $1 and so on, so the shell never runs
+// them as code.
 func Script(script string, args ...string) []string {
 	return append([]string{"sh", "-c", script, "sh"}, args...)
 }
 
-// As returns the command that runs words as a user: through sudo, unless that user is logged in.
+// As returns the command that runs words as a user. It uses sudo unless that user is the one logged in.
 func (c *Client) As(user string, words ...string) []string {
 	if user == c.host.User {
 		return words
@@ -82,7 +83,7 @@ func (c *Client) Start(words ...string) (_ *Command, err error) {
 	if cmd.Stdout, err = cmd.session.StdoutPipe(); err != nil {
 		return nil, err
 	}
-	if err := cmd.session.Start(quote(words)); err != nil {
+	if err := cmd.session.Start(shellQuote(words)); err != nil {
 		return nil, c.Lost(err)
 	}
 	return cmd, nil

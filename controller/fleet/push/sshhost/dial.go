@@ -30,7 +30,7 @@ type Dialer struct {
 type Client struct {
 	ssh  *ssh.Client
 	host Host
-	// first carries the connections to all hosts of the route.
+	// first is the connection to the route's first host. It carries the connections to all later ones.
 	first net.Conn
 }
 
@@ -46,7 +46,7 @@ func (d Dialer) Dial(ctx context.Context, route []Host) (*Client, error) {
 		timer := time.AfterFunc(connectTimeout, c.Close)
 		err := c.login(d, host)
 		if !timer.Stop() {
-			err = unreachable(context.DeadlineExceeded, host.Address)
+			err = errUnreachable(context.DeadlineExceeded, host.Address)
 		}
 		if err != nil {
 			c.Close()
@@ -73,14 +73,14 @@ func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
 	if errors.Is(err, refused) {
 		return nil, refused
 	} else if err != nil {
-		return nil, unreachable(err, address)
+		return nil, errUnreachable(err, address)
 	}
 	return conn, nil
 }
 
 // login extends the client's route by one host.
 func (c *Client) login(d Dialer, host Host) error {
-	known, err := host.trust()
+	known, err := host.parseKeys()
 	if err != nil {
 		return err
 	}
@@ -115,10 +115,10 @@ func loginFault(err error, host Host) error {
 		return fault.New(fault.Refused, "ssh-login-refused", "%s refuses the key for the user %s", host.Address, host.User).
 			Do("add the key that `csm push settings` shows to that user's authorized_keys, or renew its certificate")
 	}
-	return unreachable(err, host.Address)
+	return errUnreachable(err, host.Address)
 }
 
-func unreachable(err error, address string) error {
+func errUnreachable(err error, address string) error {
 	return fault.Wrap(err, fault.Unavailable, "ssh-unreachable", "cannot connect to %s over SSH", address).
 		Do("check that sshd runs there, and that every controller can reach it")
 }

@@ -31,7 +31,7 @@ const (
 // Folder is a temporary folder on a host. Every user can read it, so it must hold no secret.
 type Folder struct {
 	Path string
-	// Platform is the host's system and processor in Go's words, like linux-amd64.
+	// Platform is the host's GOOS and GOARCH, such as linux-amd64.
 	Platform string
 	// NoExec is set if programs in the folder cannot run.
 	NoExec bool

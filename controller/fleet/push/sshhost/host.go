@@ -33,7 +33,7 @@ var (
 	hostName = regexp.MustCompile(`^[A-Za-z0-9_.:-]{1,253}$`)
 )
 
-// CheckUser refuses what cannot be the name of a Unix user.
+// CheckUser refuses a name that is not a valid Unix user name.
 func CheckUser(name string) error {
 	if !userName.MatchString(name) {
 		return fault.New(fault.Invalid, "bad-user", "%.80q is not a user name", name).Do("use letters, digits, '_', '.', '@' and '-'")
@@ -47,16 +47,16 @@ func (h Host) Check() error {
 	if n, _ := strconv.ParseUint(port, 10, 32); err != nil || !hostName.MatchString(name) || n == 0 || n > 65535 {
 		return fault.New(fault.Invalid, "bad-address", "%.100q is not host:port", h.Address).Do("write it like db1.example.net:22")
 	}
-	if _, err := h.trust(); err != nil || h.User == "" {
+	if _, err := h.parseKeys(); err != nil || h.User == "" {
 		return err
 	}
 	return CheckUser(h.User)
 }
 
-// trust is the parsed Keys of a host.
-type trust struct{ keys, authorities, revoked []ssh.PublicKey }
+// hostKeys holds the parsed Keys of a host.
+type hostKeys struct{ keys, authorities, revoked []ssh.PublicKey }
 
-func (h Host) trust() (t trust, err error) {
+func (h Host) parseKeys() (t hostKeys, err error) {
 	for _, line := range h.Keys {
 		list := &t.keys
 		if rest, ok := strings.CutPrefix(line, "@cert-authority "); ok {
@@ -78,8 +78,9 @@ func (h Host) trust() (t trust, err error) {
 	return t, nil
 }
 
-// algorithms returns those that the known keys can verify. A server would otherwise choose a key of another type.
-func (t trust) algorithms() (out []string) {
+// algorithms returns the host key algorithms that the known keys can verify. A server might otherwise choose a key of
+// another type.
+func (t hostKeys) algorithms() (out []string) {
 	for _, name := range ssh.SupportedAlgorithms().HostKeys {
 		keyType := name
 		if strings.HasPrefix(name, "rsa-sha2-") {
@@ -96,7 +97,7 @@ func (t trust) algorithms() (out []string) {
 	return out
 }
 
-func contains(list []ssh.PublicKey, key ssh.PublicKey) bool {
+func containsKey(list []ssh.PublicKey, key ssh.PublicKey) bool {
 	return slices.ContainsFunc(list, func(k ssh.PublicKey) bool { return bytes.Equal(k.Marshal(), key.Marshal()) })
 }
 
@@ -104,24 +105,24 @@ const hostKeyRemedy = "find out why the key changed; if the change is expected, 
 	"or with `csm push setup` for a jump host"
 
 // verify accepts a known key, or a valid host certificate from a known CA for the name in address.
-func (t trust) verify(address string, shown ssh.PublicKey, now time.Time) error {
+func (t hostKeys) verify(address string, shown ssh.PublicKey, now time.Time) error {
 	key := shown
 	cert, certified := shown.(*ssh.Certificate)
 	if certified {
 		key = cert.Key
 	}
 	switch {
-	case contains(t.revoked, key) || certified && contains(t.revoked, cert.SignatureKey):
+	case containsKey(t.revoked, key) || certified && containsKey(t.revoked, cert.SignatureKey):
 		return fault.New(fault.Refused, "host-key-revoked", "the host key %s of %s, or its CA, is revoked",
 			ssh.FingerprintSHA256(key), address).Do("give the host a new key")
-	case contains(t.keys, key):
+	case containsKey(t.keys, key):
 		return nil
 	case !certified:
 		return fault.New(fault.Refused, "host-key-changed", "%s shows the unknown host key %s", address, ssh.FingerprintSHA256(key)).
 			Do(hostKeyRemedy)
 	}
 	checker := ssh.CertChecker{Clock: func() time.Time { return now },
-		IsHostAuthority: func(ca ssh.PublicKey, _ string) bool { return contains(t.authorities, ca) }}
+		IsHostAuthority: func(ca ssh.PublicKey, _ string) bool { return containsKey(t.authorities, ca) }}
 	if err := checker.CheckHostKey(address, nil, cert); err != nil {
 		return fault.Wrap(err, fault.Refused, "host-certificate", "the host certificate of %s is not valid", address).
 			Do("have the known SSH CA sign the host's key for this name")

@@ -52,7 +52,7 @@ func TestOnlyAKnownKeyOrAValidHostCertificateIsAccepted(t *testing.T) {
 		"certified, but revoked": {append(byCA, "@revoked "+hostLine), good, "host-key-revoked"},
 		"of a revoked CA":        {append(byCA, "@revoked "+caLine), good, "host-key-revoked"},
 	} {
-		known, err := Host{Address: "db1:22", Keys: c.keys}.trust()
+		known, err := Host{Address: "db1:22", Keys: c.keys}.parseKeys()
 		if err == nil {
 			err = known.verify("db1:22", c.shown, now)
 		}
@@ -82,7 +82,7 @@ func TestAHostNeedsAnAddressAndAKey(t *testing.T) {
 
 func TestWordsStayTextInAShell(t *testing.T) {
 	words := []string{"a b", "it's", `"$HOME"`, "$(echo x); #", "`echo x`", `\`, "*", ""}
-	out, err := exec.Command("sh", "-c", quote(Script(`printf '%s|' "$@"`, words...))).Output()
+	out, err := exec.Command("sh", "-c", shellQuote(Script(`printf '%s|' "$@"`, words...))).Output()
 	if err != nil || string(out) != strings.Join(words, "|")+"|" {
 		t.Errorf("%q, %v", out, err)
 	}

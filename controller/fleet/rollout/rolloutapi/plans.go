@@ -6,7 +6,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
-// plans leaves out pause, which needs no confirmation, and start, whose body carries the hash of rollouts:plan.
+// plans declares the operations that need a confirmation. Pause needs none, and the body of start carries the hash of
+// rollouts:plan.
 func (s *api) plans() {
 	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
 		r, err := s.Rollouts.Get(ctx, name)

@@ -24,10 +24,11 @@ type api struct {
 	Deps
 }
 
-// pause is the least time between two looks at the rollouts: a large ring answers by the hundred.
+// pause is the minimum time between two runs of the leader's loop. Each of the hundreds of health reports of a large
+// ring wakes it.
 const pause = 100 * time.Millisecond
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, the metrics and the leader's loop of rollouts.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true,

@@ -32,7 +32,7 @@ type RolloutPath struct {
 
 func (p RolloutPath) name() string { return p.ClusterPath.Name() + "/rollouts/" + p.Rollout }
 
-// RolloutBody is what is asked for.
+// RolloutBody describes a requested rollout.
 type RolloutBody struct {
 	Kind           string    `json:"kind,omitempty" enum:"renew,trust,leaf,shrink,back" doc:"default renew; the others are steps of a rotation"`
 	Nodes          []string  `json:"nodes,omitempty" maxItems:"1000" doc:"short names; each node that can when empty"`
@@ -46,7 +46,7 @@ type RolloutBody struct {
 	Start          time.Time `json:"startTime,omitzero" required:"false" doc:"no node begins before"`
 }
 
-// RolloutStart begins a plan that was looked at.
+// RolloutStart is the request to start a reviewed plan.
 type RolloutStart struct {
 	RolloutBody
 	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of rollouts:plan for the same body"`
@@ -150,7 +150,7 @@ func (s *api) rollouts() {
 		"Take a rollout back: the nodes that moved move again, in reverse order, to a leaf of the authority that signed for them before")
 }
 
-// Plan is a plan with its risks, which are no part of its hash.
+// Plan is a plan with its risks, which are not part of its hash.
 type Plan struct {
 	rollout.Plan
 	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rollout fails on a node with a blocker"`
@@ -169,7 +169,7 @@ func (s *api) risks(ctx context.Context, p rollout.Plan) []readiness.Risk {
 	return s.Readiness.Risks(ctx, change, s.Clock.Now())
 }
 
-// Explanation is what a rollout waits for.
+// Explanation says what a rollout is waiting for.
 type Explanation struct {
 	Name   string           `json:"name"`
 	State  string           `json:"state"`
@@ -221,7 +221,7 @@ func (s *api) rolloutVerb(verb, summary string) {
 		})
 }
 
-// visibleRollouts returns the newest rollouts of each part of a cluster's name that the caller may see.
+// visibleRollouts returns the newest rollouts that the caller may see. The tenant and the cluster in the name may be "-".
 func (s *api) visibleRollouts(ctx context.Context, cluster string) (all []rollout.Rollout, err error) {
 	reach, err := rest.ReachOf(ctx, "rollout:list")
 	for _, part := range reach.Within(cluster) {

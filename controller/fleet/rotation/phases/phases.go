@@ -2,7 +2,7 @@
 // retire, done, and those of a rollback.
 package phases
 
-// Phase of a rotation.
+// Phase is a phase of a rotation.
 type Phase string
 
 // The phases. Reissued waits for an operator. Undoing reissues leaves from the old CA, and Withdrawing then removes the
@@ -18,7 +18,7 @@ const (
 	RolledBack  Phase = "rolled-back"
 )
 
-// Ended reports whether nothing follows.
+// Ended reports whether the rotation is done or rolled back.
 func (p Phase) Ended() bool { return p == Done || p == RolledBack }
 
 // Undo reports whether the phase belongs to a rollback.
@@ -47,10 +47,10 @@ func (p Phase) Number() int {
 	return 0
 }
 
-// Side is the CA that a leaf chains to.
+// Side says which CA a leaf chains to.
 type Side string
 
-// The sides.
+// The sides. Before is the old CA and After the new one. Unknown means that the leaf was not observed.
 const (
 	Before  Side = "before"
 	After   Side = "after"

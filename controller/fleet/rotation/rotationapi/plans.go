@@ -36,7 +36,8 @@ func (s *api) describeSetAside(ctx context.Context, c *rest.Call, p *plan.Plan) 
 	return err
 }
 
-// describeStart counts only an emergency as the retirement of a root, because it withdraws the old CA by itself.
+// describeStart describes the start of a rotation. Only an emergency counts as plan.RetireRoot, because it withdraws
+// the old CA without another confirmation.
 func describeStart(_ context.Context, c *rest.Call, p *plan.Plan) error {
 	b := rest.BodyOf[RotationStart](c)
 	p.Version = b.PlanHash

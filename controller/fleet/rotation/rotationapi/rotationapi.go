@@ -21,7 +21,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, the metrics and the leader's loop of rotations.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch}}}

@@ -43,7 +43,7 @@ type RotationPath struct {
 
 func (p RotationPath) name() string { return p.TrustDomainPath.Name() + "/rotations/" + p.Rotation }
 
-// RotationBody says to which CA.
+// RotationBody names the CA to rotate to.
 type RotationBody struct {
 	Authority string `json:"authority" minLength:"1" maxLength:"256" doc:"authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over"`
 	// Emergency is for a CA whose key may be compromised.
@@ -52,7 +52,7 @@ type RotationBody struct {
 }
 
 func (b RotationBody) wanted(p fleetapi.TrustDomainPath) rotation.Wanted {
-	return rotation.Wanted{Cluster: cluster(p), Authority: rest.FullName(p.Tenant, "authority", b.Authority),
+	return rotation.Wanted{Cluster: clusterOf(p), Authority: rest.FullName(p.Tenant, "authority", b.Authority),
 		Emergency: b.Emergency, Keep: b.Keep}
 }
 
@@ -79,7 +79,7 @@ type RotationAside struct {
 	Reason      string `json:"reason" minLength:"1" maxLength:"1024"`
 }
 
-// RotationRetire withdraws the CA before.
+// RotationRetire is the request to withdraw the old CA.
 type RotationRetire struct {
 	PlanHash string   `json:"planHash" minLength:"64" maxLength:"64" doc:"of the rotation's :planRetire"`
 	Except   []string `json:"except,omitempty" maxItems:"1000" doc:"clients that may break, as the plan names them"`
@@ -146,8 +146,8 @@ func (s *api) rotations() {
 	s.operatorRoutes(tags, base+"/{rotation}")
 }
 
-// cluster is the one behind the trust domain.
-func cluster(p fleetapi.TrustDomainPath) string { return resource.Cluster(p.Tenant, p.TrustDomain) }
+// clusterOf returns the full name of the trust domain's cluster.
+func clusterOf(p fleetapi.TrustDomainPath) string { return resource.Cluster(p.Tenant, p.TrustDomain) }
 
 func oneRotation(r rotation.Rotation, err error) (*rest.One[Rotation], error) {
 	out := rotationOf(r)
@@ -170,7 +170,7 @@ func (s *api) startRotation(ctx context.Context, p fleetapi.TrustDomainPath, b R
 	if err := rest.Authorize(ctx, "authority:get", w.Authority); err != nil {
 		return nil, err
 	}
-	if w.Emergency { // an emergency retires by itself, so starting one needs that permission
+	if w.Emergency { // an emergency withdraws the old CA by itself, so it needs that permission
 		if err := rest.Authorize(ctx, "rotation:retire", p.Name()+"/rotations"); err != nil {
 			return nil, err
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
-// plans leaves out start and retire, whose bodies carry the hash of their own plans.
+// plans declares the operations that need a confirmation. The bodies of start and retire carry the hashes of their own plans.
 func (s *api) plans() {
 	versioned := rest.Versioned(func(ctx context.Context, name string) (string, error) {
 		r, err := s.SystemCA.Get(ctx, name)
