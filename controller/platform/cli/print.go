@@ -10,6 +10,11 @@ import (
 // A Viewer gives the human-readable form of a result. It leaves Object unset: -o json prints the response unchanged.
 type Viewer[R any] = func(*Session, R) ui.View
 
+// One adapts the view of a list to a single item.
+func One[T any](view Viewer[[]T]) Viewer[T] {
+	return func(s *Session, item T) ui.View { return view(s, []T{item}) }
+}
+
 // PrintGet is Get, and prints the result.
 func PrintGet[R any](s *Session, r op.Request[R], view Viewer[R]) error {
 	result, raw, err := Get(s, r)
@@ -23,6 +28,15 @@ func PrintGet[R any](s *Session, r op.Request[R], view Viewer[R]) error {
 func PrintSend[R any](s *Session, r op.Request[R], view Viewer[R]) error {
 	result, raw, err := Send(s, r)
 	if err != nil || s.DryRun {
+		return err
+	}
+	return s.PrintRaw(raw, view(s, result))
+}
+
+// PrintOutcome is PrintSend for a change whose dry run also has a result to print.
+func PrintOutcome[R any](s *Session, r op.Request[R], view Viewer[R]) error {
+	result, raw, err := Send(s, r)
+	if err != nil {
 		return err
 	}
 	return s.PrintRaw(raw, view(s, result))

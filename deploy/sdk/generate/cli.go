@@ -70,7 +70,11 @@ func queryFields(doc object, op operation) string {
 	for _, p := range list(op.spec, "parameters") {
 		p := parameter(doc, p)
 		if name := text(p, "name"); p["in"] == "query" && !slices.Contains(commonQuery, name) {
-			fmt.Fprintf(&b, "%s %s `query:%q`\n", goName(name), cliFieldType(child(p, "schema"), true, true), name)
+			tag := fmt.Sprintf("query:%q", name)
+			if p["required"] == true {
+				tag += ` required:"true"`
+			}
+			fmt.Fprintf(&b, "%s %s `%s`\n", goName(name), cliFieldType(child(p, "schema"), true, true), tag)
 		}
 	}
 	return b.String()

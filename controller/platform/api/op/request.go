@@ -99,14 +99,14 @@ func fitsPattern(name, pattern string) bool {
 	})
 }
 
-// request builds a Request. query is nil or a struct, whose fields are sent unless they are zero.
+// request builds a Request. query is nil or a struct, whose fields are sent if they are required or not zero.
 func request[R any](method string, t target, body, query any) Request[R] {
 	values := url.Values{}
 	if query != nil {
 		for field, value := range reflect.ValueOf(query).Fields() {
 			if list, ok := value.Interface().([]string); ok && len(list) > 0 {
 				values.Set(field.Tag.Get("query"), strings.Join(list, ","))
-			} else if !ok && !value.IsZero() {
+			} else if !ok && (!value.IsZero() || field.Tag.Get("required") != "") {
 				values.Set(field.Tag.Get("query"), fmt.Sprint(value))
 			}
 		}
