@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// A policy is one possible answer to "why is this node not moving?". The first non-empty answer is used.
+// An explainer gives one possible answer to "why is this node not moving?". The first non-empty answer is used.
 type explainer func(n Node, b *move.Blocking, now time.Time) string
 
 // explainNode explains a node's state in one sentence. It is pure.

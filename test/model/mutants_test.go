@@ -211,7 +211,7 @@ var mutants = []mutant{
 	{seenFile, `if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`, `if false && !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`},
 	{seenFile, `if !x.Named && (node == "" || slices.Contains(x.Nodes, node)) {`, `if node == "" || slices.Contains(x.Nodes, node) {`},
 	{viewFile, `	if more {`, `	if false && more {`},
-	{viewFile, "if s.r.phase.Undo() {\n\t\twithdrawnAnchors, stays", "if false {\n\t\twithdrawnAnchors, stays"},
+	{viewFile, "if s.r.phase.Undo() {\n\t\toutgoing, stays", "if false {\n\t\toutgoing, stays"},
 	{outsideFile, `if n.Incarnation == 0 ||`, `if true || n.Incarnation == 0 ||`},
 	{outsideFile, `minds && n.Agent == record.Revoked ||`, `minds && false ||`},
 	{outsideFile, `case i >= 0:`, `case false:`},
