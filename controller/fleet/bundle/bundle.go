@@ -1,7 +1,7 @@
 // Package bundle owns the record of Secure Connect Bundles: which exist, their versions, and when each version ends.
 //
-// Each version has its own certificate and its own login role. A version is recorded before either exists, and every way
-// in which it ends also ends that role, in the same command. Its file leaves the state once. Package lifecycle makes the
+// Each version has its own certificate and its own login role, and is recorded before either exists. Every command that
+// ends a version also ends its role. A version's file can be downloaded only once. Package lifecycle makes the
 // certificate, the role and the file.
 package bundle
 
@@ -16,7 +16,8 @@ import (
 const (
 	// DownloadWithin is how long a version waits for its download. It then ends unused.
 	DownloadWithin = 24 * time.Hour
-	// createWithin is how long a version may take to be made. It then ends, because its controller has stopped.
+	// createWithin is how long the creation of a version may take. After that its controller must have stopped, so the
+	// version ends.
 	createWithin = 5 * time.Minute
 	// keepEnded is how long an ended version stays on record.
 	keepEnded = 90 * 24 * time.Hour
@@ -101,7 +102,7 @@ type Version struct {
 	Overlap time.Duration
 
 	CreateTime, DownloadTime, RenewTime, NotAfter time.Time
-	// EndTime is when a live version ends unless something changes, and when any other version stopped being live.
+	// EndTime is when a live version is due to end. For any other version it is when the version stopped being live.
 	EndTime time.Time
 }
 
@@ -126,7 +127,8 @@ func (b Bundle) Live() []Version {
 	return slices.DeleteFunc(slices.Clone(b.Versions), func(v Version) bool { return !v.State.Live() })
 }
 
-// State is Active while any version is live, then Ending while any is, and then the state of the version that ended last.
+// State returns Active if any version is live, or else Ending if any is ending. Otherwise it returns the outcome of the
+// version that ended last.
 func (b Bundle) State() State {
 	switch {
 	case len(b.Live()) > 0:

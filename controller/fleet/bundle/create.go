@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-func begin(a *state.Apply, c *clusterv1.BeginBundleVersion) (*clusterv1.BegunBundleVersion, error) {
+func applyBegin(a *state.Apply, c *clusterv1.BeginBundleVersion) (*clusterv1.BegunBundleVersion, error) {
 	old, err := Get(a.Context(), a.Querier(), c.Name)
 	exists, kind := err == nil, renewed
 	switch {
@@ -35,11 +35,11 @@ func begin(a *state.Apply, c *clusterv1.BeginBundleVersion) (*clusterv1.BegunBun
 		state.Flag(c.ClientKey), c.OverlapMs, a.Now.UnixMilli(), a.Now.Add(createWithin).UnixMilli()); err != nil {
 		return nil, err
 	}
-	b, v, err := version(a, c.Name, number)
+	b, v, err := readVersion(a, c.Name, number)
 	if err != nil {
 		return nil, err
 	}
-	return &clusterv1.BegunBundleVersion{Number: number, Role: c.Role}, record(a, b, event(kind, b, v).With("owner", b.Owner).
+	return &clusterv1.BegunBundleVersion{Number: number, Role: c.Role}, recordChange(a, b, versionEvent(kind, b, v).With("owner", b.Owner).
 		With("roles", strings.Join(b.Roles, ", ")).With("login", v.Login).With("unrevocable", v.Unrevocable))
 }
 
@@ -77,8 +77,8 @@ func insertBundle(a *state.Apply, name string, s *clusterv1.BundleSpec, old Bund
 	return err
 }
 
-func complete(a *state.Apply, c *clusterv1.CompleteBundleVersion) (*clusterv1.Empty, error) {
-	b, v, err := version(a, c.Name, c.Number)
+func applyComplete(a *state.Apply, c *clusterv1.CompleteBundleVersion) (*clusterv1.Empty, error) {
+	b, v, err := readVersion(a, c.Name, c.Number)
 	if err != nil {
 		return nil, err
 	}
@@ -98,12 +98,12 @@ func complete(a *state.Apply, c *clusterv1.CompleteBundleVersion) (*clusterv1.Em
 		c.RenewAtMs, min(c.NotAfterMs, a.Now.Add(DownloadWithin).UnixMilli()), c.Sealed, c.Name, c.Number); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, record(a, b, event(completed, b, v).With("certificate", c.Certificate).
+	return &clusterv1.Empty{}, recordChange(a, b, versionEvent(completed, b, v).With("certificate", c.Certificate).
 		With("expireTime", state.Time(c.NotAfterMs).UTC().Format(time.RFC3339)))
 }
 
-// version reads a bundle and one of its versions in Apply.
-func version(a *state.Apply, name string, number uint32) (Bundle, Version, error) {
+// readVersion reads a bundle and one of its versions in Apply.
+func readVersion(a *state.Apply, name string, number uint32) (Bundle, Version, error) {
 	b, err := Get(a.Context(), a.Querier(), name)
 	if err != nil {
 		return b, Version{}, err
@@ -112,7 +112,7 @@ func version(a *state.Apply, name string, number uint32) (Bundle, Version, error
 	return b, v, err
 }
 
-func event(t events.Type, b Bundle, v Version) events.Event {
+func versionEvent(t events.Type, b Bundle, v Version) events.Event {
 	e := t.On(b.Name).With("version", strconv.Itoa(int(v.Number))).With("role", v.Role)
 	if e.Related = []string{b.Cluster}; b.Application != "" {
 		e.Related = append(e.Related, b.Application)
@@ -120,8 +120,8 @@ func event(t events.Type, b Bundle, v Version) events.Event {
 	return e
 }
 
-// record gives a changed bundle its new revision, and records the event.
-func record(a *state.Apply, b Bundle, e events.Event) error {
+// recordChange gives a changed bundle its new revision, and records the event.
+func recordChange(a *state.Apply, b Bundle, e events.Event) error {
 	verb := state.Updated
 	if e.Type == created.Name {
 		verb = state.Created

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func link(a *state.Apply, c *clusterv1.LinkBundleVersion) (*clusterv1.Empty, error) {
-	b, v, err := version(a, c.Name, c.Number)
+func applyLink(a *state.Apply, c *clusterv1.LinkBundleVersion) (*clusterv1.Empty, error) {
+	b, v, err := readVersion(a, c.Name, c.Number)
 	if err != nil {
 		return nil, err
 	}
@@ -25,12 +25,13 @@ func link(a *state.Apply, c *clusterv1.LinkBundleVersion) (*clusterv1.Empty, err
 		c.LinkSha256, end, c.Name, c.Number); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, record(a, b, event(linked, b, v).With("expireTime", state.Time(end).UTC().Format(time.RFC3339)))
+	return &clusterv1.Empty{}, recordChange(a, b, versionEvent(linked, b, v).With("expireTime", state.Time(end).UTC().Format(time.RFC3339)))
 }
 
-// download starts the overlap. A renewal that is never downloaded therefore ends no older version.
-func download(a *state.Apply, c *clusterv1.DownloadBundleVersion) (*clusterv1.Empty, error) {
-	b, v, err := version(a, c.Name, c.Number)
+// applyDownload makes a version active, and starts the overlap after which older versions end. So a renewal that is never
+// downloaded ends no older version.
+func applyDownload(a *state.Apply, c *clusterv1.DownloadBundleVersion) (*clusterv1.Empty, error) {
+	b, v, err := readVersion(a, c.Name, c.Number)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func download(a *state.Apply, c *clusterv1.DownloadBundleVersion) (*clusterv1.Em
 		AND state IN ('waiting', 'active')`, a.Now.Add(v.Overlap).UnixMilli(), c.Name, c.Number); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, record(a, b, event(downloaded, b, v))
+	return &clusterv1.Empty{}, recordChange(a, b, versionEvent(downloaded, b, v))
 }
 
 // forgetFile is the part of an UPDATE that deletes a version's file and link.

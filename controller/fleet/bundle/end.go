@@ -6,7 +6,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Conditions on a version v. ?1 is now, and ?2 is keepEnded earlier.
+// SQL conditions on a version v. ?1 is the current time, and ?2 that time minus keepEnded.
 const (
 	overdue     = `v.state IN ('creating', 'waiting', 'active') AND v.end_ms <= ?1`
 	ended       = `v.state IN ('revoked', 'expired', 'failed')`
@@ -21,7 +21,7 @@ type ender struct{ endRole EndRole }
 
 var endEvents = map[State]events.Type{Revoked: revoked, Expired: expired, Failed: abandoned}
 
-func (e ender) revoke(a *state.Apply, c *clusterv1.RevokeBundle) (*clusterv1.Empty, error) {
+func (e ender) applyRevoke(a *state.Apply, c *clusterv1.RevokeBundle) (*clusterv1.Empty, error) {
 	b, err := Get(a.Context(), a.Querier(), c.Name)
 	if err == nil && c.Number != 0 {
 		_, err = b.Version(c.Number)
@@ -35,15 +35,15 @@ func (e ender) revoke(a *state.Apply, c *clusterv1.RevokeBundle) (*clusterv1.Emp
 			continue
 		}
 		if v.State.Live() {
-			err = e.end(a, b, v, outcome, c.Failure)
-		} else if outcome == Failed { // revoked while it was being made, so its role may be newer than its end
+			err = e.endVersion(a, b, v, outcome, c.Failure)
+		} else if outcome == Failed { // revoked during its creation, so the role may have been created since: end it again
 			err = e.endRole(a, b.Cluster, v.Role, "bundle "+string(v.Outcome))
 		}
 	}
 	return &clusterv1.Empty{}, err
 }
 
-func (e ender) expire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Empty, error) {
+func (e ender) applyExpire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Empty, error) {
 	a.Routine()
 	due, err := selectBundles(a.Context(), a.Querier(), overdue, a.Now.UnixMilli())
 	if err != nil {
@@ -55,15 +55,15 @@ func (e ender) expire(a *state.Apply, _ *clusterv1.ExpireBundles) (*clusterv1.Em
 			if v.State == Creating {
 				outcome, failure = Failed, "the controller stopped before the file was made"
 			}
-			if err := e.end(a, b, v, outcome, failure); err != nil {
+			if err := e.endVersion(a, b, v, outcome, failure); err != nil {
 				return nil, err
 			}
 		}
 	}
-	return &clusterv1.Empty{}, forget(a)
+	return &clusterv1.Empty{}, pruneEnded(a)
 }
 
-func (e ender) end(a *state.Apply, b Bundle, v Version, outcome State, failure string) error {
+func (e ender) endVersion(a *state.Apply, b Bundle, v Version, outcome State, failure string) error {
 	if _, err := a.Exec(`UPDATE bundle_versions SET state = 'ending', outcome = ?, failure = ?, end_ms = ?, `+forgetFile+`
 		WHERE bundle = ? AND number = ?`, string(outcome), failure, a.Now.UnixMilli(), b.Name, v.Number); err != nil {
 		return err
@@ -72,11 +72,11 @@ func (e ender) end(a *state.Apply, b Bundle, v Version, outcome State, failure s
 		return err
 	}
 	a.Touch(state.Signalled, EndingSignal)
-	return record(a, b, event(endEvents[outcome], b, v).With("failure", failure))
+	return recordChange(a, b, versionEvent(endEvents[outcome], b, v).With("failure", failure))
 }
 
-func finish(a *state.Apply, c *clusterv1.FinishBundleVersion) (*clusterv1.Empty, error) {
-	b, v, err := version(a, c.Name, c.Number)
+func applyFinish(a *state.Apply, c *clusterv1.FinishBundleVersion) (*clusterv1.Empty, error) {
+	b, v, err := readVersion(a, c.Name, c.Number)
 	if err != nil || v.State != Ending {
 		return &clusterv1.Empty{}, err
 	}
@@ -87,11 +87,11 @@ func finish(a *state.Apply, c *clusterv1.FinishBundleVersion) (*clusterv1.Empty,
 		WHERE bundle = ?1 AND `+ended+` ORDER BY number DESC LIMIT -1 OFFSET ?2)`, c.Name, maxEnded); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, record(a, b, event(finished, b, v).With("unrevocable", v.Unrevocable))
+	return &clusterv1.Empty{}, recordChange(a, b, versionEvent(finished, b, v).With("unrevocable", v.Unrevocable))
 }
 
-// forget deletes versions that ended long ago, and the bundles that then have none.
-func forget(a *state.Apply) error {
+// pruneEnded deletes versions that ended long ago, and the bundles that then have none.
+func pruneEnded(a *state.Apply) error {
 	now, cutoff := a.Now.UnixMilli(), a.Now.Add(-keepEnded).UnixMilli()
 	old, err := selectBundles(a.Context(), a.Querier(), forgettable, now, cutoff)
 	if err != nil {

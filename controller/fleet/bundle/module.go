@@ -84,13 +84,13 @@ func Module(endRole EndRole) state.Module {
 		Name:       "bundle",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "Secure Connect Bundles (csm bundle)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, begin)
-			state.HandleSince(r, Schema, complete)
-			state.HandleSince(r, Schema, link)
-			state.HandleSince(r, Schema, download)
-			state.HandleSince(r, Schema, e.revoke)
-			state.HandleSince(r, Schema, e.expire)
-			state.HandleSince(r, Schema, finish)
+			state.HandleSince(r, Schema, applyBegin)
+			state.HandleSince(r, Schema, applyComplete)
+			state.HandleSince(r, Schema, applyLink)
+			state.HandleSince(r, Schema, applyDownload)
+			state.HandleSince(r, Schema, e.applyRevoke)
+			state.HandleSince(r, Schema, e.applyExpire)
+			state.HandleSince(r, Schema, applyFinish)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "bundles.tenant bundle_versions.bundle", Readable: "The settings of connection bundles"},

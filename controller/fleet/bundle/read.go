@@ -82,7 +82,7 @@ func selectBundles(ctx context.Context, q state.Querier, where string, args ...a
 	if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
 		return nil, err
 	}
-	rows, err := state.Collect(ctx, q, scan, `SELECT b.name, b.cluster, b.application, b.owner, b.roles, b.keyspace, b.datacenter,
+	rows, err := state.Collect(ctx, q, scanBundle, `SELECT b.name, b.cluster, b.application, b.owner, b.roles, b.keyspace, b.datacenter,
 		b.gateway, b.validity_ms, b.until_ms, b.created_ms, b.revision,
 		v.number, v.state, v.outcome, v.failure, v.role, v.identity, v.login, v.unrevocable, v.client_key, v.certificate, v.authority,
 		v.anchors, v.overlap_ms, v.created_ms, v.downloaded_ms, v.renew_ms, v.not_after_ms, v.end_ms
@@ -97,8 +97,8 @@ func selectBundles(ctx context.Context, q state.Querier, where string, args ...a
 	return out, err
 }
 
-// scan reads a bundle with one version.
-func scan(r state.Scanner) (b Bundle, err error) {
+// scanBundle reads a bundle with one version.
+func scanBundle(r state.Scanner) (b Bundle, err error) {
 	var v Version
 	var roles, anchors []byte
 	var validity, until, created, overlap, begun, downloaded, renew, notAfter, end int64

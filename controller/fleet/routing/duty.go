@@ -11,14 +11,14 @@ import (
 const (
 	// dutyEvery is how often a running loop checks that its tenants are still its own.
 	dutyEvery = 500 * time.Millisecond
-	// dutyMaxAge is how long a controller that hears no leader keeps its tenants. The others soon replace it.
+	// dutyMaxAge is how long a controller keeps its tenants without contact with a leader. The others soon replace it.
 	dutyMaxAge = 4 * time.Second
 )
 
-// assignment is a controller's part of the leader's work.
+// assignment is a controller's share of the leader's work.
 type assignment struct {
 	leads bool
-	// bound says for each bound tenant whether its work is this controller's.
+	// bound maps each bound tenant to whether this controller does its work.
 	bound map[string]bool
 }
 
@@ -29,7 +29,7 @@ func (a assignment) covers(tenant string) bool {
 	return a.leads
 }
 
-func (a assignment) idle() bool {
+func (a assignment) isIdle() bool {
 	for _, mine := range a.bound {
 		if mine {
 			return false
@@ -38,15 +38,15 @@ func (a assignment) idle() bool {
 	return !a.leads
 }
 
-// assignment gives each bound tenant to the first of its ready holders.
-func (r *Router) assignment(ctx context.Context) (assignment, error) {
+// currentAssignment returns this controller's share. Each bound tenant goes to the first of its ready holders.
+func (r *Router) currentAssignment(ctx context.Context) (assignment, error) {
 	leading, cancel := r.Quorum.WhileLeader(ctx)
 	defer cancel()
 	a := assignment{leads: leading.Err() == nil, bound: map[string]bool{}}
 	all, err := r.bindings(ctx)
 	for tenant, b := range all {
 		ready := r.Ready(b)
-		a.bound[tenant] = len(ready) > 0 && ready[0] == r.Controller && r.holds(b) && r.Quorum.Age() <= dutyMaxAge
+		a.bound[tenant] = len(ready) > 0 && ready[0] == r.Controller && r.holdsKeys(b) && r.Quorum.Age() <= dutyMaxAge
 	}
 	return a, err
 }
@@ -54,13 +54,13 @@ func (r *Router) assignment(ctx context.Context) (assignment, error) {
 // WhileOnDuty implements feature.Env.WhileOnDuty. The context says which tenants this controller works for, and ends when
 // that changes. If there are none, it has already ended.
 func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.CancelFunc) {
-	a, err := r.assignment(ctx)
+	a, err := r.currentAssignment(ctx)
 	while := context.WithCancel
 	if a.leads {
 		while = r.Quorum.WhileLeader
 	}
 	ctx, cancel := while(ctx)
-	if err != nil || a.idle() {
+	if err != nil || a.isIdle() {
 		cancel()
 		return ctx, cancel
 	}
@@ -74,7 +74,7 @@ func (r *Router) WhileOnDuty(ctx context.Context) (context.Context, context.Canc
 				return
 			case <-tick.C:
 			}
-			if now, err := r.assignment(ctx); err != nil || now.leads != a.leads || !maps.Equal(now.bound, a.bound) {
+			if now, err := r.currentAssignment(ctx); err != nil || now.leads != a.leads || !maps.Equal(now.bound, a.bound) {
 				return
 			}
 		}

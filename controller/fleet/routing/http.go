@@ -67,13 +67,13 @@ func (r *Router) tenantOfIssuer(req *http.Request) (string, error) {
 	})
 }
 
-// handler serves a request locally if no holder takes it. Whatever needs no key, such as a freeze, then still works, and
-// the rest fails with the keyring's error.
+// handler forwards a bound tenant's requests, and serves them locally if no holder takes them. Requests that need no
+// key, such as a freeze, then still work. The others fail with the keyring's error.
 func (r *Router) handler(port string, local http.Handler, tenantOf func(*http.Request) (string, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		var b *keyring.Binding
 		if tenant, err := tenantOf(req); err == nil && tenant != "" {
-			b, _ = r.elsewhere(req.Context(), tenant) // if the state cannot be read, the local handler says so
+			b, _ = r.remoteBinding(req.Context(), tenant) // if the state cannot be read, the local handler says so
 		}
 		if b == nil || !r.forward(w, req, port, *b) {
 			local.ServeHTTP(w, req)
@@ -81,7 +81,8 @@ func (r *Router) handler(port string, local http.Handler, tenantOf func(*http.Re
 	})
 }
 
-// forward returns false if it has not answered, and no holder has changed anything. req can then still be served.
+// forward sends a request to a holder and reports whether it has answered the client. If it returns false, no holder
+// has changed anything and the caller can still serve req.
 func (r *Router) forward(w http.ResponseWriter, req *http.Request, port string, b keyring.Binding) bool {
 	body, err := io.ReadAll(io.LimitReader(req.Body, maxBody+1))
 	req.Body = struct {
@@ -97,7 +98,7 @@ func (r *Router) forward(w http.ResponseWriter, req *http.Request, port string, 
 		call.ClientCertificates = certificate.Raw(req.TLS.PeerCertificates)
 	}
 	repeatable := port == pkiPort || req.Method == http.MethodGet || req.Method == http.MethodHead
-	for _, holder := range r.candidates(b) {
+	for _, holder := range r.holdersToTry(b) {
 		sent, err := r.relay(w, req, holder, call)
 		switch {
 		case err == nil:
@@ -115,8 +116,8 @@ func (r *Router) forward(w http.ResponseWriter, req *http.Request, port string, 
 	return false
 }
 
-// relay copies a holder's response to the client. With an error nothing was written, and sent says whether the holder
-// may have served the request.
+// relay copies a holder's response to the client. If it returns an error, it has written nothing, and sent says whether
+// the holder may have served the request.
 func (r *Router) relay(w http.ResponseWriter, req *http.Request, holder string, call *clusterv1.ServeHTTPRequest) (sent bool, err error) {
 	ctx, cancel := context.WithCancel(req.Context())
 	defer cancel()

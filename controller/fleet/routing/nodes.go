@@ -24,7 +24,8 @@ const signWithin = 10 * time.Second
 // Issuer signs for agents.
 type Issuer = agentapi.Issuer
 
-// Issuer returns an issuer that has a holder sign for the nodes of a bound tenant. Their agents may thus use any controller.
+// Issuer returns an Issuer that forwards the signing for a bound tenant's nodes to a holder. So their agents may use
+// any controller.
 func (r *Router) Issuer(local Issuer) Issuer {
 	r.peers.issuer = local
 	return nodeIssuer{local, r}
@@ -35,10 +36,10 @@ type nodeIssuer struct {
 	router *Router
 }
 
-// Issue sends the request and not a digest, so a holder signs nothing but a certificate that Apply then records.
+// Issue forwards the whole request rather than a digest, so a holder signs only a certificate that Apply then records.
 func (n nodeIssuer) Issue(ctx context.Context, req issuance.Request) (*issuance.Issued, error) {
 	r := n.router
-	b, err := r.elsewhere(ctx, resource.Segment(req.Authority, "tenants"))
+	b, err := r.remoteBinding(ctx, resource.Segment(req.Authority, "tenants"))
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func (n nodeIssuer) Issue(ctx context.Context, req issuance.Request) (*issuance.
 	if !req.Due.IsZero() {
 		call.DueMs = req.Due.UnixMilli()
 	}
-	for _, holder := range r.candidates(*b) { // the request ID makes a repeat safe
+	for _, holder := range r.holdersToTry(*b) { // the request ID makes a repeat safe
 		signed, err := r.signAt(ctx, holder, call)
 		if fault.HasReason(err, notServed) || fault.HasReason(err, "sealed") || fault.HasReason(err, "starting") {
 			continue
@@ -75,7 +76,7 @@ func (r *Router) signAt(ctx context.Context, holder string, call *clusterv1.Sign
 	if err == nil {
 		signed, err = clusterv1.NewResidencyServiceClient(conn).SignForNode(ctx, call)
 	}
-	if err != nil && len(status.Convert(err).Details()) == 0 { // an answer of the holder has details
+	if err != nil && len(status.Convert(err).Details()) == 0 { // an error from the holder itself has details
 		return nil, fault.Wrap(err, fault.Unavailable, notServed, "%s does not answer", holder)
 	}
 	return signed, fault.FromGRPC(err)

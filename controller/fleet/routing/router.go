@@ -1,8 +1,8 @@
-// Package routing takes the work of a tenant that is bound to regions to a controller there: HTTP requests, the
-// certificates of nodes, jobs and the leader's loops.
+// Package routing forwards the work of a tenant that is bound to regions to a holder: a controller there that has the
+// tenant's keys. That covers HTTP requests, the certificates of nodes, jobs and the leader's loops.
 //
-// It owns no state. A forwarded call is served by the handler behind the router, so it is never forwarded again. The
-// router is no guard: a controller that serves a request without the tenant's keys is stopped by the keyring.
+// It owns no state. The handler behind the router serves a forwarded call, so it is never forwarded again. The router
+// does not enforce residency: the keyring stops a controller that serves a request without the tenant's keys.
 package routing
 
 import (
@@ -37,7 +37,7 @@ type Router struct {
 	// Unsealed reports whether this controller's keyring is open.
 	Unsealed func() bool
 
-	// Forwarded counts the calls that a holder answered, and Unreached those that found none.
+	// Forwarded counts the calls that a holder answered, and Unreached those that no holder answered.
 	Forwarded, Unreached atomic.Uint64
 
 	mu      sync.Mutex
@@ -70,22 +70,22 @@ func (r *Router) bindings(ctx context.Context) (map[string]keyring.Binding, erro
 	return r.cached, nil
 }
 
-// elsewhere returns the binding of a tenant whose keys this controller cannot use, or else nil.
-func (r *Router) elsewhere(ctx context.Context, tenant string) (*keyring.Binding, error) {
+// remoteBinding returns the binding of a tenant whose keys this controller cannot use, or else nil.
+func (r *Router) remoteBinding(ctx context.Context, tenant string) (*keyring.Binding, error) {
 	all, err := r.bindings(ctx)
-	if b, bound := all[tenant]; bound && !r.holds(b) {
+	if b, bound := all[tenant]; bound && !r.holdsKeys(b) {
 		return &b, nil
 	}
 	return nil, err
 }
 
-func (r *Router) holds(b keyring.Binding) bool {
+func (r *Router) holdsKeys(b keyring.Binding) bool {
 	return b.Allows(r.Region) && slices.Contains(b.Holders, r.Controller) && r.Unsealed()
 }
 
 // Serves reports whether this controller can do all work of a tenant.
 func (r *Router) Serves(tenant string) bool {
-	b, err := r.elsewhere(context.Background(), tenant)
+	b, err := r.remoteBinding(context.Background(), tenant)
 	return err == nil && b == nil
 }
 
@@ -97,9 +97,9 @@ func (r *Router) Ready(b keyring.Binding) []string {
 	})
 }
 
-// candidates returns the other holders in the order in which to try them. After the ready ones come those that merely
+// holdersToTry returns the other holders in the order in which to try them. After the ready ones come those that merely
 // answer: they have just started, or can still serve reads.
-func (r *Router) candidates(b keyring.Binding) []string {
+func (r *Router) holdersToTry(b keyring.Binding) []string {
 	names := r.Ready(b)
 	for _, name := range b.Holders {
 		if !slices.Contains(names, name) && r.Quorum.Answers(name) {
@@ -109,7 +109,7 @@ func (r *Router) candidates(b keyring.Binding) []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == r.Controller })
 }
 
-// catchUpWithin bounds the wait for writes that the other controller has seen. After it the reply is merely stale.
+// catchUpWithin limits the wait for writes that the other controller has seen. After a timeout, reads here are merely stale.
 const catchUpWithin = 2 * time.Second
 
 func (r *Router) catchUp(ctx context.Context, index uint64) {

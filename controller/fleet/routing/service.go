@@ -35,8 +35,8 @@ func (r *Router) ServePeers(to grpc.ServiceRegistrar) {
 	clusterv1.RegisterResidencyServiceServer(to, &r.peers)
 }
 
-// ServeHTTP serves a request as if the client had sent it here. The handler authenticates and authorises the client. Only
-// that the client holds the key of its certificate is taken on the word of the sender, which is a member.
+// ServeHTTP serves a request as if the client had sent it here. The handler authenticates and authorises the client. It
+// trusts the sending controller only for the proof that the client holds the key of its certificate.
 func (s *service) ServeHTTP(call *clusterv1.ServeHTTPRequest, stream grpc.ServerStreamingServer[clusterv1.ServeHTTPResponse]) (err error) {
 	req, err := decodeRequest(call, stream)
 	if err != nil {
