@@ -134,7 +134,7 @@ func (f *Fleet) GetAnchor(ctx context.Context, name string) (trust.Anchor, error
 	return trust.Anchor{}, trust.NoAnchor(name)
 }
 
-// JoinAnchors returns the external anchors with which an agent may join a cluster, given by full name or ID.
+// JoinAnchors returns the external anchors with which an agent may join. cluster is a full name or an ID.
 func (f *Fleet) JoinAnchors(ctx context.Context, cluster string) ([]trust.Anchor, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]trust.Anchor, error) {
 		return f.externalAnchors(ctx, q, `cluster = ?1 OR substr(cluster, -length(?2)) = ?2`, cluster, "/clusters/"+cluster)

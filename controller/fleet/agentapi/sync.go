@@ -405,7 +405,6 @@ func (p *pusher) nextTimer() <-chan time.Time {
 	return p.timer.Chan()
 }
 
-// runDueActions runs the scheduled actions that are due.
 func (p *pusher) runDueActions(ctx context.Context) error {
 	now := p.s.Clock.Now()
 	for what, do := range map[string]func(context.Context) error{"report": p.flushReport, "freeze": p.pushTarget, "wave": p.checkWave,

@@ -50,7 +50,7 @@ type claimWait struct {
 	turn time.Time
 }
 
-// startWaiting starts waiting after a refused claim.
+// startWaiting watches the moves of the cluster after a claim was refused with wave-busy.
 func (p *pusher) startWaiting(ctx context.Context) error {
 	p.waits.active, p.waits.planned = true, p.x.planned.Load()
 	if p.watches.wave == nil {

@@ -25,7 +25,7 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 			switch {
 			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation fixes the first; its risks list the second
 				continue
-			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // already listed, such as a freeze
+			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // the plan lists it already
 				continue
 			case o.Code == fleet.NotOnboarded:
 				r.Node, r.Message = "", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write"

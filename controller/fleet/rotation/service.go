@@ -355,7 +355,7 @@ func (m Member) toMemberState() MemberState {
 		x := StoreState{Name: s.Name, Leaf: s.Leaf, Moving: s.Moving, Behind: s.Behind}
 		for _, p := range s.Ports {
 			switch {
-			case p.Trusts && p.ByReload: // nothing is missing, but no handshake has shown it
+			case p.Trusts && p.ByReload: // in neither list: the port needs no proof, but no handshake has shown its trust
 			case p.Trusts:
 				x.Trusts = append(x.Trusts, p.Name)
 			case p.Exempt == "":

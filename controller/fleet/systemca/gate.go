@@ -174,7 +174,7 @@ func leafGate(_ Step, v View, x Identity) *Reason {
 func issuedGate(s Step, v View) (out []Reason) {
 	for _, k := range []Kind{Controller, Agent} {
 		out = append(out, eachIdentity(k, func(_ Step, v View, x Identity) *Reason {
-			if !x.Stray || x.Leaf != wantedRoot(v.Phase) { // leafGate reports a wrong leaf
+			if !x.Stray || x.Leaf != wantedRoot(v.Phase) { // a wrong leaf is left to leafGate
 				return nil
 			}
 			r := &Reason{Message: "a certificate of the root that goes was signed for it after the one that it was seen with: it may be about to take it",
@@ -191,7 +191,7 @@ func issuedGate(s Step, v View) (out []Reason) {
 // usedGate checks that an administrator has used the replacement certificate. Issuing it is not enough: the file may
 // never have reached its owner, or the owner may still pin the old root.
 func usedGate(_ Step, v View, x Identity) *Reason {
-	if x.Leaf != wantedRoot(v.Phase) || !x.Seen.IsZero() { // leafGate reports a wrong certificate
+	if x.Leaf != wantedRoot(v.Phase) || !x.Seen.IsZero() { // a wrong leaf is left to leafGate
 		return nil
 	}
 	return &Reason{Message: "has not used the certificate of the root that stays",

@@ -366,7 +366,8 @@ func (w DesiredRoots) Due(id string, leaf *x509.Certificate) bool {
 		!leaf.NotAfter.After(w.Stray[id].NotAfter) || bytes.Equal(w.Foreign[id], sum[:])
 }
 
-// Moves reports whether who should now have an identity from the signing root. who is a controller's full name, or Agents.
+// Moves reports whether a controller or the agents should now have identities from the signing root. Pass the
+// controller's full name, or Agents.
 func (w DesiredRoots) Moves(who string) bool {
 	return w.Running && (w.Turn == who || w.Phase == phases.Reissued || renewsIdentities(w.Phase) && who != Agents && w.Turn == Agents)
 }
