@@ -19,6 +19,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/internal/duration"
@@ -151,15 +153,14 @@ func (a *adoption) propose(p plan) error {
 
 // prepare sets the names and allows the agents to add our CA to the truststores. Both can be repeated.
 func (a *adoption) prepare(p plan) error {
-	why := map[string]any{"reason": a.Reason}
 	for i, names := range keptNames(a.ring) {
 		if len(names.Added) == 0 {
 			continue
 		}
 		n, err := a.ring.Nodes[i], names.Set(a.Session)
 		// An agent in mode manage has refused its first certificate for the missing names. A renewal ends its back-off.
-		if err == nil && n.Agent.Mode == "manage" && n.has(store.absent) {
-			_, err = a.Post(n.Name+":renew", why)
+		if err == nil && n.Agent.Mode == "manage" && hasStore(n, isAbsent) {
+			_, _, err = cli.Send(a.Session, op.RenewNode(n.Name, api.RenewBody{Reason: a.Reason}))
 		}
 		if err != nil {
 			return err
@@ -168,17 +169,17 @@ func (a *adoption) prepare(p plan) error {
 	if !p.Takeover {
 		return nil
 	}
-	_, err := a.Post(a.name+":onboard", why)
+	_, _, err := cli.Send(a.Session, op.OnboardCluster(a.name, api.Why{Reason: a.Reason}))
 	return err
 }
 
 // waitForNodes shows progress until the ring is managed or ready for its take-over.
 func (a *adoption) waitForNodes() error {
 	p := progress{Cluster: a.name, Phase: phaseMode}
-	err := a.Show(cli.Followed{Collection: a.name + "/nodes", Again: a.again(),
+	err := a.Show(cli.Followed{Collection: op.ListNodes(a.name).Path, Again: a.again(),
 		Read: func(ctx context.Context) (err error) {
 			r := a.ring
-			if r.Nodes, err = readNodes(a.Session, a.name); err != nil {
+			if r.Nodes, _, _, err = cli.ListAll(a.Session, op.ListNodes(a.name), 0); err != nil {
 				return err
 			}
 			// The report and the rotation plan are costly on a large ring. They matter only when the nodes are done.
@@ -208,7 +209,7 @@ func (a *adoption) waitForNodes() error {
 }
 
 // startTakeover starts the rotation if the ring is still the one that was confirmed. The wait before it may have taken hours.
-func (a *adoption) startTakeover(confirmed plan) error {
+func (a *adoption) startTakeover(confirmed plan) (err error) {
 	if err := a.readFacts(); err != nil || !a.ring.takeover() { // another run may have started it
 		return err
 	}
@@ -220,12 +221,9 @@ func (a *adoption) startTakeover(confirmed plan) error {
 		return fault.New(fault.Stale, "plan-hash", "nodes or their names have changed since the plan; no certificate was replaced").
 			Do("run `%s` again for a new plan", a.again())
 	}
-	answer, err := a.Post(a.ring.Cluster.TrustDomain+"/rotations", map[string]any{"authority": a.ring.Cluster.Authority,
-		"planHash": a.ring.Plan.Hash, "bake": a.bake.String(), "reason": a.Reason})
-	if err != nil {
-		return err
-	}
-	return cli.Decode(answer.Body, &a.ring.Rotation)
+	body := api.RotationStart{Authority: a.ring.Cluster.Authority, PlanHash: a.ring.Plan.Hash, Bake: a.bake.String(), Reason: a.Reason}
+	a.ring.Rotation, _, err = cli.Send(a.Session, op.StartRotation(a.ring.Cluster.TrustDomain, body))
+	return err
 }
 
 // followTakeover shows the rotation. It runs on the controllers, so it needs no second confirmation.
@@ -238,7 +236,7 @@ func (a *adoption) followTakeover() error {
 		}
 		err := rotationcli.Follow(a.Session, r.Name)
 		if err == nil {
-			*r, _, err = cli.Read[rotation](a.Session, r.Name, nil)
+			*r, _, err = cli.Get(a.Session, op.GetRotation(r.Name))
 		}
 		if err != nil {
 			return err

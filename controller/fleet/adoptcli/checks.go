@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -28,17 +29,17 @@ func missingFacts(r ring) (out []reason) {
 		}
 	}
 	// An empty inventory looks like a missing one, so only a ring with certificates to take over waits for it.
-	noInventory := func(u readiness.Unseen) bool { return u.What == "certificates" }
+	noInventory := func(u api.Unseen) bool { return u.What == "certificates" }
 	for _, n := range r.Report.Nodes {
 		if len(out) == 0 && r.takeover() && slices.ContainsFunc(n.Unseen, noInventory) && !anyAbsent(r) {
 			out = append(out, reason{"no-inventory", resource.Last(n.Node), "its agent has not reported its certificates",
 				"see the agent's log"})
 		}
 	}
-	if len(out) > 0 || !r.takeover() || !slices.ContainsFunc(r.Nodes, func(n node) bool { return n.Instance.Running }) {
+	if len(out) > 0 || !r.takeover() || !slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return n.Instance.Running }) {
 		return out
 	}
-	for _, x := range slices.Concat(r.Plan.Holds, r.Plan.Blockers) {
+	for _, x := range planReasons(r.Plan.Holds, r.Plan.Blockers) {
 		if x.Code == "ring-known" && !slices.Contains(out, x) {
 			out = append(out, x)
 		}
@@ -47,7 +48,7 @@ func missingFacts(r ring) (out []reason) {
 }
 
 func anyAbsent(r ring) bool {
-	return slices.ContainsFunc(r.Nodes, func(n node) bool { return n.has(store.absent) })
+	return slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return hasStore(n, isAbsent) })
 }
 
 // blockers lists what an operator must correct before adopt changes anything.
@@ -60,8 +61,8 @@ func blockers(r ring) []reason {
 		return []reason{{Code: "no-nodes", Message: "the cluster has no nodes",
 			Remedy: "for each node: `csm cluster join-command " + id + "/NODE --ip ADDRESS`"}}
 	}
-	out := findings(r, func(f readiness.Concern) bool {
-		return f.Severity == readiness.Blocker && f.Code != "not-joined" && !endsDuringAdoption(f.Code)
+	out := findings(r, func(f api.Concern) bool {
+		return f.Severity == string(readiness.Blocker) && f.Code != "not-joined" && !endsDuringAdoption(f.Code)
 	})
 	for _, n := range r.Nodes {
 		if x := nodeBlocker(r, n); x.Code != "" {
@@ -82,7 +83,7 @@ func endsDuringAdoption(code string) bool {
 	return code == restartFinding || slices.Contains(nameFindings, code)
 }
 
-func nodeBlocker(r ring, n node) reason {
+func nodeBlocker(r ring, n api.Node) reason {
 	switch {
 	case n.State == "pending":
 		return reason{Code: "not-joined", Message: "no agent has joined",
@@ -95,7 +96,7 @@ func nodeBlocker(r ring, n node) reason {
 	case len(n.Stores) == 0:
 		return reason{Code: "no-tls", Message: "its cassandra.yaml names no keystore in use, and adopt does not edit that file",
 			Remedy: "before Cassandra starts, turn on TLS as docs/reference/configuration.md shows, and run this command again; it creates the stores"}
-	case r.takeover() && n.has(store.absent):
+	case r.takeover() && hasStore(n, isAbsent):
 		return reason{Code: "mixed-stores", Message: "it has no stores, so it would not trust the CA that the other nodes use",
 			Remedy: "give it stores like those of its peers, or remove it (`csm node remove`) and add it after the adoption"}
 	case r.takeover() && !n.Instance.Running:
@@ -114,13 +115,13 @@ func takeoverBlockers(r ring) (out []reason) {
 				"`csm cluster join-command " + cli.Short(r.Cluster.Name) + "/NODE --ip ADDRESS`"})
 		case !m.Up:
 			out = append(out, reason{"up", m.Name, "the ring reports it as down", "start it, or remove it from the ring"})
-		case slices.Contains(noClientAuth, resource.Last(m.Node)) && !m.trustsByReload():
+		case slices.Contains(noClientAuth, resource.Last(m.Node)) && !trustsByReload(m):
 			out = append(out, reason{"no-client-auth", m.Name,
 				"its internode port asks for no certificate, and these controllers cannot take over such a node",
 				"upgrade all controllers, then run `csm system finalize-upgrade`"})
 		}
 	}
-	for _, x := range r.Plan.Blockers {
+	for _, x := range planReasons(r.Plan.Blockers) {
 		// missingFacts reports ring-known, and the loop above the upgrade.
 		if x.Code != "ring-known" && x.Code != "upgrade-not-finalized" && !endsDuringAdoption(x.Code) {
 			out = append(out, x)
@@ -131,10 +132,10 @@ func takeoverBlockers(r ring) (out []reason) {
 
 // withoutClientAuth lists the nodes with another CA's certificate whose internode port asks for no certificate.
 func withoutClientAuth(r ring) (names []string) {
-	for _, x := range findings(r, func(f readiness.Concern) bool {
+	for _, x := range findings(r, func(f api.Concern) bool {
 		return f.Code == "no-client-auth" && strings.Contains(f.Message, "server_encryption_options")
 	}) {
-		if slices.ContainsFunc(r.Nodes, func(n node) bool { return resource.Last(n.Name) == x.Node && n.has(store.foreign) }) {
+		if slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return resource.Last(n.Name) == x.Node && hasStore(n, isForeign) }) {
 			names = append(names, x.Node)
 		}
 	}
@@ -142,12 +143,12 @@ func withoutClientAuth(r ring) (names []string) {
 }
 
 // trustsByReload reports whether the controllers accept a verified reload for the member. Earlier releases would wait forever.
-func (m member) trustsByReload() bool {
+func trustsByReload(m api.PlanMember) bool {
 	return slices.ContainsFunc(m.Unprovable, func(text string) bool { return strings.HasPrefix(text, "internode") })
 }
 
 // findings returns the chosen readiness findings.
-func findings(r ring, choose func(readiness.Concern) bool) (out []reason) {
+func findings(r ring, choose func(api.Concern) bool) (out []reason) {
 	for _, n := range r.Report.Nodes {
 		for _, f := range n.Findings {
 			x := reason{f.Code, resource.Last(n.Node), f.Message, f.Remedy}
@@ -161,7 +162,7 @@ func findings(r ring, choose func(readiness.Concern) bool) (out []reason) {
 
 // risks lists what the operator should weigh before confirming.
 func risks(r ring) []reason {
-	out := findings(r, func(f readiness.Concern) bool { return slices.Contains(riskFindings, f.Code) })
+	out := findings(r, func(f api.Concern) bool { return slices.Contains(riskFindings, f.Code) })
 	if len(r.Plan.Members) > 1 {
 		for _, name := range withoutClientAuth(r) {
 			out = append(out, reason{"trust-by-reload", name,
@@ -170,7 +171,7 @@ func risks(r ring) []reason {
 		}
 	}
 	for _, n := range r.Nodes {
-		if n.Instance.Running && n.has(store.absent) {
+		if n.Instance.Running && hasStore(n, isAbsent) {
 			out = append(out, reason{"running-without-stores", resource.Last(n.Name),
 				"Cassandra runs although its stores do not exist; if it started without TLS, the install is rolled back",
 				"stop Cassandra, and start it when this command tells you to"})

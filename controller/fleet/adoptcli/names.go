@@ -4,7 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
 // nameFindings end when the missing names are added.
@@ -12,7 +12,7 @@ var nameFindings = []string{"names-lost", "names-required", "link-address-lost",
 
 // keptNames returns what `csm cluster keep-names` would do for each node, in the order of r.Nodes.
 func keptNames(r ring) (out []fleetcli.KeptNames) {
-	reported := map[string]readiness.HostNames{}
+	reported := map[string]api.HostNames{}
 	for _, n := range r.Report.Nodes {
 		if n.MissingNames != nil {
 			reported[n.Node] = *n.MissingNames
@@ -20,8 +20,8 @@ func keptNames(r ring) (out []fleetcli.KeptNames) {
 	}
 	for _, n := range r.Nodes {
 		// Controllers of earlier releases report no missing names, but they do report the node's addresses.
-		var addresses readiness.HostNames
-		for _, text := range []string{n.Instance.ListenAddress, n.Instance.BroadcastAddress, n.Instance.RPCAddress} {
+		var addresses api.HostNames
+		for _, text := range []string{n.Instance.ListenAddress, n.Instance.BroadcastAddress, n.Instance.RpcAddress} {
 			if a, err := netip.ParseAddr(text); err == nil && !a.IsUnspecified() && lacksProof(n) {
 				addresses.IPs = append(addresses.IPs, a.String())
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -50,7 +51,7 @@ func makePlan(r ring) plan {
 	if len(p.Names) > 0 {
 		add(false, "Keep the names that the nodes have or need today.")
 	}
-	if who := nodeList(r, func(n node) bool { return n.Agent.Mode != "manage" }); who != "" {
+	if who := nodeList(r, func(n api.Node) bool { return n.Agent.Mode != "manage" }); who != "" {
 		add(true, "When this command asks for it, run `%s` on %s.", raiseMode, who)
 	}
 	if p.Takeover {
@@ -61,7 +62,7 @@ func makePlan(r ring) plan {
 			add(true, "When this command asks for it, restart Cassandra, one node at a time.")
 		}
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
-			nodeList(r, func(n node) bool { return n.has(store.foreign) }))
+			nodeList(r, func(n api.Node) bool { return hasStore(n, isForeign) }))
 		if len(r.Nodes) > 1 && len(r.Plan.Clients) > 0 {
 			add(true, "If it waits for clients after the first node, let them reconnect. `csm rotation explain` shows how to skip one.")
 		}
@@ -70,10 +71,10 @@ func makePlan(r ring) plan {
 		}
 		return p
 	}
-	if who := nodeList(r, func(n node) bool { return n.has(store.absent) }); who != "" {
+	if who := nodeList(r, func(n api.Node) bool { return hasStore(n, isAbsent) }); who != "" {
 		add(false, "Create a key on %s, and write the stores with a certificate of the CA %s.", who, ca)
 	}
-	if who := nodeList(r, func(n node) bool { return !n.Instance.Running && lacksProof(n) }); who != "" {
+	if who := nodeList(r, func(n api.Node) bool { return !n.Instance.Running && lacksProof(n) }); who != "" {
 		add(true, "When this command asks for it, start Cassandra on %s.", who)
 	}
 	if nodeList(r, lacksProof) != "" {
@@ -96,7 +97,7 @@ func consent(r ring) string {
 }
 
 // nodeList names the chosen nodes, or is empty.
-func nodeList(r ring, choose func(node) bool) string {
+func nodeList(r ring, choose func(api.Node) bool) string {
 	var names []string
 	for _, n := range r.Nodes {
 		if choose(n) {

@@ -6,26 +6,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
 // foreignRing has two running nodes with stores of another CA, and agents in mode observe.
 func foreignRing() ring {
-	r := ring{Cluster: cluster{Name: "tenants/default/clusters/prod", UID: "u", Authority: "tenants/default/authorities/root"},
-		Plan: rotationPlan{Kind: "takeover"}}
+	r := ring{Cluster: api.Cluster{Name: "tenants/default/clusters/prod", UID: "u", Authority: "tenants/default/authorities/root"},
+		Plan: api.RotationPlan{Kind: "takeover"}}
 	for _, id := range []string{"n1", "n2"} {
-		n := node{Name: r.Cluster.Name + "/nodes/" + id, State: "active", Incarnation: 1, Why: "why",
-			Names: readiness.HostNames{DNS: []string{id}}, Stores: []store{{State: "foreign", LeafSha256: "theirs", Generation: 5}}}
+		n := api.Node{Name: r.Cluster.Name + "/nodes/" + id, State: "active", Incarnation: 1, Why: "why",
+			Names: api.Names{DNS: []string{id}}, Stores: []api.Store{{State: "foreign", LeafSHA256: "theirs", Generation: 5}}}
 		n.Agent.Mode, n.Agent.Connected, n.Instance.Running = "observe", true, true
 		r.Nodes = append(r.Nodes, n)
-		r.Report.Nodes = append(r.Report.Nodes, nodeReport{Node: n.Name})
-		r.Plan.Members = append(r.Plan.Members, member{Name: id, Node: n.Name, Up: true})
+		r.Report.Nodes = append(r.Report.Nodes, api.NodeReport{Node: n.Name})
+		r.Plan.Members = append(r.Plan.Members, api.PlanMember{Name: id, Node: n.Name, Up: true})
 	}
 	return r
 }
 
-func each(r *ring, change func(*node)) {
+func each(r *ring, change func(*api.Node)) {
 	for i := range r.Nodes {
 		change(&r.Nodes[i])
 	}
@@ -33,7 +33,7 @@ func each(r *ring, change func(*node)) {
 
 func finding(r *ring, severity readiness.Severity, code string) {
 	n := &r.Report.Nodes[0]
-	n.Findings = append(n.Findings, readiness.Concern{Severity: severity, Code: code, Message: code})
+	n.Findings = append(n.Findings, api.Concern{Severity: string(severity), Code: code, Message: code})
 }
 
 func TestWhatWouldFailBlocksThePlan(t *testing.T) {
@@ -47,25 +47,25 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 		{"", func(r *ring) { finding(r, readiness.Error, "shared-key") }},
 		{"expired", func(r *ring) { finding(r, readiness.Blocker, "expired") }},
 		{"no-client-auth", func(r *ring) {
-			r.Report.Nodes[0].Findings = []readiness.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
+			r.Report.Nodes[0].Findings = []api.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
 		}},
 		{"", func(r *ring) {
-			r.Report.Nodes[0].Findings = []readiness.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
+			r.Report.Nodes[0].Findings = []api.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
 			r.Plan.Members[0].Unprovable = []string{"internode 10.0.0.1:7000: asks for no certificate"}
 		}},
 		{"released", func(r *ring) { r.Cluster.State = "released" }},
 		{"no-nodes", func(r *ring) { r.Nodes = nil }},
 		{"not-joined", func(r *ring) { r.Nodes[0].State = "pending"; finding(r, readiness.Blocker, "not-joined") }},
 		{"agent-away", func(r *ring) { r.Nodes[0].Agent.Connected = false }},
-		{"no-inventory", func(r *ring) { r.Report.Nodes[0].Unseen = []readiness.Unseen{{What: "certificates"}} }},
+		{"no-inventory", func(r *ring) { r.Report.Nodes[0].Unseen = []api.Unseen{{What: "certificates"}} }},
 		{"no-tls", func(r *ring) { r.Nodes[0].Stores = nil }},
-		{"mixed-stores", func(r *ring) { r.Nodes[1].Stores = []store{{State: "absent"}} }},
+		{"mixed-stores", func(r *ring) { r.Nodes[1].Stores = []api.Store{{State: "absent"}} }},
 		{"not-running", func(r *ring) { r.Nodes[1].Instance.Running = false }},
-		{"enrolled", func(r *ring) { r.Plan.Members = append(r.Plan.Members, member{Name: "10.0.0.3", Up: true}) }},
+		{"enrolled", func(r *ring) { r.Plan.Members = append(r.Plan.Members, api.PlanMember{Name: "10.0.0.3", Up: true}) }},
 		{"up", func(r *ring) { r.Plan.Members[1].Up = false }},
-		{"ring-known", func(r *ring) { r.Plan.Holds = []reason{{Code: "ring-known"}} }},
-		{"ring-known", func(r *ring) { r.Plan.Blockers = []reason{{Code: "ring-known"}} }},
-		{"one-version", func(r *ring) { r.Plan.Blockers = []reason{{Code: "one-version"}} }},
+		{"ring-known", func(r *ring) { r.Plan.Holds = []api.Reason{{Code: "ring-known"}} }},
+		{"ring-known", func(r *ring) { r.Plan.Blockers = []api.Reason{{Code: "ring-known"}} }},
+		{"one-version", func(r *ring) { r.Plan.Blockers = []api.Reason{{Code: "one-version"}} }},
 	} {
 		r := foreignRing()
 		c.change(&r)
@@ -82,7 +82,7 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 	r := foreignRing()
 	r.Nodes[0].Agent.Mode = "manage"
-	r.Report.Nodes[0].MissingNames = &readiness.HostNames{DNS: []string{"cql.example"}}
+	r.Report.Nodes[0].MissingNames = &api.HostNames{DNS: []string{"cql.example"}}
 	finding(&r, readiness.Warning, "rsa-only-suites")
 	finding(&r, readiness.Blocker, restartFinding)
 	text := makePlan(r).text(func(words string) string { return "csm " + words })
@@ -96,19 +96,19 @@ func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 
 func TestTheHashSurvivesProgressButNotAnotherRing(t *testing.T) {
 	planned := foreignRing()
-	planned.Report.Nodes[0].MissingNames = &readiness.HostNames{DNS: []string{"cql.example"}}
+	planned.Report.Nodes[0].MissingNames = &api.HostNames{DNS: []string{"cql.example"}}
 	hash := makePlan(planned).Hash
 	halfway := func() ring {
 		r := foreignRing()
 		r.Nodes[0].Names.DNS, r.Cluster.OnboardTime = []string{"cql.example", "n1"}, time.Unix(1, 0)
-		each(&r, func(n *node) { n.Agent.Mode, n.Stores[0].Installed = "manage", 5 })
+		each(&r, func(n *api.Node) { n.Agent.Mode, n.Stores[0].Installed = "manage", 5 })
 		return r
 	}
 	if makePlan(halfway()).Hash != hash {
 		t.Error("the hash changed with progress")
 	}
 	for name, change := range map[string]func(*ring){
-		"a name":    func(r *ring) { r.Report.Nodes[1].MissingNames = &readiness.HostNames{DNS: []string{"bank.example"}} },
+		"a name":    func(r *ring) { r.Report.Nodes[1].MissingNames = &api.HostNames{DNS: []string{"bank.example"}} },
 		"a host":    func(r *ring) { r.Nodes[1].Incarnation++ },
 		"the nodes": func(r *ring) { r.Nodes = r.Nodes[:1] },
 		"the CA":    func(r *ring) { r.Cluster.Authority += "2" },
@@ -131,10 +131,10 @@ func TestTheTakeoverStartsOnlyWhenEveryNodeIsReady(t *testing.T) {
 		}
 	}
 	want(phaseMode, "n1, n2: the agent is in mode observe; run `csm-agent mode manage`")
-	each(&r, func(n *node) { n.Agent.Mode = "manage" })
+	each(&r, func(n *api.Node) { n.Agent.Mode = "manage" })
 	r.Nodes[0].Stores[0].Installed = 5
 	want(phaseTrust, "n2: why")
-	r.Nodes[1].Stores[0].Installed, r.Nodes[1].Claim = 5, &view.Move{}
+	r.Nodes[1].Stores[0].Installed, r.Nodes[1].Claim = 5, &api.Move{}
 	want(phaseTrust, "n2: the agent is changing")
 	r.Nodes[1].Claim = nil
 	finding(&r, readiness.Blocker, restartFinding)
@@ -142,7 +142,7 @@ func TestTheTakeoverStartsOnlyWhenEveryNodeIsReady(t *testing.T) {
 	r.Report.Nodes[0].Findings = nil
 	want(phaseReplace, "")
 
-	r.Nodes[1].Obstacle = &reason{Code: "gave-up", Message: "five rollbacks"}
+	r.Nodes[1].Obstacle = &api.Obstacle{Code: "gave-up", Message: "five rollbacks"}
 	if p := progressOf(r); !p.over() || p.Failed == nil || p.Failed.sentence() != "n2: five rollbacks" {
 		t.Errorf("a node that gave up is waited for: %+v", p)
 	}
@@ -157,8 +157,8 @@ func TestARingWithoutStoresIsManagedOnlyWhenProved(t *testing.T) {
 		steps        int
 	}{{"absent", phaseInstall, false, 3}, {"installed-unproven", phaseProve, false, 2}, {"installed-unproven", phaseProve, true, 1},
 		{"proven", phaseManaged, true, 0}} {
-		each(&r, func(n *node) {
-			n.Agent.Mode, n.Instance.Running, n.Stores = "manage", c.running, []store{{State: c.state}}
+		each(&r, func(n *api.Node) {
+			n.Agent.Mode, n.Instance.Running, n.Stores = "manage", c.running, []api.Store{{State: c.state}}
 		})
 		if p := makePlan(r); progressOf(r).Phase != c.phase || len(p.Steps) != c.steps || p.needsConsent() {
 			t.Errorf("%+v: phase %s, plan %+v", c, progressOf(r).Phase, p)

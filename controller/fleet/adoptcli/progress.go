@@ -3,9 +3,9 @@ package adoptcli
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -35,22 +35,24 @@ func (p progress) over() bool {
 	return p.Failed != nil || p.Phase == phaseReplace || p.Phase == phaseManaged
 }
 
-func lacksTrust(n node) bool {
-	return n.has(func(s store) bool {
-		return s.foreign() && (s.Installed == 0 || s.Installed < s.Generation || s.Unproved || n.Claim != nil)
+func lacksTrust(n api.Node) bool {
+	return hasStore(n, func(s api.Store) bool {
+		return isForeign(s) && (s.Installed == 0 || s.Installed < s.Generation || s.Unproved || n.Claim != nil)
 	})
 }
 
-func lacksProof(n node) bool { return n.has(func(s store) bool { return s.State != "proven" }) }
+func lacksProof(n api.Node) bool {
+	return hasStore(n, func(s api.Store) bool { return s.State != "proven" })
+}
 
 func restarts(r ring) []reason {
-	return findings(r, func(f readiness.Concern) bool { return f.Code == restartFinding })
+	return findings(r, func(f api.Concern) bool { return f.Code == restartFinding })
 }
 
 func progressOf(r ring) progress {
 	p := progress{Cluster: r.Cluster.Name}
 	// waitFor enters the phase if a node is behind in it.
-	waitFor := func(phase string, behind func(node) bool, why func(node) reason) bool {
+	waitFor := func(phase string, behind func(api.Node) bool, why func(api.Node) reason) bool {
 		for _, n := range r.Nodes {
 			if !behind(n) {
 				continue
@@ -63,13 +65,13 @@ func progressOf(r ring) progress {
 		return p.Phase != ""
 	}
 	switch {
-	case waitFor(phaseMode, func(n node) bool { return n.Agent.Mode != "manage" }, whyMode):
+	case waitFor(phaseMode, func(n api.Node) bool { return n.Agent.Mode != "manage" }, whyMode):
 	case r.takeover() && waitFor(phaseTrust, lacksTrust, whyNode):
 	case r.takeover() && len(restarts(r)) > 0:
 		p.Phase, p.Waits = phaseTrust, group(restarts(r))
 	case r.takeover():
 		p.Phase = phaseReplace
-	case waitFor(phaseInstall, func(n node) bool { return n.has(store.absent) }, whyNode):
+	case waitFor(phaseInstall, func(n api.Node) bool { return hasStore(n, isAbsent) }, whyNode):
 	case waitFor(phaseProve, lacksProof, whyProof):
 	default:
 		p.Phase = phaseManaged
@@ -81,7 +83,7 @@ func progressOf(r ring) progress {
 // failure finds a node that will not move without a repair.
 func failure(r ring) *reason {
 	for _, n := range r.Nodes {
-		broken := n.has(func(s store) bool { return s.State == "failed" || s.State == "contested" })
+		broken := hasStore(n, func(s api.Store) bool { return s.State == "failed" || s.State == "contested" })
 		if broken || n.Obstacle != nil && slices.Contains([]string{"gave-up", "store-blocked"}, n.Obstacle.Code) {
 			x := whyNode(n)
 			x.Node = resource.Last(n.Name)
@@ -91,22 +93,22 @@ func failure(r ring) *reason {
 	return nil
 }
 
-func whyMode(n node) reason {
+func whyMode(n api.Node) reason {
 	return reason{Code: "mode", Message: "the agent is in mode " + n.Agent.Mode + "; run `" + raiseMode + "` there now",
 		Remedy: "as root, or as the user who ran `csm-agent join`"}
 }
 
-func whyProof(n node) reason {
+func whyProof(n api.Node) reason {
 	if n.Instance.Running || !n.Agent.Connected {
 		return whyNode(n)
 	}
 	return reason{Code: "not-running", Message: "the stores are written; start Cassandra there now"}
 }
 
-func whyNode(n node) reason {
+func whyNode(n api.Node) reason {
 	switch o := n.Obstacle; {
 	case o != nil && o.Code != "not-taken-over": // adopt itself ends that one
-		return *o
+		return reason{Code: o.Code, Message: o.Message, Remedy: o.Remedy}
 	case n.Claim != nil:
 		return reason{Code: "moving", Message: "the agent is changing the stores"}
 	}

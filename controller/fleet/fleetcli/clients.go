@@ -3,28 +3,15 @@ package fleetcli
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type clientsView struct {
-	Clients []struct {
-		Address, User, Driver, DriverVersion, TLS string
-		Protocol, Connections                     int
-		Nodes                                     []string
-		FirstSeenTime, LastSeenTime               time.Time
-	}
-	Looks []struct {
-		Node, Reason, Unseen string
-		Time                 time.Time
-		Truncated            bool
-	}
-}
 
 // AppClients returns the `csm app clients` command.
 func AppClients(a *cli.App) *cobra.Command {
@@ -35,12 +22,8 @@ func AppClients(a *cli.App) *cobra.Command {
 			"and driver are one line. Clients without TLS come first. Nodes whose clients could not be read are listed with the reason.",
 		Example: "  csm app clients prod-eu\n  csm app clients prod-eu --plaintext\n  csm app clients prod-eu -o json | jq -r '.clients[] | select(.tls | not) | .address'"}
 	c.Flags().BoolVar(&plain, "plaintext", false, "only clients without TLS")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
-		if err != nil {
-			return err
-		}
-		v, raw, err := cli.Read[clientsView](s, name+"/clients", nil)
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
+		v, raw, err := cli.Get(s, op.ListClusterClients(name))
 		if err != nil {
 			return err
 		}
@@ -64,7 +47,7 @@ func AppClients(a *cli.App) *cobra.Command {
 }
 
 // unseenClients names the nodes whose clients are not known, by reason.
-func unseenClients(v clientsView) string {
+func unseenClients(v api.Clients) string {
 	var out []string
 	by, text := map[string][]string{}, map[string]string{}
 	var reasons []string

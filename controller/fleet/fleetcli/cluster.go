@@ -7,8 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -20,7 +21,7 @@ func Cluster(a *cli.App) *cobra.Command {
 		clusterKeepNames(a), forgetCommand(a, "cluster"), FreezeCommand(a, "cluster", "freeze"), FreezeCommand(a, "cluster", "unfreeze"))
 }
 
-func clusterTable(s *cli.Session, cs []view.Cluster) *ui.Table {
+func clustersView(s *cli.Session, cs []api.Cluster) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "NODES", Right: true}, {Name: "CONNECTED", Right: true}, {Name: "MOVING"},
 		{Name: "AUTHORITY"}, {Name: "BUNDLE", Wide: true, Right: true}, {Name: "CASSANDRA NAME", Wide: true},
@@ -34,17 +35,13 @@ func clusterTable(s *cli.Session, cs []view.Cluster) *ui.Table {
 			resource.Last(c.Authority),
 			fmt.Sprint(c.BundleVersion), c.CassandraName, c.Region, s.Ago(c.CreateTime))
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func clusterList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List clusters", Args: cobra.NoArgs, Example: "  csm cluster list\n  csm cluster list -o name"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[view.Cluster](s, s.TenantName()+"/clusters", nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: clusterTable(s, items)})
+		return cli.PrintItems(s, op.ListClusters(s.TenantName()), 0, clustersView)
 	})
 }
 
@@ -52,46 +49,31 @@ func clusterGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get [NAME]", Short: "Show a cluster", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Example:           "  csm cluster get prod-eu\n  csm cluster get prod-eu -o yaml"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
-		if err != nil {
-			return err
-		}
-		v, raw, err := cli.Read[view.Cluster](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Table: clusterTable(s, []view.Cluster{v}), Note: s.Notes(v.Frozen, v.Conditions)})
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
+		return cli.PrintGet(s, op.GetCluster(name), func(s *cli.Session, v api.Cluster) ui.View {
+			return ui.View{Table: clustersView(s, []api.Cluster{v}).Table, Note: s.Notes(v.Frozen, v.Conditions)}
+		})
 	})
 }
 
 func clusterCreate(a *cli.App) *cobra.Command {
-	var authority, cassandraName, region string
+	var body api.CreateClusterRequest
 	c := &cobra.Command{Use: "create NAME", Short: "Create a cluster whose nodes get certificates of an authority",
 		Args:    cobra.ExactArgs(1),
 		Example: "  csm cluster create prod-eu --ca root --cassandra-name 'Prod EU' --region eu-west"}
-	c.Flags().StringVar(&authority, "ca", "", "CA that signs the certificates of its nodes")
-	c.Flags().StringVar(&cassandraName, "cassandra-name", "", "cluster_name in cassandra.yaml; agents with another name are refused")
-	c.Flags().StringVar(&region, "region", "", "prefer issuers of this region")
+	c.Flags().StringVar(&body.Authority, "ca", "", "CA that signs the certificates of its nodes")
+	c.Flags().StringVar(&body.CassandraName, "cassandra-name", "", "cluster_name in cassandra.yaml; agents with another name are refused")
+	c.Flags().StringVar(&body.Region, "region", "", "prefer issuers of this region")
 	_ = c.MarkFlagRequired("ca")
 	_ = c.RegisterFlagCompletionFunc("ca", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return a.AuthorityNames(cmd), cobra.ShellCompDirectiveNoFileComp
 	})
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(args[0])
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
+		body.ID, body.Authority = resource.Last(name), s.AuthorityName(body.Authority)
+		v, raw, err := cli.Send(s, op.CreateCluster(resource.Parent(name), body))
 		if err != nil {
 			return err
 		}
-		ans, err := s.Post(resource.Parent(name)+"/clusters",
-			map[string]any{"id": resource.Last(name), "authority": s.AuthorityName(authority), "cassandraName": cassandraName,
-				"region": region})
-		if err != nil {
-			return err
-		}
-		var v view.Cluster
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: clusterTable(s, []view.Cluster{v})})
+		return s.PrintRaw(raw, clustersView(s, []api.Cluster{v}))
 	})
 }

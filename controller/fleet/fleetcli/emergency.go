@@ -8,8 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -33,15 +34,11 @@ func emergencyReissue(a *cli.App) *cobra.Command {
 			"Exit code 0 when all nodes are done, 8 when nodes were skipped or one failed.",
 		Example: "  csm emergency reissue -c prod-eu --reason 'INC-4711' --dry-run\n  csm emergency reissue -c prod-eu --reason 'INC-4711' --plan HASH"}
 	c.Flags().Var(duration.Flag(&each, 10*time.Minute), "each", "time limit for one node")
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		cluster, err := s.ClusterName("")
-		if err != nil {
-			return err
-		}
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		nodes, _, _, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
+		nodes, _, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
 		if err != nil {
 			return err
 		}
@@ -64,7 +61,7 @@ func emergencyReissue(a *cli.App) *cobra.Command {
 }
 
 // ReissuePlan puts those whose certificate ends first at the front and leaves out who cannot move. Pure.
-func ReissuePlan(nodes []view.Node) (able []view.Node, left []reissued) {
+func ReissuePlan(nodes []api.Node) (able []api.Node, left []reissued) {
 	for _, n := range nodes {
 		if why := cannotMove(n); why != "" {
 			left = append(left, reissued{Node: cli.Short(n.Name), Result: "left-out", Detail: why})
@@ -72,7 +69,7 @@ func ReissuePlan(nodes []view.Node) (able []view.Node, left []reissued) {
 		}
 		able = append(able, n)
 	}
-	slices.SortStableFunc(able, func(a, b view.Node) int {
+	slices.SortStableFunc(able, func(a, b api.Node) int {
 		_, x := a.WorstStore()
 		_, y := b.WorstStore()
 		return x.Compare(y)
@@ -80,7 +77,7 @@ func ReissuePlan(nodes []view.Node) (able []view.Node, left []reissued) {
 	return able, left
 }
 
-func cannotMove(n view.Node) string {
+func cannotMove(n api.Node) string {
 	switch {
 	case n.State != "active":
 		return "its agent is " + n.State
@@ -99,19 +96,19 @@ func cannotMove(n view.Node) string {
 }
 
 // PlanOf is what a plan's hash stands for: these nodes in this order, with the certificates that they have now.
-func PlanOf(nodes []view.Node) string {
+func PlanOf(nodes []api.Node) string {
 	var b strings.Builder
 	for _, n := range nodes {
 		b.WriteString(n.Name)
 		for _, st := range n.Stores {
-			b.WriteString(" " + st.LeafSha256)
+			b.WriteString(" " + st.LeafSHA256)
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-func reissue(s *cli.Session, nodes []view.Node) (out []reissued) {
+func reissue(s *cli.Session, nodes []api.Node) (out []reissued) {
 	failed := ""
 	for i, n := range nodes {
 		name := cli.Short(n.Name)
@@ -132,18 +129,11 @@ func reissue(s *cli.Session, nodes []view.Node) (out []reissued) {
 }
 
 func reissueOne(s *cli.Session, name string) error {
-	ans, err := s.Post(name+":renew", map[string]any{"reason": "emergency: " + s.Reason})
+	r, _, err := cli.Send(s, op.RenewNode(name, api.RenewBody{Reason: "emergency: " + s.Reason}))
 	if err != nil {
 		return err
 	}
-	var r struct {
-		Node       view.Node
-		Generation uint64
-	}
-	if err := cli.Decode(ans.Body, &r); err != nil {
-		return err
-	}
-	_, _, err = waitForNode(s, name, "", r.Node, r.Generation)
+	_, _, err = waitForNode(s, name, "", r)
 	return err
 }
 

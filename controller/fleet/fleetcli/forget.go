@@ -5,6 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -13,27 +15,20 @@ import (
 func forgetCommand(a *cli.App, noun string) *cobra.Command {
 	c := &cobra.Command{Use: "forget " + map[string]string{"node": "NODE", "cluster": "CLUSTER"}[noun], Args: cobra.ExactArgs(1),
 		Long: "Certificates, changes and audit entries stay on record, and revoked identities stay revoked. The name can be used again afterwards."}
-	complete, example := a.NodeNames, "prod-eu/n7"
+	complete, example, fullName, forget := a.NodeNames, "prod-eu/n7", (*cli.Session).NodeName, op.ForgetNode
 	c.Short = "Remove a node from all lists after it was removed from the cluster"
 	if noun == "cluster" {
-		complete, example = a.ClusterNames, "prod-eu"
+		complete, example, fullName, forget = a.ClusterNames, "prod-eu", (*cli.Session).ClusterName, op.ForgetCluster
 		c.Short = "Remove a cluster without nodes from all lists"
 	}
 	c.ValidArgsFunction = a.CompleteWith(complete)
 	c.Example = fmt.Sprintf("  csm %s forget %s --reason decommissioned --dry-run\n  csm %s forget %s --reason decommissioned --plan HASH",
 		noun, example, noun, example)
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(args[0])
-		if noun == "node" {
-			name, err = s.NodeName(args[0])
-		}
-		if err != nil {
-			return err
-		}
+	return a.On(c, fullName, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		if _, err := s.PostConfirmed(name+":forget", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
+		if _, _, err := cli.SendConfirmed(s, forget(name, api.ReasonBody{Reason: s.Reason})); err != nil || s.DryRun {
 			return err
 		}
 		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "forgotten"}, Text: cli.Short(name) + " is forgotten\n"})

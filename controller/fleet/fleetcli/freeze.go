@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -49,7 +51,7 @@ func FreezeCommand(a *cli.App, noun, verb string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return freeze(s, verb, name, end)
+		return freeze(s, noun, verb, name, end)
 	})
 }
 
@@ -81,12 +83,15 @@ func UntilTime(s *cli.Session, v string) (time.Time, error) {
 	return s.Now().Add(d), nil
 }
 
-func freeze(s *cli.Session, verb, name string, until time.Time) error {
-	body := map[string]any{"reason": s.Reason}
-	if !until.IsZero() {
-		body["until"] = until.UTC().Format(time.RFC3339)
+func freeze(s *cli.Session, noun, verb, name string, until time.Time) error {
+	why := api.Why{Reason: s.Reason, Until: until.UTC().Truncate(time.Second)}
+	calls := map[string]op.Call{
+		"system freeze": op.FreezeSystem(why).Call, "system unfreeze": op.UnfreezeSystem(why).Call,
+		"tenant freeze": op.FreezeTenant(name, why).Call, "tenant unfreeze": op.UnfreezeTenant(name, why).Call,
+		"cluster freeze": op.FreezeCluster(name, why).Call, "cluster unfreeze": op.UnfreezeCluster(name, why).Call,
+		"node freeze": op.FreezeNode(name, why).Call, "node unfreeze": op.UnfreezeNode(name, why).Call,
 	}
-	ans, err := s.PostConfirmed(name+":"+verb, body)
+	_, raw, err := cli.SendConfirmed(s, op.Request[op.Empty]{Call: calls[noun+" "+verb]})
 	if err != nil {
 		return err
 	}
@@ -94,5 +99,5 @@ func freeze(s *cli.Session, verb, name string, until time.Time) error {
 	if s.DryRun {
 		text = ""
 	}
-	return s.Print(ui.View{Object: ans.Body, Text: text})
+	return s.Print(ui.View{Object: raw, Text: text})
 }

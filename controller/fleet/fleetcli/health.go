@@ -1,46 +1,20 @@
 package fleetcli
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type healthView struct {
-	Look    uint64
-	AskTime time.Time
-	Members []struct {
-		Node, HostID, Address, Unseen string
-		Look                          uint64
-		SeenTime                      time.Time
-		Works                         []struct{ Kind, Detail string }
-		Witnesses                     []witnessView
-	}
-	SingleReplica []string
-	Held          []struct {
-		Node    string
-		Reasons []struct{ Code, Text string }
-	}
-}
-
-type witnessView struct {
-	Node, State, Unprobed string
-	Lacks, Up             bool
-	Probe                 *struct {
-		Table   string
-		Answers []struct {
-			Consistency, Error string
-			OK                 bool
-		}
-	}
-}
 
 func clusterHealth(a *cli.App) *cobra.Command {
 	var ask bool
@@ -50,11 +24,7 @@ func clusterHealth(a *cli.App) *cobra.Command {
 			"With --ask every agent checks now, and the command waits for the results (at most --timeout). Exit code 10 when a node must not be changed.",
 		Example: "  csm cluster health prod-eu\n  csm cluster health prod-eu --ask\n  csm cluster health prod-eu -o json | jq '.held'"}
 	c.Flags().BoolVar(&ask, "ask", false, "let every agent check now, and wait")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
-		if err != nil {
-			return err
-		}
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		v, raw, err := health(s, name, ask)
 		if err != nil {
 			return err
@@ -71,26 +41,20 @@ func clusterHealth(a *cli.App) *cobra.Command {
 }
 
 // health reads how the ring is; with ask it waits until every enrolled member has answered, or says what is there by then.
-func health(s *cli.Session, name string, ask bool) (v healthView, raw any, err error) {
-	var asked struct{ Look uint64 }
+func health(s *cli.Session, name string, ask bool) (v api.RingHealth, raw json.RawMessage, err error) {
+	var asked api.Asked
 	if ask && !s.DryRun {
-		ans, err := s.Post(name+":askHealth", nil)
-		if err != nil {
-			return v, nil, err
-		}
-		if err := cli.Decode(ans.Body, &asked); err != nil {
+		if asked, _, err = cli.Send(s, op.AskClusterHealth(name)); err != nil {
 			return v, nil, err
 		}
 	}
 	for end := time.Now().Add(askFor); ; {
-		if v, raw, err = cli.Read[healthView](s, name+":checkHealth", nil); err != nil || asked.Look == 0 ||
-			v.answered(asked.Look) || time.Now().After(end) {
+		if v, raw, err = cli.Get(s, op.CheckClusterHealth(name)); err != nil || asked.Look == 0 ||
+			allAnswered(v, asked.Look) || time.Now().After(end) {
 			return v, raw, err
 		}
-		select {
-		case <-s.Cmd.Context().Done():
+		if cli.Pause(s.Cmd.Context(), time.Second) != nil {
 			return v, raw, nil
-		case <-time.After(time.Second):
 		}
 	}
 }
@@ -98,7 +62,7 @@ func health(s *cli.Session, name string, ask bool) (v healthView, raw any, err e
 // askFor is how long answers are waited for: a look takes a minute at most where members have just died.
 const askFor = 75 * time.Second
 
-func (v healthView) answered(look uint64) bool {
+func allAnswered(v api.RingHealth, look int) bool {
 	for _, m := range v.Members {
 		if m.Node != "" && m.Look < look {
 			return false
@@ -107,7 +71,7 @@ func (v healthView) answered(look uint64) bool {
 	return true
 }
 
-func healthTable(s *cli.Session, v healthView) *ui.Table {
+func healthTable(s *cli.Session, v api.RingHealth) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "MEMBER"}, {Name: "ADDRESS"}, {Name: "GOSSIP"}, {Name: "LOCAL_QUORUM"},
 		{Name: "QUORUM"}, {Name: "ALL"}, {Name: "AT WORK"}, {Name: "ANSWERED"}, {Name: "HOST ID", Wide: true}}}
 	for _, m := range v.Members {
@@ -129,7 +93,7 @@ func healthTable(s *cli.Session, v healthView) *ui.Table {
 }
 
 // gossipCell counts how the witnesses see a member.
-func gossipCell(ws []witnessView) string {
+func gossipCell(ws []api.Witness) string {
 	up, worst := 0, ""
 	for _, w := range ws {
 		switch {
@@ -147,7 +111,7 @@ func gossipCell(ws []witnessView) string {
 }
 
 // answerCell counts at how many witnesses a range of the member was read.
-func answerCell(ws []witnessView, level string) string {
+func answerCell(ws []api.Witness, level string) string {
 	ok, all := 0, 0
 	for _, w := range ws {
 		if w.Probe == nil {
@@ -156,7 +120,7 @@ func answerCell(ws []witnessView, level string) string {
 		for _, a := range w.Probe.Answers {
 			if a.Consistency == level {
 				all++
-				if a.OK {
+				if a.Ok {
 					ok++
 				}
 			}
@@ -168,7 +132,7 @@ func answerCell(ws []witnessView, level string) string {
 	return fmt.Sprintf("%d of %d", ok, all)
 }
 
-func healthNote(v healthView) string {
+func healthNote(v api.RingHealth) string {
 	var out []string
 	for _, h := range v.Held {
 		for _, r := range h.Reasons {

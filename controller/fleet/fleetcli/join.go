@@ -1,15 +1,14 @@
 package fleetcli
 
 import (
-	"encoding/json"
 	"fmt"
 	"net"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -23,30 +22,18 @@ func joinTokens(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		type view struct {
-			Name, Node, State, Creator, Confirmed string
-			Uses, Used                            int
-			ExpireTime                            time.Time
-		}
-		items, raws, doc, err := cli.List[view](s, name+"/joinTokens", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
-			{Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}}
-		for _, i := range items {
-			t.Add(resource.Last(i.Name), resource.Last(i.Node), i.State, fmt.Sprintf("%d/%d", i.Used, i.Uses),
-				s.Ago(i.ExpireTime), cli.ActorName(i.Creator), i.Confirmed)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		columns := []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}
+		return cli.PrintList(s, op.ListJoinTokens(name), columns, func(t api.JoinToken) []string {
+			return []string{resource.Last(t.Name), resource.Last(t.Node), t.State, fmt.Sprintf("%d/%d", t.Used, t.Uses),
+				s.Ago(t.ExpireTime), cli.ActorName(t.Creator), t.Confirmed}
+		})
 	})
 }
 
 func joinCommand(a *cli.App) *cobra.Command {
 	var p paste
-	var dns, ips []string
-	var uses int
-	var rejoin bool
+	var body api.JoinTokenBody
 	var method string
 	c := &cobra.Command{Use: "join-command NODE", Short: "Print the command that joins a node", Args: cobra.ExactArgs(1),
 		Long: "Run the command on the node. It writes agent.yaml, joins and starts the agent. Only this node can use its token, once.\n" +
@@ -57,17 +44,16 @@ func joinCommand(a *cli.App) *cobra.Command {
 			"  csm cluster join-command prod-eu/n7 --method possession"}
 	p.flags(c)
 	f := c.Flags()
-	f.StringSliceVar(&dns, "dns", nil, "DNS names that its certificates may carry")
-	f.StringSliceVar(&ips, "ip", nil, "addresses that its certificates may carry")
-	f.IntVar(&uses, "uses", 1, "how often the token can be used")
-	f.BoolVar(&rejoin, "rejoin", false, "replace a node that has joined before")
+	f.StringSliceVar(&body.DNS, "dns", nil, "DNS names that its certificates may carry")
+	f.StringSliceVar(&body.IPs, "ip", nil, "addresses that its certificates may carry")
+	f.IntVar(&body.Uses, "uses", 1, "how often the token can be used")
+	f.BoolVar(&body.Rejoin, "rejoin", false, "replace a node that has joined before")
 	f.StringVar(&method, "method", "token", "token, or possession (of the key that Cassandra uses today)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		node, err := s.NodeName(args[0])
 		if err != nil {
 			return err
 		}
-		cluster := resource.Parent(node)
 		switch method {
 		case "token":
 		case "possession":
@@ -76,23 +62,19 @@ func joinCommand(a *cli.App) *cobra.Command {
 			return fault.New(fault.Invalid, "unknown-method", "joining by %.40q is not known", method).
 				Do("use --method token or --method possession")
 		}
-		ans, err := s.Post(cluster+"/joinTokens",
-			map[string]any{"node": resource.Last(node), "dns": dns, "ips": ips, "ttl": p.ttl.String(), "uses": uses, "rejoin": rejoin})
-		if err != nil {
-			return err
-		}
-		return printToken(s, ans.Body, node, p, rejoin)
+		body.Node, body.TTL = resource.Last(node), p.ttl.String()
+		return createToken(s, op.CreateJoinToken(resource.Parent(node), body), node, p, body.Rejoin)
 	})
 }
 
-// printToken prints the lines to paste on the node that a token is for. A node that joins again keeps its agent.yaml.
-func printToken(s *cli.Session, body json.RawMessage, node string, p paste, again bool) error {
-	if s.DryRun || s.Machine() || s.Format() == "name" {
-		return s.Print(ui.View{Object: body, Text: ""})
-	}
-	var t struct{ Token string }
-	if err := cli.Decode(body, &t); err != nil {
+// createToken requests a join token, and prints the lines to paste on its node. A node that joins again keeps its agent.yaml.
+func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p paste, again bool) error {
+	t, raw, err := cli.Send(s, r)
+	if err != nil {
 		return err
+	}
+	if s.DryRun || s.Machine() || s.Format() == "name" {
+		return s.Print(ui.View{Object: raw})
 	}
 	lines, err := p.lines(s, node, t.Token, again)
 	if err != nil {
@@ -104,7 +86,7 @@ func printToken(s *cli.Session, body json.RawMessage, node string, p paste, agai
 }
 
 // agentAddresses are the controllers on the port that agents use by default.
-func agentAddresses(st view.Status) []string {
+func agentAddresses(st api.Status) []string {
 	var out []string
 	for _, c := range st.Controllers {
 		if host, _, err := net.SplitHostPort(c.Address); err == nil {
@@ -117,7 +99,7 @@ func agentAddresses(st view.Status) []string {
 // possessionLines are those of a node that needs no token. It refuses when no CA is registered by which it could join.
 func possessionLines(s *cli.Session, node string, p paste) error {
 	cluster := resource.Parent(node)
-	d, _, err := cli.Read[trustView](s, resource.TrustDomain(resource.Segment(cluster, "tenants"), resource.Last(cluster)), nil)
+	d, _, err := cli.Get(s, op.GetTrustDomain(trustDomainOf(cluster)))
 	if err != nil {
 		return err
 	}

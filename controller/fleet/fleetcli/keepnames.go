@@ -7,10 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
 func clusterKeepNames(a *cli.App) *cobra.Command {
@@ -20,19 +21,15 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			"cassandra.yaml, and source addresses of internode links. The nodes report these names, so read the list before you confirm it.\n" +
 			"No file changes. To choose the names of a node yourself, use `csm node set-names`.",
 		Example: "  csm cluster keep-names prod-eu --dry-run\n  csm cluster keep-names prod-eu --yes"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
+		r, _, err := cli.Get(s, op.CheckClusterReadiness(name))
 		if err != nil {
 			return err
 		}
-		r, _, err := cli.Read[readiness.Report](s, name+":checkReadiness", nil)
-		if err != nil {
-			return err
-		}
-		added := map[string]*readiness.HostNames{}
+		added := map[string]*api.HostNames{}
 		var kept []KeptNames
 		for _, n := range r.Nodes {
-			if i := slices.IndexFunc(n.Unseen, func(u readiness.Unseen) bool { return u.What == "certificates" }); i >= 0 {
+			if i := slices.IndexFunc(n.Unseen, func(u api.Unseen) bool { return u.What == "certificates" }); i >= 0 {
 				return fault.New(fault.Unavailable, "names-unknown", "the current names of %s are not known: %s",
 					cli.Short(n.Node), n.Unseen[i].Why).
 					Do("check that its agent is connected (`csm node list`), then run the command again")
@@ -40,7 +37,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			if n.MissingNames == nil {
 				continue
 			}
-			node, _, err := cli.Read[struct{ Names readiness.HostNames }](s, n.Node, nil)
+			node, _, err := cli.Get(s, op.GetNode(n.Node))
 			if err != nil {
 				return err
 			}
@@ -69,16 +66,16 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 // KeptNames are the names of a node after the missing ones are added. `csm cluster adopt` uses them too.
 type KeptNames struct {
 	Node string
-	All  readiness.HostNames
+	All  api.Names
 	// Added are those of All that the node does not have yet.
 	Added []string
 }
 
 // KeepNames adds the missing names of a node to the names that it has.
-func KeepNames(node string, has readiness.HostNames, missing ...readiness.HostNames) KeptNames {
+func KeepNames(node string, has api.Names, missing ...api.HostNames) KeptNames {
 	all := has
 	for _, m := range missing {
-		all = readiness.HostNames{DNS: union(all.DNS, m.DNS), IPs: union(all.IPs, m.IPs)}
+		all = api.Names{DNS: union(all.DNS, m.DNS), IPs: union(all.IPs, m.IPs)}
 	}
 	known := func(name string) bool { return slices.Contains(has.DNS, name) || slices.Contains(has.IPs, name) }
 	return KeptNames{Node: node, All: all, Added: slices.DeleteFunc(slices.Concat(all.DNS, all.IPs), known)}
@@ -96,7 +93,7 @@ func DescribeKeptNames(nodes []KeptNames) (out []string) {
 
 // Set stores the names. It is safe to repeat after an error.
 func (n KeptNames) Set(s *cli.Session) error {
-	if _, err := s.Post(n.Node+":setNames", n.All); err != nil {
+	if _, _, err := cli.Send(s, op.SetNodeNames(n.Node, api.NamesBody(n.All))); err != nil {
 		f := fault.From(err)
 		return fault.New(f.Code, f.Reason, "failed to set the names of %s: %s", cli.Short(n.Node), f.Message).Do("%s", f.Remedy)
 	}

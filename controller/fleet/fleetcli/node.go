@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,14 +21,14 @@ import (
 func Node(a *cli.App) *cobra.Command {
 	return cli.Group("node", "Cassandra nodes", nodeList(a), nodeGet(a), nodeApprove(a), nodeRenew(a), nodeCycleLinks(a),
 		nodeSetNames(a), nodeMoves(a),
-		nodeVerb(a, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "--yes"),
+		nodeVerb(a, op.SuspendNode, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "--yes"),
 		nodeResume(a), nodeReplace(a), nodeRejoin(a),
-		nodeVerb(a, "remove", "Remove a node: revoke its agent's identity; files on the node stay", "--dry-run"),
+		nodeVerb(a, op.RemoveNode, "remove", "Remove a node: revoke its agent's identity; files on the node stay", "--dry-run"),
 		forgetCommand(a, "node"),
 		FreezeCommand(a, "node", "freeze"), FreezeCommand(a, "node", "unfreeze"))
 }
 
-func nodeTable(s *cli.Session, ns []view.Node) *ui.Table {
+func nodesView(s *cli.Session, ns []api.Node) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
 		{Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
 		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
@@ -42,7 +43,7 @@ func nodeTable(s *cli.Session, ns []view.Node) *ui.Table {
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
 			cli.NamesCell(n.Names.DNS, n.Names.IPs), n.Instance.Version, n.Agent.Version, n.Why)
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func nodeList(a *cli.App) *cobra.Command {
@@ -54,18 +55,7 @@ func nodeList(a *cli.App) *cobra.Command {
 		if pending {
 			return listRequests(s, false)
 		}
-		cluster := s.TenantName() + "/clusters/-"
-		if s.Target.Cluster != "" {
-			var err error
-			if cluster, err = s.ClusterName(""); err != nil {
-				return err
-			}
-		}
-		items, raws, doc, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: nodeTable(s, items)})
+		return cli.PrintItems(s, op.ListNodes(s.ClusterOrAll()), 0, nodesView)
 	})
 }
 
@@ -73,12 +63,8 @@ func nodeGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: "  csm node get prod-eu/n7\n  csm node get n7 -c prod-eu -o json"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
-		n, raw, err := cli.Read[view.Node](s, name, nil)
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		n, raw, err := cli.Get(s, op.GetNode(name))
 		if err != nil {
 			return err
 		}
@@ -86,7 +72,7 @@ func nodeGet(a *cli.App) *cobra.Command {
 	})
 }
 
-func printNode(s *cli.Session, n view.Node, raw json.RawMessage) error {
+func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	if f := s.Format(); f != "table" && f != "wide" {
 		return s.Print(ui.View{Object: raw})
 	}
@@ -131,38 +117,30 @@ func printNode(s *cli.Session, n view.Node, raw json.RawMessage) error {
 		if st.Generation != st.Installed {
 			gen += fmt.Sprintf(" -> %d", st.Generation)
 		}
-		t.Add(resource.Last(st.Name), st.Format, st.State, cli.Finger(st.LeafSha256), cli.Finger(st.ProvenSha256),
+		t.Add(resource.Last(st.Name), st.Format, st.State, cli.Finger(st.LeafSHA256), cli.Finger(st.ProvenSHA256),
 			s.Ago(st.NotAfter), s.Ago(st.RenewAt), gen, st.KeystorePath, st.TruststorePath, st.Detail)
 	}
 	return s.Print(ui.View{Table: t})
 }
 
 func nodeSetNames(a *cli.App) *cobra.Command {
-	var dns, ips []string
+	var names api.NamesBody
 	c := &cobra.Command{Use: "set-names NODE", Short: "Set the names in a node's certificates", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Long:              "The names apply to the next certificate. `csm node renew` requests one now.",
 		Example:           "  csm node set-names prod-eu/n7 --dns n7.example --ip 10.0.0.7 --yes"}
-	c.Flags().StringSliceVar(&dns, "dns", nil, "DNS names")
-	c.Flags().StringSliceVar(&ips, "ip", nil, "addresses")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
+	c.Flags().StringSliceVar(&names.DNS, "dns", nil, "DNS names")
+	c.Flags().StringSliceVar(&names.IPs, "ip", nil, "addresses")
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		n, raw, err := cli.SendConfirmed(s, op.SetNodeNames(name, names))
 		if err != nil {
 			return err
 		}
-		var n view.Node
-		ans, err := s.PostConfirmed(name+":setNames", map[string]any{"dns": dns, "ips": ips})
-		if err != nil {
-			return err
-		}
-		if err := cli.Decode(ans.Body, &n); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: nodeTable(s, []view.Node{n})})
+		return s.PrintRaw(raw, nodesView(s, []api.Node{n}))
 	})
 }
 
-func nodeVerb(a *cli.App, verb, shortHelp, flag string) *cobra.Command {
+func nodeVerb(a *cli.App, change func(string, api.ReasonBody) op.Request[api.Node], verb, shortHelp, flag string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " NODE", Short: shortHelp, Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: fmt.Sprintf("  csm node %s prod-eu/n7 --reason 'disk swap' %s", verb, flag)}
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -170,19 +148,20 @@ func nodeVerb(a *cli.App, verb, shortHelp, flag string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.NeedReason(); err != nil {
-			return err
-		}
-		ans, err := s.PostConfirmed(name+":"+verb, map[string]any{"reason": s.Reason})
-		if err != nil {
-			return err
-		}
-		var after view.Node
-		if err := cli.Decode(ans.Body, &after); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s is %s\n", cli.Short(name), after.State)})
+		return changeState(s, name, change(name, api.ReasonBody{Reason: s.Reason}))
 	})
+}
+
+// changeState sends a confirmed request, and prints the node's state after it.
+func changeState(s *cli.Session, name string, r op.Request[api.Node]) error {
+	if err := s.NeedReason(); err != nil {
+		return err
+	}
+	n, raw, err := cli.SendConfirmed(s, r)
+	if err != nil {
+		return err
+	}
+	return s.PrintRaw(raw, ui.View{Text: fmt.Sprintf("%s is %s\n", cli.Short(name), n.State)})
 }
 
 func nodeMoves(a *cli.App) *cobra.Command {
@@ -196,7 +175,7 @@ func nodeMoves(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		items, raws, doc, err := cli.List[view.Move](s, name+"/moves", nil, limit)
+		items, raws, doc, err := cli.ListAll(s, op.ListMoves(name), limit)
 		if err != nil {
 			return err
 		}
@@ -208,14 +187,14 @@ func nodeMoves(a *cli.App) *cobra.Command {
 			if m.Seconds > 0 {
 				took = fmt.Sprintf("%.1fs", m.Seconds)
 			}
-			t.Add(s.Ago(m.OpenTime), resource.Last(m.Store), m.Kind, cli.Pick(m.Outcome, m.State), cli.Finger(m.BeforeSha256),
-				cli.Finger(m.AfterSha256), took, proofsCell(m.Proofs), m.Detail)
+			t.Add(s.Ago(m.OpenTime), resource.Last(m.Store), m.Kind, cli.Pick(m.Outcome, m.State), cli.Finger(m.BeforeSHA256),
+				cli.Finger(m.AfterSHA256), took, proofsCell(m.Proofs), m.Detail)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 	})
 }
 
-func proofsCell(ps []view.Proof) string {
+func proofsCell(ps []api.Proof) string {
 	var out []string
 	for _, p := range ps {
 		out = append(out, fmt.Sprintf("%s:%d %s", resource.Last(p.Prober), p.Port.Port, p.Verdict))
@@ -227,12 +206,8 @@ func proofsCell(ps []view.Proof) string {
 func Why(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "why NODE", Short: "Explain why a node changes, waits or does nothing", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.NodeNames), Example: "  csm why prod-eu/n7"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
-		n, raw, err := cli.Read[view.Node](s, name, nil)
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		n, raw, err := cli.Get(s, op.GetNode(name))
 		if err != nil {
 			return err
 		}
@@ -255,27 +230,16 @@ func nodeRenew(a *cli.App) *cobra.Command {
 			"or an operator must act.",
 		Example: "  csm node renew prod-eu/n7 --wait --timeout 5m\n  csm node renew prod-eu/n7 --store client --reason 'key rotation'"}
 	c.Flags().StringVar(&store, "store", "", "only this keystore (default all)")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		r, raw, err := cli.Send(s, op.RenewNode(name, api.RenewBody{Store: store, Reason: s.Reason}))
 		if err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":renew", map[string]any{"store": store, "reason": s.Reason})
-		if err != nil {
-			return err
-		}
-		var r struct {
-			Node       view.Node
-			Generation uint64
-		}
-		if err := cli.Decode(ans.Body, &r); err != nil {
 			return err
 		}
 		if !s.Wait || s.DryRun {
-			return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), r.Node.Why),
+			return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), r.Node.Why),
 				Name: func(any) string { return name }})
 		}
-		n, raw, err := waitForNode(s, name, store, r.Node, r.Generation)
+		n, raw, err := waitForNode(s, name, store, r)
 		if err != nil {
 			return err
 		}
@@ -284,7 +248,8 @@ func nodeRenew(a *cli.App) *cobra.Command {
 }
 
 // waitForNode follows a node until its stores have the generation installed.
-func waitForNode(s *cli.Session, name, store string, n view.Node, generation uint64) (view.Node, json.RawMessage, error) {
+func waitForNode(s *cli.Session, name, store string, r api.Renewal) (api.Node, json.RawMessage, error) {
+	n, generation := r.Node, r.Generation
 	ctx, cancel := context.WithTimeout(s.Cmd.Context(), s.Timeout)
 	defer cancel()
 	line := s.Progress()
@@ -295,14 +260,7 @@ func waitForNode(s *cli.Session, name, store string, n view.Node, generation uin
 		line.Done()
 		return n, nil, err
 	}
-	err := s.WatchFrom(ctx, resource.Parent(name)+"/nodes", generation, func(e cli.Event) error {
-		if e.Type != "BOOKMARK" {
-			var seen view.Node
-			if err := cli.Decode(e.Object, &seen); err != nil || seen.Name != name {
-				return err
-			}
-			n, raw = seen, e.Object
-		}
+	err := watchNode(ctx, s, name, generation, &n, &raw, func() error {
 		moved = moved || n.Claim != nil
 		line.Show("%s: %s", cli.Short(name), n.Why)
 		done, err := outcome(n, store, generation, moved)
@@ -319,13 +277,26 @@ func waitForNode(s *cli.Session, name, store string, n view.Node, generation uin
 		return n, raw, timedOut(n)
 	}
 	if err == nil && raw == nil {
-		n, raw, err = cli.Read[view.Node](s, name, nil)
+		n, raw, err = cli.Get(s, op.GetNode(name))
 	}
 	return n, raw, err
 }
 
+// watchNode keeps n and raw current after the revision since. It calls check after each change, and from time to time.
+func watchNode(ctx context.Context, s *cli.Session, name string, since int, n *api.Node, raw *json.RawMessage, check func() error) error {
+	return cli.Watch(ctx, s, op.ListNodes(resource.Parent(name)), since, func(seen api.Node, body json.RawMessage) error {
+		switch {
+		case seen.Name == name:
+			*n, *raw = seen, body
+		case body != nil:
+			return nil
+		}
+		return check()
+	})
+}
+
 // stuck is the error for a node whose renewal is not worth waiting for, or nil.
-func stuck(n view.Node, store string) error {
+func stuck(n api.Node, store string) error {
 	switch o := n.Obstacle; {
 	case o == nil, n.Claim != nil, !cli.EndsWait(o.Code), store != "" && o.Store != "" && o.Store != store:
 		return nil
@@ -335,7 +306,7 @@ func stuck(n view.Node, store string) error {
 	return cli.NeedsOperator(n.Name, n.Obstacle.Message, n.Obstacle.Remedy)
 }
 
-func connectedCell(n view.Node) string {
+func connectedCell(n api.Node) string {
 	if n.Agent.Pushed && !n.Agent.Connected {
 		return "push"
 	}
@@ -343,7 +314,7 @@ func connectedCell(n view.Node) string {
 }
 
 // timedOut is the error when --timeout ends before the renewal.
-func timedOut(n view.Node) error {
+func timedOut(n api.Node) error {
 	name := cli.Short(n.Name)
 	err := fault.New(fault.Running, "still-running", "%s has not finished: %s", name, n.Why)
 	switch {
@@ -359,8 +330,8 @@ func timedOut(n view.Node) error {
 
 // refusedMove finds a move of this generation that the node itself refused: nothing was written, and what it says has to
 // be put right first. Such a move can be over before its claim was ever seen here.
-func refusedMove(s *cli.Session, name, store string, generation uint64) error {
-	moves, _, _, err := cli.List[view.Move](s, name+"/moves", nil, 5)
+func refusedMove(s *cli.Session, name, store string, generation int) error {
+	moves, _, _, err := cli.ListAll(s, op.ListMoves(name), 5)
 	if err != nil {
 		return err
 	}
@@ -375,7 +346,7 @@ func refusedMove(s *cli.Session, name, store string, generation uint64) error {
 
 // outcome reports whether a renewal is over. moved is whether a move was seen since it was asked for: a store that was
 // rolled back before that says nothing about this one.
-func outcome(n view.Node, store string, generation uint64, moved bool) (done bool, err error) {
+func outcome(n api.Node, store string, generation int, moved bool) (done bool, err error) {
 	done = len(n.Stores) > 0
 	for _, st := range n.Stores {
 		if store != "" && resource.Last(st.Name) != store {

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func nodeCycleLinks(a *cli.App) *cobra.Command {
@@ -25,20 +25,9 @@ func nodeCycleLinks(a *cli.App) *cobra.Command {
 			"--dry-run shows what would be closed, and whether the node would refuse. With --wait the command shows progress: exit code 0 when no old connection is\n" +
 			"left, 1 when it ended otherwise, 9 when --timeout ended first.",
 		Example: "  csm node cycle-links prod-eu/n7 --dry-run\n  csm node cycle-links prod-eu/n7 --wait --timeout 10m --reason 'leaf of the old CA'"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		r, raw, err := cli.Send(s, op.CycleNodeLinks(name, api.CycleLinksBody{Reason: s.Reason}))
 		if err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":cycleLinks", map[string]any{"reason": s.Reason})
-		if err != nil {
-			return err
-		}
-		var r struct {
-			Node       view.Node
-			Generation uint64
-		}
-		if err := cli.Decode(ans.Body, &r); err != nil {
 			return err
 		}
 		if s.DryRun || !s.Wait {
@@ -46,7 +35,7 @@ func nodeCycleLinks(a *cli.App) *cobra.Command {
 			if s.DryRun {
 				text += "; nothing was done"
 			}
-			return s.Print(linksText(name, ans.Body, text))
+			return s.Print(linksText(name, raw, text))
 		}
 		n, raw, err := waitForLinks(s, name, r.Node, r.Generation)
 		if err != nil {
@@ -65,7 +54,7 @@ func linksText(name string, raw json.RawMessage, text string) ui.View {
 }
 
 // oldLinks describes a node's old connections in one sentence.
-func oldLinks(n view.Node) string {
+func oldLinks(n api.Node) string {
 	l := n.Links
 	switch {
 	case l == nil:
@@ -84,7 +73,7 @@ func oldLinks(n view.Node) string {
 }
 
 // waitForLinks follows a node until the request of a generation has finished.
-func waitForLinks(s *cli.Session, name string, n view.Node, generation uint64) (view.Node, json.RawMessage, error) {
+func waitForLinks(s *cli.Session, name string, n api.Node, generation int) (api.Node, json.RawMessage, error) {
 	ctx, cancel := context.WithTimeout(s.Cmd.Context(), s.Timeout)
 	defer cancel()
 	line := s.Progress()
@@ -95,14 +84,7 @@ func waitForLinks(s *cli.Session, name string, n view.Node, generation uint64) (
 		}
 	}
 	show()
-	err := s.WatchFrom(ctx, resource.Parent(name)+"/nodes", generation, func(e cli.Event) error {
-		if e.Type != "BOOKMARK" {
-			var seen view.Node
-			if err := cli.Decode(e.Object, &seen); err != nil || seen.Name != name {
-				return err
-			}
-			n, raw = seen, e.Object
-		}
+	err := watchNode(ctx, s, name, generation, &n, &raw, func() error {
 		show()
 		if raw == nil || n.Links == nil || n.Links.Cycled < generation {
 			return nil

@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -23,26 +24,22 @@ func clusterOnboard(a *cli.App) *cobra.Command {
 		Long: "One node at a time, each agent in mode manage adds the CA to its truststore, reloads Cassandra, and a neighbour verifies that both nodes still connect.\n" +
 			"Existing certificates and trust anchors stay. To replace the certificates too, start a rotation afterwards.",
 		Example: "  csm cluster onboard prod-eu --reason 'change 4711' --dry-run\n  csm cluster onboard prod-eu --reason 'change 4711' --plan HASH"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(args[0])
-		if err != nil {
-			return err
-		}
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		return clusterChange(s, name, "onboard",
+		return clusterChange(s, name, op.OnboardCluster,
 			"its stores of another CA take our anchors, one node at a time: csm node list -c "+cli.Short(name))
 	})
 }
 
 // clusterChange does a grave change of a cluster by the hash of its plan.
-func clusterChange(s *cli.Session, name, verb, done string) error {
-	ans, err := s.PostConfirmed(name+":"+verb, map[string]any{"reason": s.Reason})
+func clusterChange(s *cli.Session, name string, change func(string, api.Why) op.Request[api.Cluster], done string) error {
+	_, raw, err := cli.SendConfirmed(s, change(name, api.Why{Reason: s.Reason}))
 	if err != nil || s.DryRun {
 		return err
 	}
-	return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), done)})
+	return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s: %s\n", cli.Short(name), done)})
 }
 
 // handover is what the next owner of a ring must know. It holds no secret: keys and passwords stay on the nodes.
@@ -51,9 +48,21 @@ type handover struct {
 	Written  time.Time         `json:"writeTime"`
 	Reason   string            `json:"reason"`
 	Nodes    []json.RawMessage `json:"nodes"`
-	Anchors  []anchorView      `json:"anchors"`
+	Anchors  []handoverAnchor  `json:"anchors"`
 	Expiries []handoverExpiry  `json:"expiries"`
 	Next     []string          `json:"next"`
+}
+
+// handoverAnchor is an api.Anchor with the keys that hand-over files have, which begin with capitals.
+type handoverAnchor struct {
+	Name, Kind, SHA256, Subject, State, Owner, Reason, Creator, PEM string
+	NotAfter, ExpireTime, CreateTime                                time.Time
+	Rule                                                            *struct {
+		DNS, Networks []string
+		FirstNodes    int
+		AnySource     bool
+	}
+	Revision uint64
 }
 
 type handoverExpiry struct {
@@ -73,11 +82,7 @@ func clusterRelease(a *cli.App) *cobra.Command {
 			"contains no key and no password. Afterwards CSM renews nothing in this cluster.",
 		Example: "  csm cluster release prod-eu --reason 'goes to team B' --dry-run\n  csm cluster release prod-eu --reason 'goes to team B' --to prod-eu.json --plan HASH"}
 	c.Flags().StringVar(&to, "to", "", "hand-over file to create (default CLUSTER-handover.json)")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(args[0])
-		if err != nil {
-			return err
-		}
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
@@ -94,7 +99,7 @@ func clusterRelease(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		if err := clusterChange(s, name, "release", "let go; hand "+to+" to its new owner"); err != nil {
+		if err := clusterChange(s, name, op.ReleaseCluster, "let go; hand "+to+" to its new owner"); err != nil {
 			if !s.DryRun {
 				_ = os.Remove(to)
 			}
@@ -110,7 +115,7 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 			"renew each certificate before its notAfter: CSM no longer does",
 			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
 			"keep the anchors in every truststore until no certificate chains to them"}}
-	nodes, raws, _, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
+	nodes, raws, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
 	if err != nil {
 		return h, err
 	}
@@ -119,11 +124,11 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 		for _, st := range n.Stores {
 			if !st.NotAfter.IsZero() {
 				h.Expiries = append(h.Expiries,
-					handoverExpiry{st.NotAfter, n.Name, resource.Last(st.Name), st.State, st.LeafSha256, st.KeystorePath})
+					handoverExpiry{st.NotAfter, n.Name, resource.Last(st.Name), st.State, st.LeafSHA256, st.KeystorePath})
 			}
 		}
 	}
-	d, _, err := cli.Read[trustView](s, resource.TrustDomain(resource.Segment(cluster, "tenants"), resource.Last(cluster)), nil)
+	d, _, err := cli.Get(s, op.As[struct{ Anchors []handoverAnchor }](op.GetTrustDomain(trustDomainOf(cluster))))
 	h.Anchors = d.Anchors
 	return h, err
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -43,7 +43,7 @@ func (p *paste) flags(c *cobra.Command) {
 
 // lines returns what to run on the node. An empty token means a join by possession.
 func (p paste) lines(s *cli.Session, node, token string, again bool) (string, error) {
-	st, _, err := cli.Read[view.Status](s, "system", nil)
+	st, _, err := cli.Get(s, op.GetSystem())
 	if err != nil {
 		return "", err
 	}

@@ -1,7 +1,6 @@
 package fleetcli
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -31,16 +32,12 @@ func clusterReadiness(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&least, "severity", string(readiness.Warning), "show these and graver ones: "+strings.Join(gravities, ", "))
 	c.Flags().StringVar(&node, "node", "", "show one node only")
 	_ = c.RegisterFlagCompletionFunc("severity", cobra.FixedCompletions(gravities, cobra.ShellCompDirectiveNoFileComp))
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
-		if err != nil {
-			return err
-		}
-		shown := upTo(least)
-		if shown == nil {
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
+		shown := gravities[:slices.Index(gravities, least)+1]
+		if len(shown) == 0 {
 			return fault.New(fault.Invalid, "bad-severity", "%.40q is no severity", least).Do("one of %s", strings.Join(gravities, ", "))
 		}
-		r, raw, err := cli.Read[readiness.Report](s, name+":checkReadiness", nil)
+		r, raw, err := cli.Get(s, op.CheckClusterReadiness(name))
 		if err != nil {
 			return err
 		}
@@ -61,29 +58,17 @@ func clusterReadiness(a *cli.App) *cobra.Command {
 	})
 }
 
-// upTo are the gravities from the gravest to the least one, nil when it is none.
-func upTo(least string) map[readiness.Severity]bool {
-	out := map[readiness.Severity]bool{}
-	for _, s := range gravities {
-		out[readiness.Severity(s)] = true
-		if s == least {
-			return out
-		}
-	}
-	return nil
-}
-
-func only(nodes []readiness.NodeReport, name string) []readiness.NodeReport {
+func only(nodes []api.NodeReport, name string) []api.NodeReport {
 	for _, n := range nodes {
 		if n.Node == name || cli.Short(n.Node) == name || resource.Last(n.Node) == name {
-			return []readiness.NodeReport{n}
+			return []api.NodeReport{n}
 		}
 	}
 	return nil
 }
 
 // printReadiness shows equal findings of several nodes as one line: a ring tends to have the same fault everywhere.
-func printReadiness(s *cli.Session, cluster string, r readiness.Report, raw any, shown map[readiness.Severity]bool) error {
+func printReadiness(s *cli.Session, cluster string, r api.Readiness, raw any, shown []string) error {
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
@@ -91,7 +76,7 @@ func printReadiness(s *cli.Session, cluster string, r readiness.Report, raw any,
 	p.Add("cluster", "%s", cli.Short(cluster))
 	p.Add("ready", "%d of %d nodes", r.Ready, r.Total)
 	p.Add("findings", "%d blockers, %d errors, %d warnings", r.Blockers, r.Errors, r.Warnings)
-	p.Add("first expiry", "%s", s.At(r.First))
+	p.Add("first expiry", "%s", s.At(r.FirstExpiry))
 	for _, u := range gatherUnseen(r.Nodes) {
 		p.Add("unseen", "%s", u)
 	}
@@ -105,7 +90,7 @@ func printReadiness(s *cli.Session, cluster string, r readiness.Report, raw any,
 		if g.Store != "" {
 			code += " (" + g.Store + ")"
 		}
-		t.Add(string(g.Severity), cli.NodesCell(g.nodes), code, g.Message, g.Evidence, g.Remedy)
+		t.Add(g.Severity, cli.NodesCell(g.nodes), code, g.Message, g.Evidence, g.Remedy)
 	}
 	if len(t.Rows) > 0 {
 		fmt.Fprintln(s.Out)
@@ -117,9 +102,9 @@ func printReadiness(s *cli.Session, cluster string, r readiness.Report, raw any,
 }
 
 // printExpiries shows the certificates in use that end first.
-func printExpiries(s *cli.Session, nodes []readiness.NodeReport) error {
+func printExpiries(s *cli.Session, nodes []api.NodeReport) error {
 	type end struct {
-		readiness.Expiry
+		api.Expiry
 		nodes []string
 	}
 	var ends []*end
@@ -139,7 +124,7 @@ func printExpiries(s *cli.Session, nodes []readiness.NodeReport) error {
 	if len(ends) == 0 {
 		return nil
 	}
-	sortBy(ends, func(e *end) int64 { return e.NotAfter.Unix() })
+	slices.SortStableFunc(ends, func(a, b *end) int { return a.NotAfter.Compare(b.NotAfter) })
 	t := &ui.Table{Columns: []ui.Column{{Name: "EXPIRES", Style: cli.Expiry}, {Name: "ON"}, {Name: "KIND"},
 		{Name: "SUBJECT"}, {Name: "NODES"}, {Name: "FILE", Wide: true}, {Name: "SHA256", Wide: true}}}
 	for i, e := range ends {
@@ -155,19 +140,19 @@ func printExpiries(s *cli.Session, nodes []readiness.NodeReport) error {
 }
 
 type gathered struct {
-	readiness.Concern
+	api.Concern
 	nodes []string
 }
 
-func gatherFindings(nodes []readiness.NodeReport, shown map[readiness.Severity]bool) []*gathered {
+func gatherFindings(nodes []api.NodeReport, shown []string) []*gathered {
 	var out []*gathered
 	at := map[[5]string]*gathered{}
 	for _, n := range nodes {
 		for _, f := range n.Findings {
-			if !shown[f.Severity] {
+			if !slices.Contains(shown, f.Severity) {
 				continue
 			}
-			key := [5]string{string(f.Severity), f.Code, f.Store, f.Message, f.Remedy}
+			key := [5]string{f.Severity, f.Code, f.Store, f.Message, f.Remedy}
 			if at[key] == nil {
 				at[key] = &gathered{Concern: f}
 				out = append(out, at[key])
@@ -177,15 +162,11 @@ func gatherFindings(nodes []readiness.NodeReport, shown map[readiness.Severity]b
 			}
 		}
 	}
-	order := map[readiness.Severity]int64{}
-	for i, s := range gravities {
-		order[readiness.Severity(s)] = int64(i)
-	}
-	sortBy(out, func(g *gathered) int64 { return order[g.Severity] })
+	slices.SortStableFunc(out, func(a, b *gathered) int { return slices.Index(shown, a.Severity) - slices.Index(shown, b.Severity) })
 	return out
 }
 
-func gatherUnseen(nodes []readiness.NodeReport) []string {
+func gatherUnseen(nodes []api.NodeReport) []string {
 	var order []string
 	count := map[string]int{}
 	for _, n := range nodes {
@@ -214,8 +195,4 @@ func gravityStyle(cell string) ui.Style {
 		return ui.Warn
 	}
 	return ui.Plain
-}
-
-func sortBy[T any](all []T, key func(T) int64) {
-	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
 }

@@ -1,13 +1,11 @@
 package fleetcli
 
 import (
-	"fmt"
-
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
 func nodeResume(a *cli.App) *cobra.Command {
@@ -18,23 +16,8 @@ func nodeResume(a *cli.App) *cobra.Command {
 			"The other machine is refused: remove its state folder and join it as a new node.",
 		Example: "  csm node resume prod-eu/n7 --reason 'looked into it' --yes\n  csm node resume prod-eu/n7 --keep 3fa4c2d19b07 --reason 'n7 was cloned' --yes"}
 	c.Flags().StringVar(&keep, "keep", "", "machine that stays, as shown by 'csm node get'")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
-		if err := s.NeedReason(); err != nil {
-			return err
-		}
-		var n view.Node
-		ans, err := s.PostConfirmed(name+":resume", map[string]any{"reason": s.Reason, "keep": keep})
-		if err != nil {
-			return err
-		}
-		if err := cli.Decode(ans.Body, &n); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Text: fmt.Sprintf("%s is %s\n", cli.Short(name), n.State)})
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		return changeState(s, name, op.ResumeNode(name, api.ResumeBody{Reason: s.Reason, Keep: keep}))
 	})
 }
 
@@ -50,19 +33,15 @@ func nodeReplace(a *cli.App) *cobra.Command {
 	p.flags(c)
 	c.Flags().StringSliceVar(&dns, "dns", nil, "DNS names of the new host (default: with --ip none, else those of the node)")
 	c.Flags().StringSliceVar(&ips, "ip", nil, "addresses of the new host")
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
+	return a.OnNode(c, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		ans, err := s.PostConfirmed(name+":replace", map[string]any{"dns": dns, "ips": ips, "ttl": p.ttl.String(), "reason": s.Reason})
-		if err != nil {
+		r := op.ReplaceNode(name, api.ReplaceBody{DNS: dns, IPs: ips, TTL: p.ttl.String(), Reason: s.Reason})
+		if err := cli.ConfirmRequest(s, r); err != nil {
 			return err
 		}
-		return printToken(s, ans.Body, name, p, false)
+		return createToken(s, r, name, p, false)
 	})
 }
 
@@ -74,15 +53,7 @@ func nodeRejoin(a *cli.App) *cobra.Command {
 			"the host has joined. If another host takes its place, use `csm node replace`.",
 		Example: "  csm node rejoin prod-eu/n7\n  csm node rejoin prod-eu/n7 --ttl 15m -o json | jq -r .token"}
 	p.flags(c)
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
-		ans, err := s.Post(name+":rejoin", map[string]any{"ttl": p.ttl.String()})
-		if err != nil {
-			return err
-		}
-		return printToken(s, ans.Body, name, p, true)
+	return a.OnNode(c, func(s *cli.Session, name string) error {
+		return createToken(s, op.RejoinNode(name, api.RejoinBody{TTL: p.ttl.String()}), name, p, true)
 	})
 }

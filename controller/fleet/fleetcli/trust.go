@@ -8,32 +8,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/authoritycli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type anchorView struct {
-	Name, Kind, SHA256, Subject, State, Owner, Reason, Creator, PEM string
-	NotAfter, ExpireTime, CreateTime                                time.Time
-	Rule                                                            *ruleView
-	Revision                                                        uint64
-}
-
-type ruleView struct {
-	DNS, Networks []string
-	FirstNodes    int
-	AnySource     bool
-}
-
-type trustView struct {
-	Name, Cluster, ETag string
-	BundleVersion       uint64
-	Anchors             []anchorView
-}
-
-func (r *ruleView) String() string {
+func ruleText(r *api.Rule) string {
 	if r == nil || len(r.DNS)+len(r.Networks) == 0 {
 		return "each join is asked"
 	}
@@ -52,27 +35,27 @@ func Trust(a *cli.App) *cobra.Command {
 	return cli.Group("trust", "Trusted CAs of clusters", trustList(a), trustGet(a), anchorAdd(a), anchorRemove(a))
 }
 
-func trustNames(a *cli.App, cmd *cobra.Command) []string {
-	return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/trustDomains" }, resource.Last)
-}
-
 // TrustName reads a trust domain's name: full, short, or that of the context's cluster when empty.
 func TrustName(s *cli.Session, arg string) (string, error) {
 	if strings.HasPrefix(arg, "tenants/") {
 		return arg, nil
 	}
 	c, err := s.ClusterName(arg)
-	return resource.TrustDomain(resource.Segment(c, "tenants"), resource.Last(c)), err
+	return trustDomainOf(c), err
 }
 
-func anchorTable(s *cli.Session, anchors []anchorView) *ui.Table {
+func trustDomainOf(cluster string) string {
+	return resource.TrustDomain(resource.Segment(cluster, "tenants"), resource.Last(cluster))
+}
+
+func anchorTable(s *cli.Session, anchors []api.Anchor) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "TRUST"}, {Name: "ANCHOR"}, {Name: "KIND"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "CA EXPIRES", Style: cli.Expiry},
 		{Name: "OWNER"}, {Name: "JOIN UNTIL", Style: cli.Expiry}, {Name: "RULE"}, {Name: "REASON", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, x := range anchors {
 		rule, until := "", ""
 		if x.Kind == "external" {
-			rule, until = x.Rule.String(), s.Ago(x.ExpireTime)
+			rule, until = ruleText(x.Rule), s.Ago(x.ExpireTime)
 		}
 		t.Add(resource.Last(resource.Parent(x.Name)), cli.Finger(x.SHA256), x.Kind, x.State, x.Subject, s.Ago(x.NotAfter),
 			x.Owner, until, rule, x.Reason, cli.ActorName(x.Creator))
@@ -84,44 +67,32 @@ func trustList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the trust anchors of all clusters", Args: cobra.NoArgs,
 		Example: "  csm trust list\n  csm trust list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[trustView](s, s.TenantName()+"/trustDomains", nil, 0)
-		if err != nil {
-			return err
-		}
-		var all []anchorView
-		for _, d := range items {
-			all = append(all, d.Anchors...)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: anchorTable(s, all)})
+		return cli.PrintItems(s, op.ListTrustDomains(s.TenantName()), 0, func(s *cli.Session, items []api.TrustDomain) ui.View {
+			var all []api.Anchor
+			for _, d := range items {
+				all = append(all, d.Anchors...)
+			}
+			return ui.View{Table: anchorTable(s, all)}
+		})
 	})
 }
 
 func trustGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get [CLUSTER]", Short: "Show the trust anchors of a cluster", Args: cobra.MaximumNArgs(1),
-		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+		ValidArgsFunction: cli.Complete(a, cli.InTenant(op.ListTrustDomains)),
 		Example:           "  csm trust get prod-eu\n  csm trust get prod-eu -o json"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := TrustName(s, cli.First(args))
-		if err != nil {
-			return err
-		}
-		d, raw, err := cli.Read[trustView](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Table: anchorTable(s, d.Anchors)})
+	return a.On(c, TrustName, func(s *cli.Session, name string) error {
+		return cli.PrintGet(s, op.GetTrustDomain(name), func(s *cli.Session, d api.TrustDomain) ui.View {
+			return ui.View{Table: anchorTable(s, d.Anchors)}
+		})
 	})
 }
 
 func anchorAdd(a *cli.App) *cobra.Command {
 	var file, owner, expires string
-	var rule struct {
-		dns, networks []string
-		firstNodes    int
-		anySource     bool
-	}
+	var rule api.Rule
 	c := &cobra.Command{Use: "anchor-add [CLUSTER]", Short: "Register the CA that signed the current certificates of a ring",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, cli.InTenant(op.ListTrustDomains)),
 		Long: "Nodes with a certificate of this CA can join by proving that they hold its key. Hosts join without approval if their names match --dns and --network and\n" +
 			"two enrolled nodes see them in the ring. All others wait for `csm node approve`. No truststore changes.",
 		Example: "  csm trust anchor-add prod-eu --file corporate-root.pem --owner 'PKI team' --reason 'ring of today' --expires 720h \\\n" +
@@ -130,18 +101,14 @@ func anchorAdd(a *cli.App) *cobra.Command {
 	f.StringVar(&file, "file", "", "CA certificate, PEM or DER; - for stdin")
 	f.StringVar(&owner, "owner", "", "team or person who runs that CA")
 	f.StringVar(&expires, "expires", "", "end of the registration: a time span like 30d, a date, or a time")
-	f.StringSliceVar(&rule.dns, "dns", nil, "DNS names that need no approval; * matches within one label")
-	f.StringSliceVar(&rule.networks, "network", nil, "networks whose addresses need no approval")
-	f.IntVar(&rule.firstNodes, "first-nodes", 0, "number of nodes (at most 2) that may join before two others can confirm them")
-	f.BoolVar(&rule.anySource, "any-source", false, "accept requests from addresses that are not the node's own (NAT)")
+	f.StringSliceVar(&rule.DNS, "dns", nil, "DNS names that need no approval; * matches within one label")
+	f.StringSliceVar(&rule.Networks, "network", nil, "networks whose addresses need no approval")
+	f.IntVar(&rule.FirstNodes, "first-nodes", 0, "number of nodes (at most 2) that may join before two others can confirm them")
+	f.BoolVar(&rule.AnySource, "any-source", false, "accept requests from addresses that are not the node's own (NAT)")
 	for _, n := range []string{"file", "owner", "expires"} {
 		_ = c.MarkFlagRequired(n)
 	}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := TrustName(s, cli.First(args))
-		if err != nil {
-			return err
-		}
+	return a.On(c, TrustName, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
@@ -153,17 +120,10 @@ func anchorAdd(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ans, err := s.Post(name+"/anchors", map[string]any{"pem": pem, "owner": owner, "reason": s.Reason, "expireTime": end,
-			"rule": map[string]any{"dns": rule.dns, "networks": rule.networks, "firstNodes": rule.firstNodes, "anySource": rule.anySource}})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var v anchorView
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: anchorTable(s, []anchorView{v}),
-			Note: "compare its SHA-256 with the owner's: " + v.SHA256})
+		body := api.AnchorBody{PEM: pem, Owner: owner, Reason: s.Reason, ExpireTime: end, Rule: &rule}
+		return cli.PrintSend(s, op.AddAnchor(name, body), func(s *cli.Session, v api.Anchor) ui.View {
+			return ui.View{Table: anchorTable(s, []api.Anchor{v}), Note: "compare its SHA-256 with the owner's: " + v.SHA256}
+		})
 	})
 }
 
@@ -184,7 +144,7 @@ func when(now time.Time, v string) (time.Time, error) {
 
 func anchorRemove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "anchor-remove CLUSTER SHA256", Short: "Remove the registration of an external CA; no truststore changes",
-		Args: cobra.ExactArgs(2), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return trustNames(a, cmd) }),
+		Args: cobra.ExactArgs(2), ValidArgsFunction: cli.Complete(a, cli.InTenant(op.ListTrustDomains)),
 		Example: "  csm trust anchor-remove prod-eu 9f2c1a --reason 'all nodes have joined' --dry-run\n  csm trust anchor-remove prod-eu 9f2c1a --reason 'all nodes have joined' --plan HASH"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := TrustName(s, args[0])
@@ -194,7 +154,7 @@ func anchorRemove(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		d, _, err := cli.Read[trustView](s, name, nil)
+		d, _, err := cli.Get(s, op.GetTrustDomain(name))
 		if err != nil {
 			return err
 		}
@@ -202,16 +162,16 @@ func anchorRemove(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ans, err := s.PostConfirmed(x.Name+":remove", map[string]any{"reason": s.Reason})
+		_, raw, err := cli.SendConfirmed(s, op.RemoveAnchor(x.Name, api.Why{Reason: s.Reason}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return s.Print(ui.View{Object: ans.Body, Text: "removed " + cli.Finger(x.SHA256) + "\n"})
+		return s.Print(ui.View{Object: raw, Text: "removed " + cli.Finger(x.SHA256) + "\n"})
 	})
 }
 
-func oneAnchor(d trustView, prefix string) (anchorView, error) {
-	var found []anchorView
+func oneAnchor(d api.TrustDomain, prefix string) (api.Anchor, error) {
+	var found []api.Anchor
 	for _, x := range d.Anchors {
 		if strings.HasPrefix(x.SHA256, strings.ToLower(prefix)) && x.Kind == "external" {
 			found = append(found, x)
@@ -220,6 +180,6 @@ func oneAnchor(d trustView, prefix string) (anchorView, error) {
 	if len(found) == 1 {
 		return found[0], nil
 	}
-	return anchorView{}, fault.New(fault.NotFound, "no-anchor", "%d external anchors of %s begin with %.64q", len(found),
+	return api.Anchor{}, fault.New(fault.NotFound, "no-anchor", "%d external anchors of %s begin with %.64q", len(found),
 		cli.Short(d.Name), prefix).Do("see `csm trust get %s`", cli.Short(d.Name))
 }

@@ -2,11 +2,12 @@ package pipelinecli
 
 import (
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -67,12 +68,7 @@ func (j *job) expiring(s *cli.Session) (all []failure, err error) {
 	if s.Target.Cluster != "" {
 		filter += " cluster=" + strconv.Quote(s.Target.Cluster)
 	}
-	type item struct {
-		Name, Subject string
-		NotAfter      time.Time
-		UseCount      int
-	}
-	err = cli.EachPage(s, s.TenantName()+"/inventory", url.Values{"filter": {filter}}, 0, func(page []item) error {
+	err = cli.Pages(s, op.ListInventory(s.TenantName()).Filter(filter), 0, func(page []api.InventoryItem) error {
 		for _, i := range page {
 			if i.UseCount > 0 {
 				all = append(all, failure{i.Name, i.Subject, "valid until " + i.NotAfter.UTC().Format(time.RFC3339)})
@@ -88,7 +84,7 @@ func (j *job) openFindings(s *cli.Session) (all []failure, err error) {
 		return nil, nil
 	}
 	// Without this, an empty list could mean that nothing was assessed.
-	assessment, _, err := cli.Read[struct{ Time time.Time }](s, s.TenantName()+"/assessment", nil)
+	assessment, _, err := cli.Get(s, op.GetAssessment(s.TenantName()))
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +92,7 @@ func (j *job) openFindings(s *cli.Session) (all []failure, err error) {
 		return nil, fault.New(fault.Unavailable, "not-assessed", "the tenant was not assessed within the last hour").
 			Do("run `csm compliance assess`, or wait five minutes")
 	}
-	findings, _, _, err := cli.List[struct{ Name, Label, Level, Rule string }](s, s.TenantName()+"/findings",
-		url.Values{"filter": {"state=open"}}, 0)
+	findings, _, _, err := cli.ListAll(s, op.ListFindings(s.TenantName()).Filter("state=open"), 0)
 	for _, f := range findings {
 		if !slices.Contains(levels[:slices.Index(levels, j.findings)], f.Level) {
 			all = append(all, failure{f.Name, f.Label, f.Level + ": " + f.Rule})

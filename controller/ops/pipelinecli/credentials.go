@@ -6,8 +6,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -31,7 +32,7 @@ func (j *job) getCertificate(s *cli.Session) error {
 	if err != nil {
 		return err
 	}
-	anchors, err := s.Get(request.Authority+":anchors", nil)
+	anchors, _, err := cli.Get(s, op.GetAnchors(request.Authority))
 	if err != nil {
 		return err
 	}
@@ -48,15 +49,12 @@ func (j *job) getCertificate(s *cli.Session) error {
 		return err
 	}
 	request.CSR = string(certificate.EncodeRequest(csr))
-	var issued struct {
-		Name, Chain string
-		NotAfter    time.Time
-	}
-	if err := post(s, s.TenantName()+"/certificates:issue", request, &issued); err != nil {
+	issued, _, err := cli.Send(s, op.IssueCertificate(s.TenantName(), request))
+	if err != nil {
 		return err
 	}
 	s.Say("issued the certificate %s, which expires %s", cli.Finger(resource.Last(issued.Name)), s.At(issued.NotAfter))
-	if err := j.write(s, "ca.pem", anchors.Body); err != nil {
+	if err := j.write(s, "ca.pem", anchors); err != nil {
 		return err
 	}
 	if err := j.write(s, "key.pem", keyPEM); err != nil {
@@ -65,30 +63,20 @@ func (j *job) getCertificate(s *cli.Session) error {
 	return j.write(s, "cert.pem", []byte(issued.Chain))
 }
 
-type issueRequest struct {
-	CSR       string   `json:"csr"`
-	Authority string   `json:"authority"`
-	Template  string   `json:"template,omitempty"`
-	Subject   string   `json:"subject"`
-	Validity  string   `json:"validity"`
-	DNS       []string `json:"dns,omitempty"`
-	IPs       []string `json:"ips,omitempty"`
-	URIs      []string `json:"uris,omitempty"`
-}
-
 // certificateRequest asks for all names of the application, except its patterns.
-func (j *job) certificateRequest(s *cli.Session) (issueRequest, error) {
-	app, _, err := cli.Read[view.Application](s, view.ApplicationName(s.Target.Tenant, j.certificate), nil)
+func (j *job) certificateRequest(s *cli.Session) (api.IssueBody, error) {
+	app, _, err := cli.Get(s, op.GetApplication(view.ApplicationName(s.Target.Tenant, j.certificate)))
 	if err != nil {
-		return issueRequest{}, err
+		return api.IssueBody{}, err
 	}
-	r := issueRequest{Authority: cli.Pick(j.ca, app.Authority), Template: j.template, Subject: resource.Last(app.Name), Validity: j.validity,
-		DNS: slices.DeleteFunc(app.DNS, func(name string) bool { return strings.HasPrefix(name, "*.") }), IPs: app.IPs, URIs: app.URIs}
+	r := api.IssueBody{Authority: cli.Pick(j.ca, app.Authority), Template: j.template, Subject: resource.Last(app.Name),
+		Validity: j.validity, DNS: slices.DeleteFunc(app.DNS, func(name string) bool { return strings.HasPrefix(name, "*.") }),
+		IPs: app.IPs, URIs: app.URIs}
 	if r.Template == "" && len(app.Templates) == 1 {
 		r.Template = app.Templates[0]
 	}
 	if r.Authority == "" {
-		all, _, _, err := cli.List[struct{ Name string }](s, s.TenantName()+"/authorities", nil, 0)
+		all, _, _, err := cli.ListAll(s, op.ListAuthorities(s.TenantName()), 0)
 		if err != nil {
 			return r, err
 		}
@@ -108,24 +96,15 @@ func (j *job) getBundle(s *cli.Session) error {
 		return err
 	}
 	id := fmt.Sprintf("%.20s-ci-%s", resource.Last(j.bundle), strings.ToLower(rand.Text()[:10]))
-	var created struct{ Name string }
-	request := map[string]any{"id": id, "application": j.bundle, "cluster": cluster, "validity": j.validity,
-		"allowUnrevocable": j.allowUnrevocable}
-	if err := post(s, s.TenantName()+"/bundles", request, &created); err != nil {
-		return err
-	}
-	s.Say("created the bundle %s", id)
-	var file struct{ Archive []byte }
-	if err := post(s, created.Name+":download", struct{}{}, &file); err != nil {
-		return err
-	}
-	return j.write(s, "secure-connect.zip", file.Archive)
-}
-
-func post(s *cli.Session, path string, body, result any) error {
-	answer, err := s.Post(path, body)
+	created, _, err := cli.Send(s, op.CreateBundle(s.TenantName(), api.NewBundleBody{ID: id, Application: j.bundle, Cluster: cluster,
+		Validity: j.validity, AllowUnrevocable: j.allowUnrevocable}))
 	if err != nil {
 		return err
 	}
-	return cli.Decode(answer.Body, result)
+	s.Say("created the bundle %s", id)
+	file, _, err := cli.Send(s, op.DownloadBundle(created.Name, api.DownloadBundleBody{}))
+	if err != nil {
+		return err
+	}
+	return j.write(s, "secure-connect.zip", file.Archive)
 }

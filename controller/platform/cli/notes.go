@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
 // FreezeText describes a freeze in one line: scope, actor, start, end and reason.
-func (s *Session) FreezeText(f view.Freeze) string {
+func (s *Session) FreezeText(f api.Freeze) string {
 	until := ""
 	if !f.Until.IsZero() {
 		until = " until " + s.At(f.Until)
@@ -18,7 +18,7 @@ func (s *Session) FreezeText(f view.Freeze) string {
 }
 
 // Notes returns the lines to print below a table: the freeze, if any, and the conditions.
-func (s *Session) Notes(f *view.Freeze, conditions []view.Condition) string {
+func (s *Session) Notes(f *api.Freeze, conditions []api.Condition) string {
 	var lines []string
 	if f != nil {
 		lines = append(lines, "frozen: "+ui.OneLine(s.FreezeText(*f)))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"net/url"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
@@ -66,6 +67,14 @@ func (s *Session) SendApproved(a api.Approval) (json.RawMessage, error) {
 // sendPlain is Do without a bearer token, and without renewing the credentials.
 func sendPlain[R any](ctx context.Context, c *client, r op.Request[R]) (R, json.RawMessage, error) {
 	return sendBy(r, func(q Call) (*Answer, error) { return c.send(ctx, q) })
+}
+
+// Ready asks one controller whether it is ready. It needs no login.
+func (s *Session) Ready(server *url.URL) error {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	_, err := s.Client.Ask(ctx, server, Call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
+	return err
 }
 
 func callOf(c op.Call) Call {

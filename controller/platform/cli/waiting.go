@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -24,7 +24,7 @@ func NeedsOperator(name, cause, remedy string) error {
 }
 
 // RiskLines prints the risks of a plan.
-func RiskLines(risks []view.Risk) string {
+func RiskLines(risks []api.Risk) string {
 	var b strings.Builder
 	for _, r := range risks {
 		label := "risk:   "

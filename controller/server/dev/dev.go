@@ -15,8 +15,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -161,33 +162,28 @@ func login(cmd *cobra.Command, f folder, cfg settings.Config) (*cli.Session, err
 	}
 	ctx, cancel := s.Global.Context(cmd.Context())
 	defer cancel()
-	_, _, err = cli.ReadIn[struct{}](ctx, s, s.TenantName()+"/clusters", nil)
+	_, _, err = cli.Do(ctx, s, op.ListClusters(s.TenantName()).Linearizable())
 	return s, err
 }
 
 // invite creates the cluster and a token for its node. The token is empty if the node has joined.
 func invite(s *cli.Session) (token string, err error) {
 	cluster := resource.Cluster(resource.DefaultTenant, clusterName)
-	if _, err = s.Get(cluster, nil); fault.Is(err, fault.NotFound) {
-		_, err = s.Post(s.TenantName()+"/clusters", map[string]any{"id": clusterName, "authority": "root"})
+	if _, _, err = cli.Get(s, op.GetCluster(cluster)); fault.Is(err, fault.NotFound) {
+		_, _, err = cli.Send(s, op.CreateCluster(s.TenantName(), api.CreateClusterRequest{ID: clusterName, Authority: "root"}))
 	}
 	if err != nil {
 		return "", err
 	}
-	request := map[string]any{"node": nodeName, "ttl": tokenTTL.String()}
-	switch n, _, err := cli.Read[view.Node](s, cluster+"/nodes/"+nodeName, nil); {
+	request := api.JoinTokenBody{Node: nodeName, TTL: tokenTTL.String()}
+	switch n, _, err := cli.Get(s, op.GetNode(cluster+"/nodes/"+nodeName)); {
 	case fault.Is(err, fault.NotFound):
 		// These are the names of Apache's cassandra.yaml. `csm cluster adopt` adds those that the node really has.
-		request["dns"], request["ips"] = []string{"localhost"}, []string{"127.0.0.1"}
+		request.DNS, request.IPs = []string{"localhost"}, []string{"127.0.0.1"}
 	case err != nil || n.Incarnation > 0:
 		return "", err
 	}
-	answer, err := s.Post(cluster+"/joinTokens", request)
-	if err != nil {
-		return "", err
-	}
-	var t struct{ Token string }
-	err = cli.Decode(answer.Body, &t)
+	t, _, err := cli.Send(s, op.CreateJoinToken(cluster, request))
 	return t.Token, err
 }
 

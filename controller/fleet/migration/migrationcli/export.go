@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // format names the variable that holds the settings, and how its tool looks up the store password.
@@ -26,7 +26,7 @@ var formats = map[string]format{
 }
 
 // value returns the new value of a key as the tool reads it.
-func (f format) value(c tlschange.KeyChange) string {
+func (f format) value(c api.KeyChange) string {
 	switch {
 	case c.Password:
 		return f.password
@@ -38,8 +38,8 @@ func (f format) value(c tlschange.KeyChange) string {
 
 // export writes dir/pass-N/NODE.yaml. Each file includes the earlier passes, because a tool merges it into the original
 // settings and not into the node's present file.
-func export(p plan, dir string, f format) error {
-	changes := map[string][]tlschange.KeyChange{}
+func export(p api.MigrationPlan, dir string, f format) error {
+	changes := map[string][]api.KeyChange{}
 	for _, pass := range p.Passes {
 		for _, n := range pass.Nodes {
 			changes[n.Node] = append(changes[n.Node], n.Changes...)
@@ -58,7 +58,7 @@ func export(p plan, dir string, f format) error {
 	return nil
 }
 
-func (f format) render(changes []tlschange.KeyChange) string {
+func (f format) render(changes []api.KeyChange) string {
 	sections := map[string]map[string]string{}
 	for _, c := range changes {
 		if sections[c.Section] == nil {

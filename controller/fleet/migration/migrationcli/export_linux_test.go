@@ -10,6 +10,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -89,12 +90,16 @@ func TestAnsibleAndPuppetApplyTheExport(t *testing.T) {
 	}
 }
 
-func planFromPlaintext() (p plan) {
+func planFromPlaintext() (p api.MigrationPlan) {
 	origin := tlschange.Settings{Authenticator: tlschange.Passwords, Client: tlschange.Client{ClientAuth: "false"},
 		Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"}}
 	for pass := tlschange.Accept; pass <= tlschange.Logins; pass++ {
-		changes := tlschange.Changes(origin.After(pass-1, false), origin.After(pass, false), tlschange.Paths{StoreFolder: storeFolder})
-		p.Passes = append(p.Passes, plannedPass{Number: pass, Nodes: []plannedNode{{Node: "nodes/n1", Changes: changes}}})
+		n := api.PlannedNode{Node: "nodes/n1"}
+		for _, c := range tlschange.Changes(origin.After(pass-1, false), origin.After(pass, false),
+			tlschange.Paths{StoreFolder: storeFolder}) {
+			n.Changes = append(n.Changes, api.KeyChange{Section: c.Section, Key: c.Key, From: c.From, To: c.To, Password: c.Password})
+		}
+		p.Passes = append(p.Passes, api.PlannedPass{Number: pass, Nodes: []api.PlannedNode{n}})
 	}
 	return p
 }

@@ -9,6 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,9 +22,12 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("migration", "Take a running ring from plaintext to mutual TLS, and back", planCommand(a), startCommand(a),
 		statusCommand(a), listCommand(a), resumeCommand(a),
-		verbCommand(a, "pause", "Let no further node restart", "  csm migration pause -c prod-eu --reason 'pager went off'", nil),
-		verbCommand(a, "back", "Undo the passes in reverse order", "  csm migration back -c prod-eu --reason 'latency' --wait", nil),
-		verbCommand(a, "abort", "End a migration and leave each node as it is", "  csm migration abort -c prod-eu --reason 'new plan'", nil))
+		verbCommand(a, "pause", "Let no further node restart", "  csm migration pause -c prod-eu --reason 'pager went off'",
+			op.PauseMigration),
+		verbCommand(a, "back", "Undo the passes in reverse order", "  csm migration back -c prod-eu --reason 'latency' --wait",
+			op.BackMigration),
+		verbCommand(a, "abort", "End a migration and leave each node as it is", "  csm migration abort -c prod-eu --reason 'new plan'",
+			op.AbortMigration))
 	c.Example = "  csm migration plan -c prod-eu\n  csm migration start -c prod-eu --plan HASH --reason 'change 4711' --wait"
 	return c
 }
@@ -31,33 +37,22 @@ func statusCommand(a *cli.App) *cobra.Command {
 		Long:    "Without a name the command shows the newest migration of the cluster. With --wait it follows it (exit codes: csm migration start).",
 		Example: "  csm migration status -c prod-eu --wait\n  csm migration status -c prod-eu -o json | jq '.awaits'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		raw, err := find(s, args)
+		m, raw, err := find(s, args)
 		if err != nil {
 			return err
 		}
-		return show(s, raw, "")
+		return show(s, m, raw, "")
 	})
 }
 
 func listCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the migrations of a cluster, or of all", Args: cobra.NoArgs, Example: "  csm migration list"}
-	return a.Run(c, func(s *cli.Session, _ []string) (err error) {
-		cluster := s.TenantName() + "/clusters/-"
-		if s.Target.Cluster != "" {
-			if cluster, err = s.ClusterName(""); err != nil {
-				return err
-			}
-		}
-		items, raws, doc, err := cli.List[migration](s, cluster+"/migrations", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "MIGRATION"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "BEGAN"},
-			{Name: "NOTE"}}}
-		for _, m := range items {
-			t.Add(resource.Last(m.Name), resource.Last(m.Cluster), m.State, s.Ago(m.CreateTime), m.Note)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		columns := []ui.Column{{Name: "MIGRATION"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "BEGAN"}, {Name: "NOTE"}}
+		return cli.PrintList(s, op.ListMigrations(s.ClusterOrAll()), columns, func(m api.Migration) []string {
+			return []string{resource.Last(m.Name), resource.Last(m.Cluster), m.State, s.Ago(m.CreateTime), m.Note}
+		})
 	})
 }
 
@@ -67,64 +62,56 @@ func resumeCommand(a *cli.App) *cobra.Command {
 		"  csm migration resume -c prod-eu --reason 'hook is fixed'\n"+
 			"  csm migration resume -c prod-eu --allow-client 10.1.2.3 --reason 'retired job'\n"+
 			"  csm migration resume -c prod-eu --restart n3 --reason 'plaintext link'",
-		func(body map[string]any) { body["allowClients"], body["restart"] = clients, nodes })
+		func(name string, c api.MigrationControl) op.Request[api.Migration] {
+			return op.ResumeMigration(name, api.MigrationResume{Reason: c.Reason, AllowClients: clients, Restart: nodes})
+		})
 	c.Flags().StringSliceVar(&clients, "allow-client", []string{}, "address or network of clients that do not block the next pass, or all")
 	c.Flags().StringSliceVar(&nodes, "restart", []string{}, "restart this node once more, so that its links are dialled again")
 	return c
 }
 
-// verbCommand builds a command that controls a migration. extend adds to the request's body and may be nil.
-func verbCommand(a *cli.App, verb, summary, example string, extend func(map[string]any)) *cobra.Command {
+type control = func(name string, body api.MigrationControl) op.Request[api.Migration]
+
+// verbCommand builds a command that controls a migration.
+func verbCommand(a *cli.App, verb, summary, example string, request control) *cobra.Command {
 	c := &cobra.Command{Use: verb + " [MIGRATION]", Short: summary, Args: cobra.MaximumNArgs(1), Example: example,
 		Long: "Without a name the command uses the newest migration of the cluster."}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		var m migration
-		raw, err := find(s, args)
-		if err == nil {
-			err = cli.Decode(raw, &m)
-		}
+		m, _, err := find(s, args)
 		if err != nil {
 			return err
 		}
-		body, post := map[string]any{"reason": s.Reason}, s.PostConfirmed
-		if extend != nil {
-			extend(body)
-		}
-		if verb == "pause" { // stopping needs no confirmation
-			post = s.Post
-		}
-		answer, err := post(m.Name+":"+verb, body)
+		m, raw, err := rolloutcli.SendVerb(s, verb, request(m.Name, api.MigrationControl{Reason: s.Reason}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return show(s, answer.Body, verb)
+		return show(s, m, raw, verb)
 	})
 }
 
 // find reads the named migration, or the newest of the cluster.
-func find(s *cli.Session, args []string) (json.RawMessage, error) {
+func find(s *cli.Session, args []string) (m api.Migration, raw json.RawMessage, err error) {
 	name := cli.First(args)
 	if !strings.HasPrefix(name, "tenants/") {
 		cluster, err := s.ClusterName("")
 		if err != nil {
-			return nil, err
+			return m, nil, err
 		}
 		if name, err = nameIn(s, cluster, name); err != nil {
-			return nil, err
+			return m, nil, err
 		}
 	}
-	_, raw, err := cli.Read[migration](s, name, nil)
-	return raw, err
+	return cli.Get(s, op.GetMigration(name))
 }
 
 func nameIn(s *cli.Session, cluster, id string) (string, error) {
 	if id != "" {
 		return cluster + "/migrations/" + id, nil
 	}
-	all, _, _, err := cli.List[migration](s, cluster+"/migrations", nil, 0)
+	all, _, _, err := cli.ListAll(s, op.ListMigrations(cluster), 0)
 	if err != nil {
 		return "", err
 	}
@@ -132,5 +119,5 @@ func nameIn(s *cli.Session, cluster, id string) (string, error) {
 		return "", fault.New(fault.NotFound, "no-migration", "%s has had no migration", resource.Last(cluster)).
 			Do("plan one with `csm migration plan -c %s`", resource.Last(cluster))
 	}
-	return slices.MaxFunc(all, func(a, b migration) int { return cmp.Compare(a.Revision, b.Revision) }).Name, nil
+	return slices.MaxFunc(all, func(a, b api.Migration) int { return cmp.Compare(a.Revision, b.Revision) }).Name, nil
 }

@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,20 +18,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// request holds the flags that make a plan. It is also the body of the calls.
-type request struct {
-	Goal            string   `json:"goal"`
-	Quiet           string   `json:"quiet"`
-	VerifyEndpoints bool     `json:"verifyEndpoints"`
-	ByRack          bool     `json:"byRack"`
-	Windows         []string `json:"windows,omitempty"`
-	PlanHash        string   `json:"planHash,omitempty"`
-	Reason          string   `json:"reason,omitempty"`
-}
-
 const defaultGoal, defaultQuiet = "mutual-tls", "24h"
 
-func (r *request) addFlags(c *cobra.Command) {
+func addFlags(c *cobra.Command, r *api.MigrationBody) {
 	fs := c.Flags()
 	fs.StringVar(&r.Goal, "goal", defaultGoal, "mutual-tls; logins (also log in by certificate); or restart (one rolling restart, no edits)")
 	fs.StringVar(&r.Quiet, "quiet-period", defaultQuiet, "how long no client may have been seen that a pass would cut off")
@@ -40,7 +30,7 @@ func (r *request) addFlags(c *cobra.Command) {
 }
 
 // startLine returns the command that starts the plan.
-func (r *request) startLine(p plan) string {
+func startLine(r api.MigrationBody, p api.MigrationPlan) string {
 	words := []string{"csm", "migration", "start", "-c", resource.Last(p.Cluster)}
 	add := func(given bool, flag ...string) {
 		if given {
@@ -57,42 +47,15 @@ func (r *request) startLine(p plan) string {
 	return cli.ShellWords(words...) + " --reason '…' --plan " + p.PlanHash[:16]
 }
 
-type plan struct {
-	Cluster, Goal, PlanHash string
-	Passes                  []plannedPass
-	Blockers                []reason
-}
-
-type plannedPass struct {
-	Number int
-	Title  string
-	Gates  []string
-	Nodes  []plannedNode
-}
-
-type plannedNode struct {
-	Node             string
-	ManageYAML, Hook bool
-	Changes          []tlschange.KeyChange
-}
-
-func readPlan(s *cli.Session, r *request) (p plan, raw json.RawMessage, err error) {
+func readPlan(s *cli.Session, r api.MigrationBody) (p api.MigrationPlan, raw json.RawMessage, err error) {
 	cluster, err := s.ClusterName("")
 	if err != nil {
 		return p, nil, err
 	}
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	// Not s.Post: the question changes nothing, so --dry-run must not turn it into a check.
-	answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + cluster + "/migrations:plan", Body: r})
-	if err != nil {
-		return p, nil, err
-	}
-	err = cli.Decode(answer.Body, &p)
-	return p, answer.Body, err
+	return cli.Get(s, op.PlanMigration(cluster, r))
 }
 
-func (p plan) blocked() error {
+func blockedError(p api.MigrationPlan) error {
 	if len(p.Blockers) == 0 {
 		return nil
 	}
@@ -101,12 +64,13 @@ func (p plan) blocked() error {
 }
 
 func planCommand(a *cli.App) *cobra.Command {
-	r, out, format := &request{}, "", ""
+	var r api.MigrationBody
+	var out, format string
 	c := &cobra.Command{Use: "plan", Short: "Show what each pass changes in each cassandra.yaml", Args: cobra.NoArgs,
 		Long: "Nothing is changed or stored. While a migration runs, the command shows the plan of that one.\n" +
 			"Exit code 3 means that a migration cannot start now.",
 		Example: "  csm migration plan -c prod-eu --quiet-period 168h\n  csm migration plan -c prod-eu --out vars --format puppet"}
-	r.addFlags(c)
+	addFlags(c, &r)
 	c.Flags().StringVar(&out, "out", "", "write the settings of each pass and node into this folder, for configuration management")
 	c.Flags().StringVar(&format, "format", "ansible", "format of those files: ansible (host variables) or puppet (Hiera data)")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
@@ -123,14 +87,14 @@ func planCommand(a *cli.App) *cobra.Command {
 			}
 			s.Say("wrote %d passes into %s", len(p.Passes), out)
 		}
-		if err := s.Print(ui.View{Object: raw, Text: p.text(r.startLine(p))}); err != nil {
+		if err := s.Print(ui.View{Object: raw, Text: planText(p, startLine(r, p))}); err != nil {
 			return err
 		}
-		return p.blocked()
+		return blockedError(p)
 	})
 }
 
-func (p plan) text(start string) string {
+func planText(p api.MigrationPlan, start string) string {
 	var b strings.Builder
 	for _, pass := range p.Passes {
 		fmt.Fprintf(&b, "pass %d: %s\n", pass.Number, pass.Title)
@@ -141,7 +105,7 @@ func (p plan) text(start string) string {
 		var blocks []string
 		nodes := map[string][]string{}
 		for _, n := range pass.Nodes {
-			text := n.text()
+			text := nodeText(n)
 			if !slices.Contains(blocks, text) {
 				blocks = append(blocks, text)
 			}
@@ -164,45 +128,49 @@ func (p plan) text(start string) string {
 	return b.String()
 }
 
-func (n plannedNode) text() string {
+func nodeText(n api.PlannedNode) string {
 	who := map[bool]string{true: "the hook restarts", false: "you restart"}[n.Hook]
 	if len(n.Changes) > 0 {
-		who = map[bool]string{true: "the agent edits, ", false: "you edit, "}[n.ManageYAML] + who
+		who = map[bool]string{true: "the agent edits, ", false: "you edit, "}[n.ManageYaml] + who
 	}
 	text := " (" + who + ")\n"
 	for _, c := range n.Changes {
-		text += "    " + c.String() + "\n"
+		text += "    " + keyChange(c).String() + "\n"
 	}
 	return text
 }
 
+func keyChange(c api.KeyChange) tlschange.KeyChange {
+	return tlschange.KeyChange{Section: c.Section, Key: c.Key, From: c.From, To: c.To, Password: c.Password}
+}
+
 func startCommand(a *cli.App) *cobra.Command {
-	r := &request{}
+	var r api.MigrationBody
 	c := &cobra.Command{Use: "start", Short: "Start a planned migration", Args: cobra.NoArgs,
 		Long: "Use the same flags as for `csm migration plan`, and the plan's hash. Exit code 3 means blocked, and 6 an outdated plan.\n" +
 			"With --wait the command follows the migration: 0 done, 1 halted or aborted, 9 paused or --timeout ended first.\n" +
 			"The migration continues when csm exits.",
 		Example: "  csm migration start -c prod-eu --plan 8c1f0e5a99d0b3c7 --reason 'change 4711' --wait"}
-	r.addFlags(c)
+	addFlags(c, &r)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
 		p, _, err := readPlan(s, r)
 		switch {
-		case err != nil || p.blocked() != nil:
-			return cmp.Or(err, p.blocked())
+		case err != nil || blockedError(p) != nil:
+			return cmp.Or(err, blockedError(p))
 		case s.Plan == "":
 			return fault.New(fault.Refused, "plan-needed", "a migration needs the hash of its plan").Do("see `csm migration plan`")
 		case len(s.Plan) < 12 || !strings.HasPrefix(p.PlanHash, s.Plan):
 			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).
 				Do("check it again with `csm migration plan`")
 		}
-		r.PlanHash, r.Reason = p.PlanHash, s.Reason
-		answer, err := s.Post(p.Cluster+"/migrations:start", r)
+		m, raw, err := cli.Send(s, op.StartMigration(p.Cluster, api.MigrationStart{PlanHash: p.PlanHash, Reason: s.Reason,
+			Goal: r.Goal, Quiet: r.Quiet, VerifyEndpoints: r.VerifyEndpoints, ByRack: r.ByRack, Windows: r.Windows}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return show(s, answer.Body, "start")
+		return show(s, m, raw, "start")
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -14,68 +16,41 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type migration struct {
-	Name, Cluster, Goal, State, Note string
-	Back                             bool
-	Passes                           []struct {
-		Number       int
-		Title, State string
-	}
-	Nodes                          []struct{ Node, Datacenter, Rack, Phase, Detail string }
-	Awaits                         []reason
-	CreateTime, StateTime, EndTime time.Time
-	Revision                       uint64
-}
-
-type reason struct {
-	Code, Message, Remedy string
-	Since, Until          time.Time
-}
-
 // show prints a migration, or follows it with --wait. verb is the command that led here.
-func show(s *cli.Session, raw json.RawMessage, verb string) error {
-	var m migration
-	if err := cli.Decode(raw, &m); err != nil {
-		return err
-	}
+func show(s *cli.Session, m api.Migration, raw json.RawMessage, verb string) error {
 	name := m.Name
 	if !s.Wait || verb == "pause" || verb == "abort" {
-		return s.Print(ui.View{Object: raw, Text: rolloutcli.PictureText(m.picture(), s.Now()), Name: func(any) string { return name }})
+		return s.Print(ui.View{Object: raw, Text: rolloutcli.PictureText(picture(m), s.Now()), Name: func(any) string { return name }})
 	}
-	again := m.command("status") + " --wait"
+	again := commandFor(m, "status") + " --wait"
 	err := s.Show(cli.Followed{Collection: rolloutcli.CollectionOf(name), Again: again,
-		Read: func(ctx context.Context) error {
-			x, body, err := cli.ReadIn[migration](ctx, s, name, nil)
-			if err == nil {
-				m, raw = x, body
-			}
-			return err
-		},
+		Read: func(ctx context.Context) error { return cli.Refresh(ctx, s, op.GetMigration(name), &m, &raw) },
 		Raw:  func() json.RawMessage { return raw },
-		View: func(time.Time) ringview.View { return m.picture() },
+		View: func(time.Time) ringview.View { return picture(m) },
 		Over: func() bool { return m.State != "running" },
 		Running: func() error {
 			return fault.New(fault.Running, "still-running", "%s is still running", resource.Last(name)).Do("see `%s`", again)
 		}})
 	if err == nil {
-		err = s.Ended(raw, name, rolloutcli.PictureText(m.picture(), s.Now()))
+		err = s.Ended(raw, name, rolloutcli.PictureText(picture(m), s.Now()))
 	}
 	switch {
 	case err != nil || m.State == "done" || m.State == "rolled-back":
 		return err
 	case m.State == "paused":
-		return fault.New(fault.Running, "paused", "%s is paused: %s", resource.Last(name), m.Note).Do("`%s`", m.command("resume"))
+		return fault.New(fault.Running, "paused", "%s is paused: %s", resource.Last(name), m.Note).Do("`%s`", commandFor(m, "resume"))
 	}
-	return fault.New(fault.Internal, "migration-stopped", "%s is %s: %s", resource.Last(name), m.State, m.Note).Do("see `%s`", m.command("status"))
+	return fault.New(fault.Internal, "migration-stopped", "%s is %s: %s", resource.Last(name), m.State, m.Note).
+		Do("see `%s`", commandFor(m, "status"))
 }
 
-func (m migration) command(verb string) string {
+func commandFor(m api.Migration, verb string) string {
 	return "csm migration " + verb + " -c " + resource.Last(m.Cluster)
 }
 
-func (m migration) picture() ringview.View {
+func picture(m api.Migration) ringview.View {
 	v := ringview.View{Title: resource.Last(m.Name) + " on " + resource.Last(m.Cluster), State: m.State, Since: m.StateTime, Note: m.Note,
-		More: m.command("status")}
+		More: commandFor(m, "status")}
 	if m.Back {
 		v.About = "the way back"
 	}
@@ -93,7 +68,7 @@ func (m migration) picture() ringview.View {
 		v.Waits = append(v.Waits, ringview.Wait{Code: w.Code, Text: w.Message, Remedy: w.Remedy, Since: w.Since, Until: w.Until})
 	}
 	hand := func(does, verb string) {
-		v.Hands = append(v.Hands, ringview.Hand{Does: does, Command: m.command(verb) + " --reason '…'"})
+		v.Hands = append(v.Hands, ringview.Hand{Does: does, Command: commandFor(m, verb) + " --reason '…'"})
 	}
 	switch m.State {
 	case "running":

@@ -2,54 +2,40 @@
 package podscli
 
 import (
-	"net/http"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type rule struct {
-	Name, Issuer, Namespace, ServiceAccount, Domain string
-	Networks                                        []string
-	UpdateTime                                      time.Time
-}
 
 // Command returns the `csm pod-rule` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("pod-rule", "Rules by which Kubernetes pods join a cluster", list(a), set(a), remove(a))
 }
 
-func table(s *cli.Session, rules ...rule) *ui.Table {
+func rulesView(s *cli.Session, rules []api.PodRule) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "RULE"}, {Name: "NAMESPACE"}, {Name: "SERVICE ACCOUNT"}, {Name: "NETWORKS"},
 		{Name: "DOMAIN", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "UPDATED"}}}
 	for _, r := range rules {
 		t.Add(resource.Last(r.Name), r.Namespace, r.ServiceAccount, strings.Join(r.Networks, ","), r.Domain, r.Issuer, s.Ago(r.UpdateTime))
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the pod rules of a cluster", Args: cobra.NoArgs, Example: "  csm pod-rule list -c prod-eu -o wide"}
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		cluster, err := s.ClusterName("")
-		if err != nil {
-			return err
-		}
-		rules, raws, doc, err := cli.List[rule](s, cluster+"/podRules", nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: table(s, rules...)})
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		return cli.PrintItems(s, op.ListPodRules(cluster), 0, rulesView)
 	})
 }
 
 func set(a *cli.App) *cobra.Command {
-	var r rule
+	var r api.PodRuleBody
 	var keysFile string
 	c := &cobra.Command{Use: "set NAME", Short: "Create or replace a pod rule", Args: cobra.ExactArgs(1),
 		Long: "Every pod of the service account can then join as the node with the pod's name, without approval.\n" +
@@ -75,15 +61,12 @@ func set(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		answer, err := s.Post(cluster+"/podRules", map[string]any{"id": args[0], "issuer": r.Issuer, "keys": string(keys),
-			"namespace": r.Namespace, "serviceAccount": r.ServiceAccount, "domain": r.Domain, "networks": r.Networks})
+		r.ID, r.Keys = args[0], string(keys)
+		rule, raw, err := cli.Send(s, op.SetPodRule(cluster, r))
 		if err != nil {
 			return err
 		}
-		if err := cli.Decode(answer.Body, &r); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: answer.Body, Table: table(s, r)})
+		return s.PrintRaw(raw, rulesView(s, []api.PodRule{rule}))
 	})
 }
 
@@ -98,10 +81,6 @@ func remove(a *cli.App) *cobra.Command {
 		if err := resource.CheckID("rule", args[0]); err != nil {
 			return err
 		}
-		if _, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + cluster + "/podRules/" + args[0]}); err != nil {
-			return err
-		}
-		s.Say("deleted the pod rule %s", args[0])
-		return nil
+		return cli.SayConfirmed(s, op.DeletePodRule(cluster+"/podRules/"+args[0]), "deleted the pod rule %s", args[0])
 	})
 }

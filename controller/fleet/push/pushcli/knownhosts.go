@@ -13,21 +13,15 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 const maxKnownHosts = 16 << 20
 
-// host is an SSH server as REST describes it.
-type host struct {
-	Address string   `json:"address"`
-	User    string   `json:"user,omitempty"`
-	Keys    []string `json:"keys"`
-}
-
 // parseHost reads [USER@]HOST[:PORT].
-func parseHost(text string) (h host) {
+func parseHost(text string) (h api.SSHHost) {
 	if at := strings.LastIndexByte(text, '@'); at >= 0 {
 		h.User, text = text[:at], text[at+1:]
 	}
@@ -38,7 +32,7 @@ func parseHost(text string) (h host) {
 	return h
 }
 
-func (h host) String() string { return strings.TrimPrefix(h.User+"@"+h.Address, "@") }
+func hostText(h api.SSHHost) string { return strings.TrimPrefix(h.User+"@"+h.Address, "@") }
 
 // knownHosts is the value of --known-hosts.
 type knownHosts struct{ path string }
@@ -50,8 +44,8 @@ func knownHostsFlag(c *cobra.Command) *knownHosts {
 }
 
 // hosts parses hosts and finds their keys.
-func (k *knownHosts) hosts(s *cli.Session, texts []string) ([]host, error) {
-	out := []host{}
+func (k *knownHosts) hosts(s *cli.Session, texts []string) ([]api.SSHHost, error) {
+	out := []api.SSHHost{}
 	for _, text := range texts {
 		h := parseHost(text)
 		var err error

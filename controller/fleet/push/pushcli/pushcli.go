@@ -2,13 +2,13 @@
 package pushcli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -37,77 +37,61 @@ func setup(a *cli.App) *cobra.Command {
 			"Later, setup changes only what its flags name.",
 		Example: "  csm push setup -c prod --user deploy\n  csm push setup -c prod --jump ops@bastion.example.net --upload-dir /var/tmp"}
 	f := c.Flags()
-	texts := map[string]*string{
-		"user":      f.String("user", "", "user that logs in"),
-		"runAs":     f.String("run-as", "", "user that runs Cassandra, and the agent through sudo (default cassandra)"),
-		"uploadDir": f.String("upload-dir", "", "folder on the hosts that holds the agent while it runs (default /tmp)"),
-		"mode":      f.String("mode", "", "what the agents may do: observe, stage or manage (default manage)"),
-		"vaultKey":  f.String("vault-key", "", "use the key in this secret of Vault, below push.vault"),
-	}
-	files := map[string]string{"identity": "privateKey", "certificate": "certificate"}
+	var body api.PushSettingsChange
+	f.StringVar(&body.User, "user", "", "user that logs in")
+	f.StringVar(&body.RunAs, "run-as", "", "user that runs Cassandra, and the agent through sudo (default cassandra)")
+	f.StringVar(&body.UploadDir, "upload-dir", "", "folder on the hosts that holds the agent while it runs (default /tmp)")
+	f.StringVar(&body.Mode, "mode", "", "what the agents may do: observe, stage or manage (default manage)")
+	f.StringVar(&body.VaultKey, "vault-key", "", "use the key in this secret of Vault, below push.vault")
 	f.String("identity", "", "use the private key in this file; - reads standard input")
 	f.String("certificate", "", "file with an SSH CA's certificate for the key; '' removes it")
-	newKey := f.Bool("new-key", false, "replace the key with a new one")
+	f.BoolVar(&body.NewKey, "new-key", false, "replace the key with a new one")
 	jumps := f.StringSlice("jump", nil, "jump hosts in order, [USER@]HOST[:PORT]; '' removes them")
 	known := knownHostsFlag(c)
-	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		body := map[string]any{"newKey": *newKey}
-		for field, text := range texts {
-			if *text != "" {
-				body[field] = *text
-			}
+	return a.OnCluster(c, func(s *cli.Session, cluster string) (err error) {
+		if body.PrivateKey, err = readFlagFile(s, "identity"); err != nil {
+			return err
 		}
-		for flag, field := range files {
-			if path := f.Lookup(flag).Value.String(); path != "" {
-				text, err := s.ReadInput(path)
-				if err != nil {
-					return err
-				}
-				if len(text) == 0 {
-					return fault.New(fault.Invalid, "empty-file", "--%s: %s is empty", flag, path).Do("check the path")
-				}
-				body[field] = string(text)
-			} else if f.Changed(flag) {
-				body[field] = ""
-			}
+		certificate, err := readFlagFile(s, "certificate")
+		if err != nil {
+			return err
+		}
+		if f.Changed("certificate") {
+			body.Certificate = &certificate
 		}
 		if f.Changed("jump") {
 			hosts, err := known.hosts(s, *jumps)
 			if err != nil {
 				return err
 			}
-			body["jumpHosts"] = hosts
+			body.JumpHosts = &hosts
 		}
-		answer, err := s.Post(cluster+"/pushSettings:update", body)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return showSettings(s, answer.Body)
+		return cli.PrintSend(s, op.UpdatePushSettings(cluster, body), settingsView)
 	})
+}
+
+// readFlagFile returns the content of the file that a flag names, or "" if it names none.
+func readFlagFile(s *cli.Session, flag string) (string, error) {
+	path := s.Cmd.Flag(flag).Value.String()
+	if path == "" {
+		return "", nil
+	}
+	text, err := s.ReadInput(path)
+	if err == nil && len(text) == 0 {
+		err = fault.New(fault.Invalid, "empty-file", "--%s: %s is empty", flag, path).Do("check the path")
+	}
+	return string(text), err
 }
 
 func settings(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "settings", Short: "Show a cluster's SSH user, public key and sudo rules", Args: cobra.NoArgs,
 		Long: "The private key is never shown.", Example: "  csm push settings -c prod"}
-	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		answer, err := s.Get(cluster+"/pushSettings", nil)
-		if err != nil {
-			return err
-		}
-		return showSettings(s, answer.Body)
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		return cli.PrintGet(s, op.GetPushSettings(cluster), settingsView)
 	})
 }
 
-func showSettings(s *cli.Session, raw json.RawMessage) error {
-	var v struct {
-		User, RunAs, UploadDir, Mode     string
-		VaultKey, PublicKey, Certificate string
-		SudoRule, InstallSudoRule        string
-		JumpHosts                        []host
-	}
-	if err := cli.Decode(raw, &v); err != nil {
-		return err
-	}
+func settingsView(_ *cli.Session, v api.PushSettings) ui.View {
 	var b strings.Builder
 	section := func(title, line string) {
 		if line != "" {
@@ -117,7 +101,7 @@ func showSettings(s *cli.Session, raw json.RawMessage) error {
 	fmt.Fprintf(&b, "The controllers log in as %s and run the agent as %s, from %s, in mode %s.\n", v.User, v.RunAs, v.UploadDir, v.Mode)
 	var jumps []string
 	for _, h := range v.JumpHosts {
-		jumps = append(jumps, h.String())
+		jumps = append(jumps, hostText(h))
 	}
 	section("Jump hosts", strings.Join(jumps, ", "))
 	section("Key in Vault", v.VaultKey)
@@ -125,17 +109,14 @@ func showSettings(s *cli.Session, raw json.RawMessage) error {
 	section("Certificate", v.Certificate)
 	section("Line for sudoers", v.SudoRule)
 	section("Line for sudoers, only while `csm push install-agent` runs", v.InstallSudoRule)
-	return s.Print(ui.View{Object: raw, Text: b.String()})
+	return ui.View{Text: b.String()}
 }
 
 func teardown(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "teardown", Short: "Delete a cluster's push settings with their SSH key", Args: cobra.NoArgs,
 		Long: "The cluster must have no push targets.", Example: "  csm push teardown -c prod"}
-	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + cluster + "/pushSettings"})
-		if err == nil && !s.DryRun {
-			s.Say("deleted the push settings; remove the public key and the sudo rules from the hosts")
-		}
-		return err
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		return cli.SayConfirmed(s, op.DeletePushSettings(cluster),
+			"deleted the push settings; remove the public key and the sudo rules from the hosts")
 	})
 }

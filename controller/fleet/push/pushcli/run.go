@@ -1,13 +1,13 @@
 package pushcli
 
 import (
-	"context"
-	"net/url"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -23,11 +23,11 @@ func run(a *cli.App) *cobra.Command {
 	var stay cli.Span
 	c.Flags().Var(&stay, "stay", "keep the agents running for this long; --wait then waits only until they are connected")
 	return inCluster(a, c, func(s *cli.Session, cluster string, nodes []string) error {
-		_, err := s.Post(cluster+"/pushTargets:run", map[string]any{"nodes": append([]string{}, nodes...), "stay": stay.String()})
+		_, _, err := cli.Send(s, op.RunPush(cluster, api.PushRequest{Nodes: nodes, Stay: stay.String()}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return follow(s, cluster, nodes, func(t target) bool { return !t.Pending || stay > 0 && t.State == "connected" })
+		return follow(s, cluster, nodes, func(t api.PushTarget) bool { return !t.Pending || stay > 0 && t.State == "connected" })
 	})
 }
 
@@ -37,11 +37,11 @@ func installAgent(a *cli.App) *cobra.Command {
 			"A target is deleted when its agent has connected. A node that has joined waits until its cluster has no work.",
 		Example: "  csm push install-agent -c prod --wait"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, nodes []string) error {
-		_, err := s.PostConfirmed(cluster+"/pushTargets:installAgent", map[string]any{"nodes": append([]string{}, nodes...)})
+		_, _, err := cli.SendConfirmed(s, op.InstallPushedAgents(cluster, api.PushSelection{Nodes: nodes}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		if err = follow(s, cluster, nodes, func(t target) bool { return !t.Pending }); err == nil && s.Wait {
+		if err = follow(s, cluster, nodes, func(t api.PushTarget) bool { return !t.Pending }); err == nil && s.Wait {
 			s.Say("the agents are installed and connected; remove the sudo rules from their hosts")
 		}
 		return err
@@ -49,16 +49,12 @@ func installAgent(a *cli.App) *cobra.Command {
 }
 
 // follow shows the targets. With --wait it first waits until the named ones, or all, are done.
-func follow(s *cli.Session, cluster string, nodes []string, done func(target) bool) error {
-	ctx := s.Cmd.Context()
-	if s.Cmd.Flags().Changed("timeout") {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, s.Timeout)
-		defer cancel()
-	}
+func follow(s *cli.Session, cluster string, nodes []string, done func(api.PushTarget) bool) error {
+	ctx, cancel := s.WaitContext()
+	defer cancel()
 	for {
 		// A controller that has not applied the request yet would show the targets as done.
-		all, raws, doc, err := cli.List[target](s, cluster+"/pushTargets", url.Values{"consistency": {"linearizable"}}, 0)
+		all, raws, doc, err := cli.ListAll(s, op.ListPushTargets(cluster).Linearizable(), 0)
 		if s.Wait && fault.Is(err, fault.Unavailable) && cli.Pause(ctx, pollEvery) == nil {
 			continue // the next leader continues the push
 		}

@@ -1,24 +1,17 @@
 package pushcli
 
 import (
+	"cmp"
 	"encoding/json"
-	"net/http"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type target struct {
-	Name, State     string
-	Host            host
-	Pending         bool
-	LastSuccessTime time.Time
-	Error           struct{ Reason, Message, Remedy string }
-}
 
 func add(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "add NODE [USER@]HOST[:PORT]", Short: "Add a node that is reached over SSH, or replace its entry",
@@ -44,24 +37,19 @@ func add(a *cli.App) *cobra.Command {
 			}
 			h = found[0]
 		}
-		answer, err := s.Post(cluster+"/pushTargets", map[string]any{"node": args[0], "host": h, "ips": *ips, "dns": *dns,
-			"cassandraYaml": *cassandra, "agentYaml": *agentYAML, "rejoin": *rejoin})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var t target
-		if err := cli.Decode(answer.Body, &t); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: answer.Body, Table: table(s, []target{t}), Note: "next: csm push run -c " + resource.Last(cluster)})
+		body := api.NewPushTarget{Node: args[0], Host: h, IPs: *ips, DNS: *dns, CassandraYaml: *cassandra,
+			AgentYaml: *agentYAML, Rejoin: *rejoin}
+		return cli.PrintSend(s, op.SetPushTarget(cluster, body), func(s *cli.Session, t api.PushTarget) ui.View {
+			return ui.View{Table: table(s, []api.PushTarget{t}), Note: "next: csm push run -c " + resource.Last(cluster)}
+		})
 	})
 }
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the nodes that are reached over SSH, with their last result", Args: cobra.NoArgs,
 		Long: "Between two pushes a target is idle, and nothing of CSM runs on it.", Example: "  csm push list -c prod"}
-	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		all, raws, doc, err := cli.List[target](s, cluster+"/pushTargets", nil, 0)
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		all, raws, doc, err := cli.ListAll(s, op.ListPushTargets(cluster), 0)
 		if err != nil {
 			return err
 		}
@@ -69,23 +57,23 @@ func list(a *cli.App) *cobra.Command {
 	})
 }
 
-func showTargets(s *cli.Session, all []target, raws []any, doc json.RawMessage) error {
+func showTargets(s *cli.Session, all []api.PushTarget, raws []any, doc json.RawMessage) error {
 	if err := s.Print(ui.View{Object: doc, Items: raws, Table: table(s, all)}); err != nil {
 		return err
 	}
 	for _, t := range all {
-		if t.State == "failed" {
+		if t.State == "failed" && t.Error != nil {
 			s.Say("%s: %s\n  next: %s", resource.Last(t.Name), t.Error.Message, t.Error.Remedy)
 		}
 	}
 	return nil
 }
 
-func table(s *cli.Session, all []target) *ui.Table {
+func table(s *cli.Session, all []api.PushTarget) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "HOST"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "LAST SUCCESS"},
 		{Name: "LAST ERROR"}}}
 	for _, x := range all {
-		t.Add(resource.Last(x.Name), x.Host.String(), x.State, s.Ago(x.LastSuccessTime), x.Error.Reason)
+		t.Add(resource.Last(x.Name), hostText(x.Host), x.State, s.Ago(x.LastSuccessTime), cmp.Or(x.Error, &api.PushError{}).Reason)
 	}
 	return t
 }
@@ -97,10 +85,6 @@ func remove(a *cli.App) *cobra.Command {
 		if err := resource.CheckID("node", args[0]); err != nil {
 			return err
 		}
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + cluster + "/pushTargets/" + args[0]})
-		if err == nil && !s.DryRun {
-			s.Say("%s is no longer a push target", args[0])
-		}
-		return err
+		return cli.SayConfirmed(s, op.DeletePushTarget(cluster+"/pushTargets/"+args[0]), "%s is no longer a push target", args[0])
 	})
 }

@@ -4,16 +4,16 @@ package rolloutcli
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -36,43 +36,23 @@ func Command(a *cli.App) *cobra.Command {
 
 // rolloutFlags are what a plan is made of.
 type rolloutFlags struct {
-	kind, at, bake                               string
-	nodes, windows, blackouts                    []string
-	width, canary, maxUnavailable, failureBudget int
+	api.RolloutBody
+	at string
 }
 
 func (f *rolloutFlags) add(c *cobra.Command) {
 	fs := c.Flags()
-	fs.StringVar(&f.kind, "kind", "renew", "renew (trust, leaf and shrink are used by rotations)")
-	fs.StringSliceVar(&f.nodes, "node", nil, "only these nodes, by short name (default all)")
-	fs.IntVar(&f.width, "width", 0, "nodes that change at the same time within a wave (default 1)")
-	fs.IntVar(&f.canary, "canary", 1, "number of nodes in the first wave")
-	fs.StringVar(&f.bake, "bake", "1m", "pause between waves")
-	fs.IntVar(&f.maxUnavailable, "max-unavailable", 0, "how many nodes may be down or not yet verified while others start")
-	fs.IntVar(&f.failureBudget, "failure-budget", 0, "how many nodes may fail before the rollout stops")
-	fs.StringArrayVar(&f.windows, "window", nil, "maintenance window in which nodes start, UTC: 'Mon-Fri 01:00-05:00'")
-	fs.StringArrayVar(&f.blackouts, "blackout", nil, "time in which no node starts: '2026-12-24T00:00:00Z/2026-12-27T00:00:00Z'")
+	fs.StringVar(&f.Kind, "kind", "renew", "renew (trust, leaf and shrink are used by rotations)")
+	fs.StringSliceVar(&f.Nodes, "node", nil, "only these nodes, by short name (default all)")
+	fs.IntVar(&f.Width, "width", 0, "nodes that change at the same time within a wave (default 1)")
+	f.Canary = fs.Int("canary", 1, "number of nodes in the first wave")
+	fs.StringVar(&f.Bake, "bake", "1m", "pause between waves")
+	fs.IntVar(&f.MaxUnavailable, "max-unavailable", 0, "how many nodes may be down or not yet verified while others start")
+	fs.IntVar(&f.FailureBudget, "failure-budget", 0, "how many nodes may fail before the rollout stops")
+	fs.StringArrayVar(&f.Windows, "window", nil, "maintenance window in which nodes start, UTC: 'Mon-Fri 01:00-05:00'")
+	fs.StringArrayVar(&f.Blackouts, "blackout", nil, "time in which no node starts: '2026-12-24T00:00:00Z/2026-12-27T00:00:00Z'")
 	fs.StringVar(&f.at, "at", "", "start time, RFC 3339")
 	_ = c.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"renew"}, cobra.ShellCompDirectiveNoFileComp))
-}
-
-func (f *rolloutFlags) body() (map[string]any, error) {
-	b := map[string]any{"kind": f.kind, "nodes": f.nodes, "width": f.width, "canary": f.canary, "bake": f.bake,
-		"maxUnavailable": f.maxUnavailable,
-		"failureBudget":  f.failureBudget, "windows": f.windows, "blackouts": f.blackouts}
-	if f.at != "" {
-		t, err := time.Parse(time.RFC3339, f.at)
-		if err != nil {
-			return nil, fault.New(fault.Invalid, "bad-time", "--at %.40q is no time", f.at).Do("write it like 2026-12-01T02:00:00Z")
-		}
-		b["startTime"] = t.UTC()
-	}
-	for k, v := range b {
-		if s, ok := v.([]string); ok && s == nil {
-			delete(b, k)
-		}
-	}
-	return b, nil
 }
 
 // again is the command line that starts the plan: the flags that were given, and the hash.
@@ -98,61 +78,15 @@ func again(c *cobra.Command, cluster, hash string) string {
 	return out + " --reason '…' --plan " + hash
 }
 
-type planView struct {
-	Cluster, Kind, PlanHash string
-	Seconds                 float64
-	EndTime                 time.Time
-	Width, FailureBudget    int
-	Waves                   []waveView
-	Left                    []struct{ Node, Why, Remedy string }
-	Risks                   []view.Risk
-	Now                     []awaitView
-}
-
-type waveView struct {
-	Title, Why, State string
-	Nodes             []RolloutNodeView
-}
-
-// RolloutNodeView is a node in a rollout.
-type RolloutNodeView struct {
-	Node, Datacenter, Rack, Phase, Detail string
-	Stores                                []string
-	Since                                 time.Time
-}
-
-type awaitView struct {
-	Code, Node, Message, Remedy, Obstacle string
-	Since, Until                          time.Time
-}
-
-// RolloutView is a rollout as REST tells it.
-type RolloutView struct {
-	Name, State, Note, PlanHash, Reason, Creator, Next, ETag string
-	Spec                                                     struct{ Cluster, Kind, Owner string }
-	Back                                                     bool
-	Failures                                                 int
-	Waves                                                    []waveView
-	Awaits                                                   []awaitView
-	AwaitsSince, CreateTime, StateTime, EndTime              time.Time
-	ExpectedEnd                                              time.Time `json:"expectedEndTime"`
-	Revision                                                 uint64
-}
-
-func planRollout(s *cli.Session, f *rolloutFlags) (p planView, raw json.RawMessage, cluster string, body map[string]any, err error) {
-	if cluster, err = s.ClusterName(""); err != nil {
-		return
+func planRollout(s *cli.Session, cluster string, f *rolloutFlags) (p api.Plan, raw json.RawMessage, err error) {
+	if f.at != "" {
+		t, err := time.Parse(time.RFC3339, f.at)
+		if err != nil {
+			return p, nil, fault.New(fault.Invalid, "bad-time", "--at %.40q is no time", f.at).Do("write it like 2026-12-01T02:00:00Z")
+		}
+		f.StartTime = t.UTC()
 	}
-	if body, err = f.body(); err != nil {
-		return
-	}
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	ans, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + cluster + "/rollouts:plan", Body: body})
-	if err != nil {
-		return
-	}
-	return p, ans.Body, cluster, body, cli.Decode(ans.Body, &p)
+	return cli.Get(s, op.PlanRollout(cluster, f.RolloutBody))
 }
 
 func rolloutPlan(a *cli.App) *cobra.Command {
@@ -162,8 +96,8 @@ func rolloutPlan(a *cli.App) *cobra.Command {
 			"one of them changes (exit code 6 at start).",
 		Example: "  csm rollout plan -c prod-eu\n  csm rollout plan -c prod-eu --window 'Mon-Fri 01:00-05:00' --bake 10m --failure-budget 2"}
 	f.add(c)
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, cluster, _, err := planRollout(s, f)
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		p, raw, err := planRollout(s, cluster, f)
 		if err != nil {
 			return err
 		}
@@ -174,7 +108,7 @@ func rolloutPlan(a *cli.App) *cobra.Command {
 // shownReasons is how many things that would hold a plan are told line by line: a large ring that starts has hundreds.
 const shownReasons = 12
 
-func planText(p planView, now time.Time, start string) string {
+func planText(p api.Plan, now time.Time, start string) string {
 	var b strings.Builder
 	nodes := 0
 	for _, w := range p.Waves {
@@ -223,7 +157,11 @@ func rolloutStart(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		p, _, cluster, body, err := planRollout(s, f)
+		cluster, err := s.ClusterName("")
+		if err != nil {
+			return err
+		}
+		p, _, err := planRollout(s, cluster, f)
 		if err != nil {
 			return err
 		}
@@ -235,66 +173,63 @@ func rolloutStart(a *cli.App) *cobra.Command {
 			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).
 				Do("check it again with `csm rollout plan`")
 		}
-		body["planHash"], body["reason"] = p.PlanHash, s.Reason
-		ans, err := s.Post(cluster+"/rollouts:start", body)
+		r, raw, err := cli.Send(s, op.StartRollout(cluster, api.RolloutStart{PlanHash: p.PlanHash, Reason: s.Reason, Kind: f.Kind,
+			Nodes: f.Nodes, Width: f.Width, Canary: f.Canary, Bake: f.Bake, MaxUnavailable: f.MaxUnavailable,
+			FailureBudget: f.FailureBudget, Windows: f.Windows, Blackouts: f.Blackouts, StartTime: f.StartTime}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return afterRollout(s, ans.Body, "done")
+		return afterRollout(s, r, raw, "done")
 	})
 }
 
 // afterRollout prints a rollout, or follows it with --wait; want is the state that it is to come to.
-func afterRollout(s *cli.Session, raw json.RawMessage, want string) error {
-	var r RolloutView
-	if err := cli.Decode(raw, &r); err != nil {
-		return err
-	}
+func afterRollout(s *cli.Session, r api.Rollout, raw json.RawMessage, want string) error {
 	if s.Wait {
 		return followRollout(s, r, raw, want)
 	}
-	return s.Print(ui.View{Object: raw, Text: PictureText(r.picture(), s.Now()), Name: func(any) string { return r.Name }})
+	return s.Print(ui.View{Object: raw, Text: PictureText(picture(r), s.Now()), Name: func(any) string { return r.Name }})
 }
 
 func rolloutStatus(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status [ROLLOUT]", Short: "Show a rollout: racks, the phase of each node, and what it waits for",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRollouts),
 		Long:    "Without a name the command shows the newest rollout of the cluster. With --wait it shows progress until the rollout ends (exit codes: csm rollout start).",
 		Example: "  csm rollout status\n  csm rollout status renew-1841 --wait --timeout 2h\n  csm rollout status -o json | jq '.awaits'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		_, raw, err := rollout(s, args)
+		r, raw, err := rollout(s, args)
 		if err != nil {
 			return err
 		}
-		return afterRollout(s, raw, "done")
+		return afterRollout(s, r, raw, "done")
 	})
 }
 
 func rolloutExplain(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "explain [ROLLOUT]", Short: "Explain what a rollout waits for, since when, and what to do",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRollouts),
 		Example: "  csm rollout explain\n  csm rollout explain renew-1841 -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, _, err := rollout(s, args)
 		if err != nil {
 			return err
 		}
-		ans, err := s.Get(r.Name+":explain", nil)
+		_, raw, err := cli.Get(s, op.ExplainRollout(r.Name))
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: ans.Body, Text: explainText(r, s.Now())})
+		return s.Print(ui.View{Object: raw, Text: explainText(r, s.Now())})
 	})
 }
 
-func explainText(r RolloutView, now time.Time) string {
+func explainText(r api.Rollout, now time.Time) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s is %s since %s", cli.Short(r.Name), r.State, ui.Ago(now, r.StateTime))
 	if r.Note != "" {
 		b.WriteString(": " + r.Note)
 	}
 	b.WriteString("\n")
-	b.WriteString(linesText(ringview.WaitLines(r.Waits(), now, 0)))
+	b.WriteString(linesText(ringview.WaitLines(Waits(r), now, 0)))
 	if r.Next != "" {
 		fmt.Fprintf(&b, "next:  %s\n", r.Next)
 	}
@@ -305,29 +240,17 @@ func rolloutList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the rollouts of a cluster, or of all", Args: cobra.NoArgs,
 		Example: "  csm rollout list\n  csm rollout list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		cluster := s.TenantName() + "/clusters/-"
-		if s.Target.Cluster != "" {
-			var err error
-			if cluster, err = s.ClusterName(""); err != nil {
-				return err
-			}
-		}
-		items, raws, doc, err := cli.List[RolloutView](s, cluster+"/rollouts", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
-			{Name: "PROVED"}, {Name: "FAILED"}, {Name: "BEGAN"}, {Name: "NOTE"}}}
-		for _, r := range items {
-			n := r.phases()
-			t.Add(cli.Short(r.Name), resource.Last(r.Spec.Cluster), r.State, fmt.Sprintf("%d/%d", n["proved"], n["all"]),
-				fmt.Sprint(n["failed"]), s.Ago(r.CreateTime), r.Note)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		columns := []ui.Column{{Name: "ROLLOUT"}, {Name: "CLUSTER"}, {Name: "STATE", Style: cli.StateStyle},
+			{Name: "PROVED"}, {Name: "FAILED"}, {Name: "BEGAN"}, {Name: "NOTE"}}
+		return cli.PrintList(s, listRollouts(s), columns, func(r api.Rollout) []string {
+			n := countPhases(r)
+			return []string{cli.Short(r.Name), resource.Last(r.Spec.Cluster), r.State, fmt.Sprintf("%d/%d", n["proved"], n["all"]),
+				fmt.Sprint(n["failed"]), s.Ago(r.CreateTime), r.Note}
+		})
 	})
 }
 
-func (r RolloutView) phases() map[string]int {
+func countPhases(r api.Rollout) map[string]int {
 	n := map[string]int{}
 	for _, w := range r.Waves {
 		for _, x := range w.Nodes {
@@ -340,7 +263,7 @@ func (r RolloutView) phases() map[string]int {
 
 func rolloutVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " [ROLLOUT]", Short: summary, Args: cobra.MaximumNArgs(1),
-		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rolloutNames(a, cmd) }), Example: example,
+		ValidArgsFunction: cli.Complete(a, listRollouts), Example: example,
 		Long: "Without a name the command uses the newest one of the cluster."}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
@@ -350,31 +273,41 @@ func rolloutVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		post := s.PostConfirmed
-		if verb == "pause" { // stopping needs no confirmation
-			post = s.Post
-		}
-		ans, err := post(r.Name+":"+verb, map[string]any{"reason": s.Reason})
+		request := map[string]op.Request[api.Rollout]{
+			"pause":    op.PauseRollout(r.Name, api.PauseRolloutRequest{Reason: s.Reason}),
+			"resume":   op.ResumeRollout(r.Name, api.ResumeRolloutRequest{Reason: s.Reason}),
+			"abort":    op.AbortRollout(r.Name, api.AbortRolloutRequest{Reason: s.Reason}),
+			"rollback": op.RollbackRollout(r.Name, api.RollbackRolloutRequest{Reason: s.Reason}),
+		}[verb]
+		r, raw, err := SendVerb(s, verb, request)
 		if err != nil || s.DryRun {
 			return err
 		}
-		return afterRollout(s, ans.Body, map[string]string{"abort": "aborted", "rollback": "rolled-back"}[verb])
+		return afterRollout(s, r, raw, map[string]string{"abort": "aborted", "rollback": "rolled-back"}[verb])
 	})
 }
 
+// SendVerb sends the request of a command that controls a running change. Only a pause needs no confirmation.
+func SendVerb[R any](s *cli.Session, verb string, r op.Request[R]) (R, json.RawMessage, error) {
+	if verb == "pause" {
+		return cli.Send(s, r)
+	}
+	return cli.SendConfirmed(s, r)
+}
+
 // rollout reads the one that is named, or the newest of the cluster.
-func rollout(s *cli.Session, args []string) (r RolloutView, raw json.RawMessage, err error) {
+func rollout(s *cli.Session, args []string) (r api.Rollout, raw json.RawMessage, err error) {
 	if len(args) > 0 && strings.HasPrefix(args[0], "tenants/") {
-		return cli.Read[RolloutView](s, args[0], nil)
+		return cli.Get(s, op.GetRollout(args[0]))
 	}
 	cluster, err := s.ClusterName("")
 	if err != nil {
 		return r, nil, err
 	}
 	if len(args) > 0 {
-		return cli.Read[RolloutView](s, cluster+"/rollouts/"+args[0], nil)
+		return cli.Get(s, op.GetRollout(cluster+"/rollouts/"+args[0]))
 	}
-	items, _, _, err := cli.List[RolloutView](s, cluster+"/rollouts", nil, 0)
+	items, _, _, err := cli.ListAll(s, op.ListRollouts(cluster), 0)
 	if err != nil {
 		return r, nil, err
 	}
@@ -387,15 +320,9 @@ func rollout(s *cli.Session, args []string) (r RolloutView, raw json.RawMessage,
 		return r, nil, fault.New(fault.NotFound, "no-rollout", "%s has had no rollout", resource.Last(cluster)).
 			Do("plan one with `csm rollout plan -c %s`", resource.Last(cluster))
 	}
-	return cli.Read[RolloutView](s, r.Name, nil)
+	return cli.Get(s, op.GetRollout(r.Name))
 }
 
-func rolloutNames(a *cli.App, cmd *cobra.Command) []string {
-	return a.Offered(cmd, func(s *cli.Session) string {
-		cluster, err := s.ClusterName("")
-		if err != nil {
-			cluster = s.TenantName() + "/clusters/-"
-		}
-		return cluster + "/rollouts"
-	}, resource.Last)
+func listRollouts(s *cli.Session) op.Request[op.Page[api.Rollout]] {
+	return op.ListRollouts(s.ClusterOrAll())
 }

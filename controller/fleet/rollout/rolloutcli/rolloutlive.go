@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -15,53 +17,47 @@ import (
 )
 
 // followRollout shows a rollout until it is at its end, halted or paused. want is the state that it is to come to.
-func followRollout(s *cli.Session, r RolloutView, raw json.RawMessage, want string) error {
+func followRollout(s *cli.Session, r api.Rollout, raw json.RawMessage, want string) error {
 	name := r.Name
 	again := cli.Hand("", "rollout", "status", name, "--wait").Command
 	err := s.Show(cli.Followed{Collection: CollectionOf(name), Again: again,
-		Read: func(ctx context.Context) error {
-			x, b, err := cli.ReadIn[RolloutView](ctx, s, name, nil)
-			if err == nil {
-				r, raw = x, b
-			}
-			return err
-		},
+		Read: func(ctx context.Context) error { return cli.Refresh(ctx, s, op.GetRollout(name), &r, &raw) },
 		Raw:  func() json.RawMessage { return raw },
-		View: func(time.Time) ringview.View { return r.picture() },
-		Over: func() bool { return r.over() },
+		View: func(time.Time) ringview.View { return picture(r) },
+		Over: func() bool { return isOver(r) },
 		Running: func() error {
 			return fault.New(fault.Running, "still-running", "%s is %s%s", cli.Short(name), r.State, firstAwait(r)).
-				Do("%s; see `%s`", r.Outlook(), again)
+				Do("%s; see `%s`", Outlook(r), again)
 		}})
 	if err != nil {
 		return err
 	}
-	if err := s.Ended(raw, name, PictureText(r.picture(), s.Now())); err != nil {
+	if err := s.Ended(raw, name, PictureText(picture(r), s.Now())); err != nil {
 		return err
 	}
-	return r.ended(want)
+	return endError(r, want)
 }
 
 // CollectionOf is the collection of a resource.
 func CollectionOf(name string) string { return name[:strings.LastIndexByte(name, '/')] }
 
-func firstAwait(r RolloutView) string {
+func firstAwait(r api.Rollout) string {
 	if len(r.Awaits) == 0 {
 		return ""
 	}
 	return ": " + r.Awaits[0].Message
 }
 
-// over: nothing more happens without a person.
-func (r RolloutView) over() bool {
-	return r.Name != "" && (!r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || r.stuck())
+// isOver: nothing more happens without a person.
+func isOver(r api.Rollout) bool {
+	return r.Name != "" && (!r.EndTime.IsZero() || r.State == "halted" || r.State == "paused" || isStuck(r))
 }
 
-// stuck reports whether it waits for an obstacle that ends --wait. The controller lists obstacles first.
-func (r RolloutView) stuck() bool { return len(r.Awaits) > 0 && cli.EndsWait(r.Awaits[0].Obstacle) }
+// isStuck reports whether it waits for an obstacle that ends --wait. The controller lists obstacles first.
+func isStuck(r api.Rollout) bool { return len(r.Awaits) > 0 && cli.EndsWait(r.Awaits[0].Obstacle) }
 
 // Outlook reports whether the rollout continues by itself, or else what it needs.
-func (r RolloutView) Outlook() string {
+func Outlook(r api.Rollout) string {
 	for _, w := range r.Awaits {
 		passes := !w.Until.IsZero() || slices.Contains([]string{"told", "moving", "other-moves", "aborting"}, w.Code)
 		switch {
@@ -74,16 +70,16 @@ func (r RolloutView) Outlook() string {
 	return "it continues by itself"
 }
 
-// ended is how a command ends that waited for it to come to a state.
-func (r RolloutView) ended(want string) error {
+// endError is how a command ends that waited for it to come to a state.
+func endError(r api.Rollout, want string) error {
 	switch {
 	case r.State == "done" || r.State == want:
-		if n := r.phases()["failed"]; n > 0 && r.State != "aborted" {
+		if n := countPhases(r)["failed"]; n > 0 && r.State != "aborted" {
 			return fault.New(fault.Partial, "partly-done", "%s is %s: %s", cli.Short(r.Name), r.State, r.Note).
 				Do("see which with `csm rollout status %s`", cli.Short(r.Name))
 		}
 		return nil
-	case r.State != "paused" && r.State != "halted" && r.stuck():
+	case r.State != "paused" && r.State != "halted" && isStuck(r):
 		return cli.NeedsOperator(r.Name, r.Awaits[0].Message, r.Awaits[0].Remedy)
 	case r.State == "paused":
 		return fault.New(fault.Running, "paused", "%s is paused: %s", cli.Short(r.Name), r.Note).
@@ -94,13 +90,13 @@ func (r RolloutView) ended(want string) error {
 }
 
 // picture of a rollout.
-func (r RolloutView) picture() ringview.View {
+func picture(r api.Rollout) ringview.View {
 	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Spec.Cluster), State: r.State, Since: r.StateTime,
-		Note: r.Note, Waits: r.Waits(), Next: r.Next,
-		Until: r.ExpectedEnd, What: "the end", More: cli.Hand("", "rollout", "explain", r.Name, "").Command}
+		Note: r.Note, Waits: Waits(r), Next: r.Next,
+		Until: r.ExpectedEndTime, What: "the end", More: cli.Hand("", "rollout", "explain", r.Name, "").Command}
 	for _, w := range r.Waves {
 		for _, x := range w.Nodes {
-			v.Nodes = append(v.Nodes, x.drawn())
+			v.Nodes = append(v.Nodes, drawNode(x))
 		}
 	}
 	if !r.EndTime.IsZero() {
@@ -126,13 +122,13 @@ func (r RolloutView) picture() ringview.View {
 	return v
 }
 
-func (n RolloutNodeView) drawn() ringview.Node {
+func drawNode(n api.NodeView) ringview.Node {
 	return ringview.Node{Name: resource.Last(n.Node), Datacenter: n.Datacenter, Rack: n.Rack, Phase: n.Phase, Since: n.Since,
 		Detail: n.Detail}
 }
 
 // Waits are the reasons as the server says them.
-func (r RolloutView) Waits() (out []ringview.Wait) {
+func Waits(r api.Rollout) (out []ringview.Wait) {
 	for _, w := range r.Awaits {
 		since := w.Since
 		if since.IsZero() {

@@ -11,8 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -64,7 +65,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 		if err := q.check(); err != nil {
 			return err
 		}
-		p, _, base, err := planRotation(s, q.rotationAsk)
+		p, _, err := planRotation(s, q.rotationAsk)
 		if err != nil {
 			return err
 		}
@@ -76,7 +77,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 			return err
 		}
 		if s.DryRun {
-			s.Say("%s", strings.TrimRight(p.about(), "\n"))
+			s.Say("%s", strings.TrimRight(describePlan(p), "\n"))
 		}
 		if err := s.Confirm(cli.Change{Verb: "drill a rotation of", Name: p.Cluster, Etag: p.Hash, Grave: true,
 			Effects: q.effects(site, p)}); err != nil || s.DryRun {
@@ -93,7 +94,7 @@ func DrillRotation(a *cli.App) *cobra.Command {
 			}
 			password = strings.TrimRight(string(b), "\r\n")
 		}
-		d := &drill{Session: s, ask: q, site: site, plan: p, base: base, password: password}
+		d := &drill{Session: s, ask: q, site: site, plan: p, password: password}
 		return d.run()
 	})
 }
@@ -119,11 +120,11 @@ func (q drillAsk) check() error {
 
 // known refuses exceptions that the plan does not name, because the retire would refuse them at the end. Clients that
 // were only seen are not checked, because they change often.
-func (q drillAsk) known(p rotationPlanView) error {
+func (q drillAsk) known(p api.RotationPlan) error {
 	for _, x := range q.except {
 		switch {
 		case x == "links", x == "seen", x == "unseen", strings.HasPrefix(x, "seen-"):
-		case slices.ContainsFunc(p.Clients, func(c rotationClient) bool { return c.Name == x }):
+		case slices.ContainsFunc(p.Clients, func(c api.PlanClient) bool { return c.Name == x }):
 		default:
 			return fault.New(fault.NotFound, "no-client", "the plan names no client %.100q", x).Do("name it as the plan does (--dry-run)")
 		}
@@ -132,7 +133,7 @@ func (q drillAsk) known(p rotationPlanView) error {
 }
 
 // drillable checks that a drill is possible, and finds the addresses for its load.
-func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
+func drillable(s *cli.Session, p api.RotationPlan) (drillSite, error) {
 	none := drillSite{}
 	switch {
 	case len(p.Blockers) > 0:
@@ -143,7 +144,7 @@ func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
 			"the leaves of %s are of another CA, so its nodes take no client certificate of ours yet", resource.Last(p.Cluster)).
 			Do("take it over by `csm rotation`, and drill the next change")
 	}
-	nodes, _, _, err := cli.List[view.Node](s, p.Cluster+"/nodes", nil, 0)
+	nodes, _, _, err := cli.ListAll(s, op.ListNodes(p.Cluster), 0)
 	if err != nil {
 		return none, err
 	}
@@ -171,7 +172,7 @@ func drillable(s *cli.Session, p rotationPlanView) (drillSite, error) {
 }
 
 // effects are what a person agrees to.
-func (q drillAsk) effects(site drillSite, p rotationPlanView) []string {
+func (q drillAsk) effects(site drillSite, p api.RotationPlan) []string {
 	out := []string{fmt.Sprintf("the ring changes from %s to %s, for real: %d members", resource.Last(p.AuthorityBefore),
 		resource.Last(p.AuthorityAfter), len(p.Members))}
 	for i, dc := range site.datacenters() {

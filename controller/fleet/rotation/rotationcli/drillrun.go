@@ -7,18 +7,17 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -41,8 +40,7 @@ type drill struct {
 	*cli.Session
 	ask      drillAsk
 	site     drillSite
-	plan     rotationPlanView
-	base     string
+	plan     api.RotationPlan
 	password string
 
 	conf        atomic.Pointer[tls.Config]
@@ -106,14 +104,9 @@ func (d *drill) certify(authority string) error {
 	if err != nil {
 		return err
 	}
-	ans, err := d.Post(d.TenantName()+"/certificates:issue",
-		map[string]any{"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})),
-			"authority": authority, "validity": drillCertificate})
+	body := api.IssueBody{CSR: string(certificate.EncodeRequest(csr)), Authority: authority, Validity: drillCertificate}
+	v, _, err := cli.Send(d.Session, op.IssueCertificate(d.TenantName(), body))
 	if err != nil {
-		return err
-	}
-	var v view.Certificate
-	if err := cli.Decode(ans.Body, &v); err != nil {
 		return err
 	}
 	d.own = append(d.own, resource.Last(v.Name))
@@ -133,9 +126,7 @@ func (d *drill) certify(authority string) error {
 func (d *drill) roots() (*x509.CertPool, error) {
 	pool := x509.NewCertPool()
 	for _, name := range []string{d.plan.AuthorityBefore, d.plan.AuthorityAfter} {
-		ca, _, err := cli.Read[struct {
-			Issuers []struct{ Kind, PEM string }
-		}](d.Session, name, nil)
+		ca, _, err := cli.Get(d.Session, op.GetAuthority(name))
 		if err != nil {
 			return nil, err
 		}
@@ -198,18 +189,12 @@ func (d *drill) measure() {
 func (d *drill) rotate(ctx context.Context) error {
 	began := d.Now()
 	defer func() { d.report.Seconds = d.Now().Sub(began).Seconds() }()
-	hash, err := d.agreed()
+	p, err := d.agreed()
 	if err != nil {
 		return err
 	}
-	body := d.ask.body(d.Session)
-	body["planHash"], body["bake"], body["reason"] = hash, d.ask.bake, d.Reason
-	ans, err := d.Post(d.base, body)
+	r, _, err := d.ask.start(d.Session, p, d.ask.bake, nil)
 	if err != nil {
-		return err
-	}
-	var r rotationView
-	if err := cli.Decode(ans.Body, &r); err != nil {
 		return err
 	}
 	d.report.Rotation = r.Name
@@ -234,23 +219,23 @@ func (d *drill) rotate(ctx context.Context) error {
 	return err
 }
 
-// agreed returns the current plan's hash, which includes the load's own certificate. Any other change since the
+// agreed returns the current plan, which includes the load's own certificate. Any other change since the
 // operator's confirmation is an error.
-func (d *drill) agreed() (string, error) {
-	p, _, _, err := planRotation(d.Session, d.ask.rotationAsk)
+func (d *drill) agreed() (api.RotationPlan, error) {
+	p, _, err := planRotation(d.Session, d.ask.rotationAsk)
 	if err != nil {
-		return "", err
+		return p, err
 	}
 	if !slices.Equal(d.gist(p), d.gist(d.plan)) {
-		return "", fault.New(fault.Stale, "plan-hash", "members, anchors or applications are others now than when the drill was agreed to").
+		return p, fault.New(fault.Stale, "plan-hash", "members, anchors or applications are others now than when the drill was agreed to").
 			Do("check the plan again with --dry-run; the ring was not changed")
 	}
-	return p.Hash, nil
+	return p, nil
 }
 
 // gist is what a person agrees to in a plan.
-func (d *drill) gist(p rotationPlanView) []string {
-	out := slices.Concat([]string{p.Kind, p.AuthorityBefore, p.AuthorityAfter}, p.AddSha256, p.WithdrawSha256)
+func (d *drill) gist(p api.RotationPlan) []string {
+	out := slices.Concat([]string{p.Kind, p.AuthorityBefore, p.AuthorityAfter}, p.AddSHA256, p.WithdrawSHA256)
 	for _, m := range p.Members {
 		out = append(out, "member "+m.Name+" "+m.HostID)
 	}
@@ -268,7 +253,7 @@ func (d *drill) gist(p rotationPlanView) []string {
 // application.
 func (d *drill) follow(ctx context.Context, r rotationView, want string) (rotationView, error) {
 	for {
-		if x, _, err := cli.ReadIn[rotationView](ctx, d.Session, r.Name, nil); err == nil {
+		if x, _, err := cli.Do(ctx, d.Session, getRotation(r.Name).Linearizable()); err == nil {
 			if x.Phase != d.report.Phase {
 				d.saw("phase %s; %d queries so far, %d failed", x.Phase, d.queries(), d.failures())
 			}
@@ -293,13 +278,13 @@ func (d *drill) follow(ctx context.Context, r rotationView, want string) (rotati
 }
 
 // waitedFor reconnects the load if a gate waits for clients.
-func (d *drill) waitedFor(reasons []rotationReason) error {
-	i := slices.IndexFunc(reasons, func(r rotationReason) bool { return r.Code == "canary" || r.Code == "seen" })
+func (d *drill) waitedFor(reasons []api.Reason) error {
+	i := slices.IndexFunc(reasons, func(r api.Reason) bool { return r.Code == "canary" || r.Code == "seen" })
 	if i < 0 || d.Now().Sub(d.reconnected) < drillReconnect {
 		return nil
 	}
 	d.reconnected = d.Now()
-	return d.reconnect(reasons[i].sentence())
+	return d.reconnect(sentence(reasons[i]))
 }
 
 func (d *drill) reconnect(why string) error {
@@ -330,13 +315,11 @@ func (d *drill) failures() (n uint64) {
 func (d *drill) retire(ctx context.Context, r rotationView) error {
 	told := ""
 	for {
-		var p retirePlanView
-		var raw json.RawMessage
-		if err := ask(d.Session, r.Name+":planRetire", nil, &raw, &p); err != nil && !fault.Is(err, fault.Unavailable) {
+		p, _, err := planRetire(d.Session, r.Name)
+		if err != nil && !fault.Is(err, fault.Unavailable) {
 			return err
 		} else if err == nil && d.clear(p.Reasons) {
-			_, err := d.Post(r.Name+":retire",
-				map[string]any{"planHash": p.Hash, "except": named(d.Session, d.ask.except), "reason": d.Reason})
+			_, _, err := retire(d.Session, r.Name, p.Hash, d.ask.except)
 			if err == nil {
 				d.saw("retired")
 			}
@@ -344,8 +327,8 @@ func (d *drill) retire(ctx context.Context, r rotationView) error {
 				return err
 			}
 		}
-		if len(p.Reasons) > 0 && p.Reasons[0].sentence() != told {
-			told = p.Reasons[0].sentence()
+		if len(p.Reasons) > 0 && sentence(p.Reasons[0]) != told {
+			told = sentence(p.Reasons[0])
 			d.saw("the retire waits: %s", told)
 		}
 		if err := d.waitedFor(p.Reasons); err != nil {
@@ -359,8 +342,8 @@ func (d *drill) retire(ctx context.Context, r rotationView) error {
 }
 
 // clear reports whether all gates are open, apart from the named exceptions. Apply checks them again.
-func (d *drill) clear(reasons []rotationReason) bool {
-	return !slices.ContainsFunc(reasons, func(r rotationReason) bool {
+func (d *drill) clear(reasons []api.Reason) bool {
+	return !slices.ContainsFunc(reasons, func(r api.Reason) bool {
 		return !slices.Contains(d.ask.except, r.Node) && !slices.Contains(d.ask.except, r.Code)
 	})
 }
@@ -390,9 +373,8 @@ func (d *drill) revokeCertificates() (failed error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.Cmd.Context()), drillOpen)
 	defer cancel()
 	for _, id := range d.own {
-		q := cli.Call{Method: http.MethodPost, Path: "/v1/" + d.TenantName() + "/certificates/" + id + ":revoke",
-			Body: map[string]any{"reason": "cessationOfOperation"}}
-		if _, err := d.Client.Do(ctx, q); err != nil {
+		r := op.RevokeCertificate(d.TenantName()+"/certificates/"+id, api.RevokeBody{Reason: "cessationOfOperation"})
+		if _, _, err := cli.Do(ctx, d.Session, r); err != nil {
 			d.Say("the drill's certificate %.8s stays valid for up to %s: %v", id, drillCertificate, err)
 			failed = fault.New(fault.Partial, "not-revoked", "a certificate of the drill was not revoked").
 				Do("run `csm certificate revoke %.16s`", id)

@@ -2,9 +2,9 @@
 package rotationcli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -13,8 +13,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -38,102 +39,60 @@ func Command(a *cli.App) *cobra.Command {
 	return c
 }
 
-type rotationReason struct {
-	Code, Node, Message, Remedy, Obstacle string
-	Since                                 time.Time
-	// atLeast: it held already at that time.
-	atLeast bool
-}
-
-type rotationPlanView struct {
-	Cluster, Kind, AuthorityBefore, AuthorityAfter, Hash string
-	AddSha256, WithdrawSha256, Phases, Notes             []string
-	Emergency                                            bool
-	Relaxed                                              []struct {
-		Code, GivesUp, Risk string
-		Who                 []string
-	}
-	Members         []rotationMember
-	Clients         []rotationClient
-	Holds, Blockers []rotationReason
-	Risks           []view.Risk
-}
-
-type rotationMember struct {
-	Name, Node, HostID, State, SetAside, Datacenter, Rack string
-
-	Incarnation uint64
-	Up          bool
-	Unprovable  []string
-	Stores      []rotationStore
-}
-
-type rotationStore struct {
-	Name, Leaf       string
-	Moving, Behind   bool
-	Trusts, Unproved []string
-}
-
-type rotationClient struct {
-	Name, Detail string
-	Named        bool
-}
-
+// rotationView is a rotation of a ring or of the system CA. The two have most fields in common.
 type rotationView struct {
-	Emergency                                                                                       bool
-	Name, Cluster, Kind, Phase, State, AuthorityBefore, AuthorityAfter, Rollout, Reason, Next, ETag string
-	CreateTime, PhaseTime, EndTime                                                                  time.Time
-	Relaxed                                                                                         []string
-	Reasons, WayBack                                                                                []rotationReason
-	// Of a rotation of the system CA.
-	Controllers, Administrators []identityView
-	Agents                      agentsTally
-	Members                     []rotationMember
-	Timeline                    []struct {
-		Time                  time.Time
-		Phase, Message, Actor string
-	}
+	api.Rotation
+	// These are set only for the system CA.
+	Controllers, Administrators []api.Identity
+	Agents                      api.SystemAgents
+	// firstLook is when the live display began. A reason that it dates to this time may be older.
+	firstLook time.Time
 }
 
-// rotations returns the path of a cluster's rotations.
-func rotations(s *cli.Session) (string, error) {
+// either chooses between the requests for a ring's rotation and for the system CA's, by the rotation's name.
+func either(name string, ring op.Request[api.Rotation], system op.Request[api.SystemRotation]) op.Request[rotationView] {
+	if isSystem(name) {
+		return op.As[rotationView](system)
+	}
+	return op.As[rotationView](ring)
+}
+
+func getRotation(name string) op.Request[rotationView] {
+	return either(name, op.GetRotation(name), op.GetSystemRotation(name))
+}
+
+// listRotations lists the rotations of the context's cluster, or with --system those of the system CA.
+func listRotations(s *cli.Session) op.Request[op.Page[api.Rotation]] {
 	if onSystem(s) {
-		return systemRotations, nil
+		return op.As[op.Page[api.Rotation]](op.ListSystemRotations())
 	}
-	name, err := fleetcli.TrustName(s, "")
-	return name + "/rotations", err
-}
-
-func rotationNames(a *cli.App, cmd *cobra.Command) []string {
-	return a.Offered(cmd, func(s *cli.Session) string { c, _ := rotations(s); return c }, resource.Last)
+	domain, err := fleetcli.TrustName(s, "")
+	r := op.ListRotations(domain)
+	r.Err = cmp.Or(err, r.Err)
+	return r
 }
 
 // rotation finds a rotation by its id or full name; the newest of the cluster when none is named.
 func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessage, err error) {
-	name := cli.First(args)
-	if !strings.HasPrefix(name, "tenants/") && !strings.HasPrefix(name, systemRotations+"/") {
-		c, err := rotations(s)
-		if err != nil {
-			return r, nil, err
-		}
-		if name == "" {
-			items, _, _, err := cli.List[rotationView](s, c, nil, 0)
-			if err != nil {
-				return r, nil, err
-			}
-			for _, x := range items {
-				if name == "" || x.CreateTime.After(r.CreateTime) {
-					name, r = resource.Last(x.Name), x
-				}
-			}
-			if name == "" {
-				return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(c))).
-					Do("make one: `csm rotation plan%s`", systemFlag(s))
-			}
-		}
-		name = c + "/" + name
+	name, list := cli.First(args), listRotations(s)
+	switch {
+	case strings.HasPrefix(name, "tenants/") || isSystem(name):
+		return cli.Get(s, getRotation(name))
+	case list.Err != nil:
+		return r, nil, list.Err
+	case name != "":
+		return cli.Get(s, getRotation(list.Path+"/"+name))
 	}
-	return cli.Read[rotationView](s, name, nil)
+	all, _, _, err := cli.ListAll(s, list, 0)
+	if err != nil {
+		return r, nil, err
+	}
+	if len(all) == 0 {
+		return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(list.Path))).
+			Do("make one: `csm rotation plan%s`", systemFlag(s))
+	}
+	newest := slices.MaxFunc(all, func(a, b api.Rotation) int { return a.CreateTime.Compare(b.CreateTime) })
+	return cli.Get(s, getRotation(newest.Name))
 }
 
 // rotationAsk is what plan and start ask for.
@@ -143,12 +102,11 @@ type rotationAsk struct {
 	keep      []string
 }
 
-func (q rotationAsk) body(s *cli.Session) map[string]any {
-	b := map[string]any{"authority": s.AuthorityName(q.to)}
-	if q.emergency || len(q.keep) > 0 {
-		b["emergency"], b["keep"] = q.emergency, append([]string{}, q.keep...)
-	}
-	return b
+// start requests the rotation that p describes.
+func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, except []string) (rotationView, json.RawMessage, error) {
+	body := api.RotationStart{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep, PlanHash: p.Hash, Bake: bake,
+		Except: except, Reason: s.Reason}
+	return cli.Send(s, op.As[rotationView](op.StartRotation(p.TrustDomain, body)))
 }
 
 // words returns the flags for the command that carries out a plan.
@@ -163,28 +121,15 @@ func (q rotationAsk) words() string {
 	return out
 }
 
-func planRotation(s *cli.Session, q rotationAsk) (p rotationPlanView, raw json.RawMessage, base string, err error) {
-	if base, err = rotations(s); err != nil {
-		return
+func planRotation(s *cli.Session, q rotationAsk) (p api.RotationPlan, raw json.RawMessage, err error) {
+	domain, err := fleetcli.TrustName(s, "")
+	if err != nil {
+		return p, nil, err
 	}
 	if q.to == "" {
-		err = fault.New(fault.Invalid, "no-authority", "no authority is named").Do("add --to AUTHORITY: `csm ca list`")
-		return
+		return p, nil, fault.New(fault.Invalid, "no-authority", "no authority is named").Do("add --to AUTHORITY: `csm ca list`")
 	}
-	err = ask(s, base+":plan", q.body(s), &raw, &p)
-	return
-}
-
-// ask posts a request that changes nothing, so it also runs under --dry-run.
-func ask(s *cli.Session, path string, body any, raw *json.RawMessage, v any) error {
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	ans, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body})
-	if err != nil {
-		return err
-	}
-	*raw = ans.Body
-	return cli.Decode(ans.Body, v)
+	return cli.Get(s, op.PlanRotation(domain, api.RotationBody{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep}))
 }
 
 func rotationPlan(a *cli.App) *cobra.Command {
@@ -197,11 +142,11 @@ func rotationPlan(a *cli.App) *cobra.Command {
 		if onSystem(s) {
 			return showSystemPlan(s, q)
 		}
-		p, raw, _, err := planRotation(s, q)
+		p, raw, err := planRotation(s, q)
 		if err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Text: p.text(q)}); err != nil || len(p.Blockers) == 0 {
+		if err := s.Print(ui.View{Object: raw, Text: planText(p, q)}); err != nil || len(p.Blockers) == 0 {
 			return err
 		}
 		return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
@@ -220,11 +165,11 @@ func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	})
 }
 
-func (p rotationPlanView) text(q rotationAsk) string {
-	out := p.about() + fmt.Sprintf("plan %s\n", p.Hash[:16])
+func planText(p api.RotationPlan, q rotationAsk) string {
+	out := describePlan(p) + fmt.Sprintf("plan %s\n", p.Hash[:16])
 	if len(p.Blockers) == 0 {
-		if slices.ContainsFunc(p.Risks, func(r view.Risk) bool { return r.Severity == "blocker" }) ||
-			slices.ContainsFunc(p.Holds, func(r rotationReason) bool { return r.Obstacle != "" }) {
+		if slices.ContainsFunc(p.Risks, func(r api.Risk) bool { return r.Severity == "blocker" }) ||
+			slices.ContainsFunc(p.Holds, func(r api.Reason) bool { return r.Obstacle != "" }) {
 			out += "it cannot finish until you have done what the lines above say\n"
 		}
 		out += fmt.Sprintf("to do it: csm rotation start -c %s %s --reason '…' --plan %s\n", resource.Last(p.Cluster),
@@ -233,8 +178,8 @@ func (p rotationPlanView) text(q rotationAsk) string {
 	return out
 }
 
-// about describes the plan, without the command that starts it.
-func (p rotationPlanView) about() string {
+// describePlan describes the plan, without the command that starts it.
+func describePlan(p api.RotationPlan) string {
 	var b strings.Builder
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
@@ -267,7 +212,7 @@ func (p rotationPlanView) about() string {
 	return b.String()
 }
 
-func reasonLines(what string, reasons []rotationReason) string {
+func reasonLines(what string, reasons []api.Reason) string {
 	var b strings.Builder
 	for _, r := range reasons {
 		who := r.Node
@@ -314,43 +259,37 @@ func rotationStart(a *cli.App) *cobra.Command {
 		if onSystem(s) {
 			return startSystem(s, q, bake, except)
 		}
-		p, _, base, err := planRotation(s, q)
+		p, _, err := planRotation(s, q)
 		if err != nil {
 			return err
 		}
 		if err := planned(s, p.Hash, "csm rotation plan"); err != nil {
 			return err
 		}
-		body := q.body(s)
-		body["planHash"], body["bake"], body["reason"], body["except"] = p.Hash, bake, s.Reason, append([]string{}, except...)
-		ans, err := s.Post(base, body)
+		r, raw, err := q.start(s, p, bake, except)
 		if err != nil || s.DryRun {
 			return err
 		}
-		return afterRotation(s, ans.Body, "done")
+		return afterRotation(s, r, raw, "done")
 	})
 }
 
 func rotationStatus(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status [ROTATION]", Short: "Show a rotation: its phase, its nodes, and what it waits for",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRotations),
 		Long:    "Without a name the command shows the newest rotation of the cluster. With --wait it shows progress until the rotation ends or needs you (exit codes: csm rotation start).",
 		Example: "  csm rotation status -c prod-eu\n  csm rotation status -c prod-eu --wait --timeout 2h\n  csm rotation status -c prod-eu -o json | jq '.reasons'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		_, raw, err := rotation(s, args)
+		r, raw, err := rotation(s, args)
 		if err != nil {
 			return err
 		}
-		return afterRotation(s, raw, "done")
+		return afterRotation(s, r, raw, "done")
 	})
 }
 
 // afterRotation prints a rotation. With --wait, it follows the rotation to the phase want.
-func afterRotation(s *cli.Session, raw json.RawMessage, want string) error {
-	var r rotationView
-	if err := cli.Decode(raw, &r); err != nil {
-		return err
-	}
+func afterRotation(s *cli.Session, r rotationView, raw json.RawMessage, want string) error {
 	if s.Wait {
 		return followRotation(s, r, raw, want)
 	}
@@ -362,7 +301,7 @@ func afterRotation(s *cli.Session, raw json.RawMessage, want string) error {
 func (r rotationView) needsOperator() bool {
 	return r.Phase == "reissued" &&
 		(!slices.Contains(r.Relaxed, "by-hand") ||
-			slices.ContainsFunc(r.Reasons, func(x rotationReason) bool { return x.Code == "clients" }))
+			slices.ContainsFunc(r.Reasons, func(x api.Reason) bool { return x.Code == "clients" }))
 }
 
 // text returns the picture of the ring and each store's proofs.
@@ -388,7 +327,7 @@ func (r rotationView) text(now time.Time) string {
 
 func rotationExplain(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "explain [ROTATION]", Short: "Explain what a rotation waits for and what to do, with its history",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRotations),
 		Example: "  csm rotation explain -c prod-eu\n  csm rotation explain -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := rotation(s, args)
@@ -407,27 +346,18 @@ func rotationList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the rotations of a cluster", Args: cobra.NoArgs,
 		Example: "  csm rotation list -c prod-eu\n  csm rotation list -c prod-eu -o json"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		base, err := rotations(s)
-		if err != nil {
-			return err
-		}
-		items, raws, doc, err := cli.List[rotationView](s, base, nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"},
-			{Name: "STATE", Style: cli.StateStyle}, {Name: "FROM"}, {Name: "TO"}, {Name: "BEGAN"}, {Name: "REASON"}}}
-		for _, r := range items {
-			t.Add(resource.Last(r.Name), r.Kind, r.Phase, r.State, resource.Last(r.AuthorityBefore),
-				resource.Last(r.AuthorityAfter), s.Ago(r.CreateTime), r.Reason)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		columns := []ui.Column{{Name: "ROTATION"}, {Name: "KIND"}, {Name: "PHASE"},
+			{Name: "STATE", Style: cli.StateStyle}, {Name: "FROM"}, {Name: "TO"}, {Name: "BEGAN"}, {Name: "REASON"}}
+		return cli.PrintList(s, listRotations(s), columns, func(r api.Rotation) []string {
+			return []string{resource.Last(r.Name), r.Kind, r.Phase, r.State, resource.Last(r.AuthorityBefore),
+				resource.Last(r.AuthorityAfter), s.Ago(r.CreateTime), r.Reason}
+		})
 	})
 }
 
 func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " [ROTATION]", Short: summary, Args: cobra.MaximumNArgs(1),
-		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }), Example: example,
+		ValidArgsFunction: cli.Complete(a, listRotations), Example: example,
 		Long: "Without a name the command uses the newest one of the cluster."}
 	except := []string{}
 	switch verb {
@@ -447,11 +377,13 @@ func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		post := s.PostConfirmed
-		if verb == "pause" { // stopping needs no confirmation
-			post = s.Post
-		}
-		ans, err := post(r.Name+":"+verb, map[string]any{"reason": s.Reason, "except": named(s, except)})
+		body := api.RotationControl{Reason: s.Reason, Except: named(s, except)}
+		name, system := r.Name, api.SystemRotationControl(body)
+		r, raw, err := rolloutcli.SendVerb(s, verb, map[string]op.Request[rotationView]{
+			"pause":    either(name, op.PauseRotation(name, body), op.PauseSystemRotation(name, system)),
+			"resume":   either(name, op.ResumeRotation(name, body), op.ResumeSystemRotation(name, system)),
+			"rollback": either(name, op.RollbackRotation(name, body), op.RollbackSystemRotation(name, system)),
+		}[verb])
 		if err != nil || s.DryRun {
 			return err
 		}
@@ -459,6 +391,6 @@ func rotationVerb(a *cli.App, verb, summary, example string) *cobra.Command {
 		if verb == "rollback" {
 			want = "rolled-back"
 		}
-		return afterRotation(s, ans.Body, want)
+		return afterRotation(s, r, raw, want)
 	})
 }

@@ -1,12 +1,15 @@
 package rotationcli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -38,39 +41,28 @@ func rotationSetAside(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := map[string]any{"member": m.HostID, "incarnation": m.Incarnation, "reason": s.Reason}
-		if m.Node != "" {
-			body["member"] = m.Node
-		}
-		ans, err := s.PostConfirmed(r.Name+":setAside", body)
+		body := api.RotationAside{Member: cmp.Or(m.Node, m.HostID), Incarnation: m.Incarnation, Reason: s.Reason}
+		r, raw, err := cli.SendConfirmed(s, op.As[rotationView](op.SetAsideRotation(r.Name, body)))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return afterRotation(s, ans.Body, "done")
+		return afterRotation(s, r, raw, "done")
 	})
 }
 
-func (r rotationView) member(name string) (rotationMember, error) {
+func (r rotationView) member(name string) (api.MemberState, error) {
 	for _, m := range r.Members {
 		if m.Name == name || m.HostID == name {
 			return m, nil
 		}
 	}
-	return rotationMember{}, fault.New(fault.NotFound, "no-member", "the ring has no member %.100q", name).Do("see `csm rotation status`")
-}
-
-type retirePlanView struct {
-	Rotation, Hash string
-	WithdrawSha256 []string
-	Members        []rotationMember
-	Clients        []rotationClient
-	Reasons        []rotationReason
+	return api.MemberState{}, fault.New(fault.NotFound, "no-member", "the ring has no member %.100q", name).Do("see `csm rotation status`")
 }
 
 func rotationRetire(a *cli.App) *cobra.Command {
 	var except []string
 	c := &cobra.Command{Use: "retire [ROTATION]", Short: "Withdraw the old CA; this cannot be undone",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return rotationNames(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRotations),
 		Long: "--dry-run shows the plan: which trust anchors are removed, which clients would lose access, and what blocks the step. --except names clients that may lose access.\n" +
 			"--except links accepts that internode connections from before the change stay open, where a host cannot list or close them.\n" +
 			"Exit code 3 when a check fails, 6 when the plan is outdated.",
@@ -82,16 +74,15 @@ func rotationRetire(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var p retirePlanView
-		var raw json.RawMessage
-		if err := ask(s, r.Name+":planRetire", nil, &raw, &p); err != nil {
+		p, raw, err := planRetire(s, r.Name)
+		if err != nil {
 			return err
 		}
 		if s.DryRun && onSystem(s) {
-			return s.Print(ui.View{Object: raw, Text: p.systemText()})
+			return s.Print(ui.View{Object: raw, Text: systemRetireText(p)})
 		}
 		if s.DryRun {
-			return s.Print(ui.View{Object: raw, Text: p.text()})
+			return s.Print(ui.View{Object: raw, Text: retireText(p)})
 		}
 		if err := s.NeedReason(); err != nil {
 			return err
@@ -99,19 +90,30 @@ func rotationRetire(a *cli.App) *cobra.Command {
 		if err := planned(s, p.Hash, "csm rotation retire"+systemFlag(s)+" --dry-run"); err != nil {
 			return err
 		}
-		ans, err := s.Post(r.Name+":retire", map[string]any{"planHash": p.Hash, "except": named(s, except), "reason": s.Reason})
-		if err != nil {
+		if r, raw, err = retire(s, r.Name, p.Hash, except); err != nil {
 			return err
 		}
-		return afterRotation(s, ans.Body, "done")
+		return afterRotation(s, r, raw, "done")
 	})
 }
 
-func (p retirePlanView) text() string {
+func planRetire(s *cli.Session, name string) (api.RetirePlan, json.RawMessage, error) {
+	if isSystem(name) {
+		return cli.Get(s, op.As[api.RetirePlan](op.PlanRetireSystemRotation(name)))
+	}
+	return cli.Get(s, op.PlanRetireRotation(name))
+}
+
+func retire(s *cli.Session, name, hash string, except []string) (rotationView, json.RawMessage, error) {
+	body := api.RotationRetire{PlanHash: hash, Except: named(s, except), Reason: s.Reason}
+	return cli.Send(s, either(name, op.RetireRotation(name, body), op.RetireSystemRotation(name, api.SystemRotationRetire(body))))
+}
+
+func retireText(p api.RetirePlan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "retire of %s: %d anchors go from the truststores of %d members, a canary first\n",
-		resource.Last(p.Rotation), len(p.WithdrawSha256), len(p.Members))
-	for _, x := range p.WithdrawSha256 {
+		resource.Last(p.Rotation), len(p.WithdrawSHA256), len(p.Members))
+	for _, x := range p.WithdrawSHA256 {
 		fmt.Fprintf(&b, "  anchor %s\n", x)
 	}
 	for _, x := range p.Clients {

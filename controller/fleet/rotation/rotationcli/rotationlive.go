@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -18,18 +20,19 @@ import (
 func followRotation(s *cli.Session, r rotationView, raw json.RawMessage, want string) error {
 	name := r.Name
 	again := cli.Hand("", "rotation", "status", name, "--wait").Command
-	var waves *rolloutcli.RolloutView
+	var waves *api.Rollout
 	held := holds{began: s.Now(), since: map[string]time.Time{}}
 	err := s.Show(cli.Followed{Collection: rolloutcli.CollectionOf(name), Again: again,
 		Read: func(ctx context.Context) error {
-			x, b, err := cli.ReadIn[rotationView](ctx, s, name, nil)
+			members := r.Members
+			err := cli.Refresh(ctx, s, getRotation(name), &r, &raw)
 			if err != nil {
 				return err
 			}
-			if len(x.Members) == 0 { // of one that has ended only its end is told
-				x.Members = r.Members
+			if len(r.Members) == 0 { // a rotation that has ended lists none
+				r.Members = members
 			}
-			r, raw = x, b
+			r.firstLook = held.began
 			held.look(r.Reasons, s.Now())
 			waves, err = readWaves(s, ctx, r)
 			return err
@@ -58,7 +61,7 @@ type holds struct {
 }
 
 // look records the start of each current reason. A reason at the first look may be much older.
-func (h *holds) look(reasons []rotationReason, now time.Time) {
+func (h *holds) look(reasons []api.Reason, now time.Time) {
 	if !h.looked {
 		h.looked, now = true, h.began
 	}
@@ -71,17 +74,17 @@ func (h *holds) look(reasons []rotationReason, now time.Time) {
 			h.since[k] = was[k]
 		}
 		if r.Since.IsZero() {
-			r.Since, r.atLeast = h.since[k], h.since[k].Equal(h.began)
+			r.Since = h.since[k]
 		}
 	}
 }
 
 // readWaves returns the running waves of the phase, or nil.
-func readWaves(s *cli.Session, ctx context.Context, r rotationView) (*rolloutcli.RolloutView, error) {
+func readWaves(s *cli.Session, ctx context.Context, r rotationView) (*api.Rollout, error) {
 	if r.Rollout == "" || !r.EndTime.IsZero() {
 		return nil, nil
 	}
-	w, _, err := cli.ReadIn[rolloutcli.RolloutView](ctx, s, r.Rollout, nil)
+	w, _, err := cli.Do(ctx, s, op.GetRollout(r.Rollout).Linearizable())
 	return &w, err
 }
 
@@ -89,11 +92,11 @@ func (r rotationView) firstReason() string {
 	if len(r.Reasons) == 0 {
 		return ""
 	}
-	return ": " + r.Reasons[0].sentence()
+	return ": " + sentence(r.Reasons[0])
 }
 
 // sentence of a reason: who, and what.
-func (r rotationReason) sentence() string { return strings.TrimSpace(r.Node + " " + r.Message) }
+func sentence(r api.Reason) string { return strings.TrimSpace(r.Node + " " + r.Message) }
 
 // over: a person is needed, or it has ended.
 func (r rotationView) over() bool {
@@ -104,12 +107,12 @@ func (r rotationView) over() bool {
 func (r rotationView) stuck() bool { return len(r.Reasons) > 0 && cli.EndsWait(r.Reasons[0].Obstacle) }
 
 // outlook reports whether the rotation continues by itself, or else what it needs.
-func (r rotationView) outlook(waves *rolloutcli.RolloutView) string {
+func (r rotationView) outlook(waves *api.Rollout) string {
 	switch {
 	case len(r.Reasons) == 0:
 		return "it continues by itself"
 	case r.Reasons[0].Code == "waves" && waves != nil:
-		return waves.Outlook()
+		return rolloutcli.Outlook(*waves)
 	}
 	return strings.TrimSuffix("it continues when that has ended: "+r.Reasons[0].Remedy, ": ")
 }
@@ -140,7 +143,7 @@ var (
 )
 
 // picture returns the ring view of a rotation, with its waves if they are known.
-func (r rotationView) picture(waves *rolloutcli.RolloutView) ringview.View {
+func (r rotationView) picture(waves *api.Rollout) ringview.View {
 	v := ringview.View{Title: cli.Short(r.Name) + " on " + resource.Last(r.Cluster),
 		About: resource.Last(r.AuthorityBefore) + " → " + resource.Last(r.AuthorityAfter) + " (" + r.Kind + ")",
 		State: r.State, Since: r.PhaseTime, Steps: r.steps(), Waits: r.waits(waves), Next: r.Next, Hands: r.hands(),
@@ -151,9 +154,9 @@ func (r rotationView) picture(waves *rolloutcli.RolloutView) ringview.View {
 	if r.Emergency {
 		v.Title = "EMERGENCY: " + v.Title
 	}
-	moving := map[string]rolloutcli.RolloutNodeView{}
+	moving := map[string]api.NodeView{}
 	if waves != nil {
-		v.Until, v.What = waves.ExpectedEnd, "this phase"
+		v.Until, v.What = waves.ExpectedEndTime, "this phase"
 		for _, w := range waves.Waves {
 			for _, n := range w.Nodes {
 				moving[n.Node] = n
@@ -189,7 +192,7 @@ func (r rotationView) steps() (out []ringview.Step) {
 }
 
 // drawn returns a member's cell in the picture: its problem, its current move, or its proof.
-func (r rotationView) drawn(m rotationMember, moving map[string]rolloutcli.RolloutNodeView) ringview.Node {
+func (r rotationView) drawn(m api.MemberState, moving map[string]api.NodeView) ringview.Node {
 	w, in := moving[m.Node]
 	n := ringview.Node{Name: m.Name, Datacenter: m.Datacenter, Rack: m.Rack, Phase: "pending"}
 	if n.Datacenter == "" {
@@ -220,7 +223,7 @@ func (r rotationView) drawn(m rotationMember, moving map[string]rolloutcli.Rollo
 }
 
 // proves reports whether a member has all proofs that this phase requires.
-func (r rotationView) proves(m rotationMember) bool {
+func (r rotationView) proves(m api.MemberState) bool {
 	if len(m.Stores) == 0 {
 		return false
 	}
@@ -244,22 +247,23 @@ func (r rotationView) proves(m rotationMember) bool {
 }
 
 // waits returns the reasons of the gates. Running waves are shown by their own reasons.
-func (r rotationView) waits(waves *rolloutcli.RolloutView) (out []ringview.Wait) {
+func (r rotationView) waits(waves *api.Rollout) (out []ringview.Wait) {
 	for _, x := range r.Reasons {
 		if x.Code == "waves" && waves != nil && len(waves.Awaits) > 0 {
 			if r.State == "halted" {
-				out = append(out, x.wait())
+				out = append(out, r.wait(x))
 			}
-			out = append(out, waves.Waits()...)
+			out = append(out, rolloutcli.Waits(*waves)...)
 			continue
 		}
-		out = append(out, x.wait())
+		out = append(out, r.wait(x))
 	}
 	return out
 }
 
-func (r rotationReason) wait() ringview.Wait {
-	return ringview.Wait{Code: r.Code, Text: r.sentence(), Remedy: r.Remedy, Since: r.Since, AtLeast: r.atLeast}
+func (r rotationView) wait(x api.Reason) ringview.Wait {
+	atLeast := !x.Since.IsZero() && x.Since.Equal(r.firstLook)
+	return ringview.Wait{Code: x.Code, Text: sentence(x), Remedy: x.Remedy, Since: x.Since, AtLeast: atLeast}
 }
 
 // hands are what a person may do to it now.

@@ -3,16 +3,19 @@ package rotationcli
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// systemRotations is the collection of the rotations of the system CA.
-const systemRotations = "system/authorities/system/rotations"
+// isSystem reports whether name is the full name of a rotation of the system CA.
+func isSystem(name string) bool { return strings.HasPrefix(name, op.ListSystemRotations().Path+"/") }
 
 // onSystem reports whether the command has --system.
 func onSystem(s *cli.Session) bool {
@@ -28,22 +31,7 @@ func systemFlag(s *cli.Session) string {
 	return ""
 }
 
-type identityView struct {
-	Name, Leaf, Named         string
-	TrustsBefore, TrustsAfter bool
-}
-
-type agentsTally struct{ Total, Connected, Trusting, Moved, Named int }
-
-type systemPlanView struct {
-	AuthorityBefore, CAPin, Hash        string
-	Phases, Controllers, Administrators []string
-	Agents, AwayTotal                   int
-	Away, Notes                         []string
-	Blockers                            []rotationReason
-}
-
-func (p systemPlanView) text() string {
+func systemPlanText(p api.SystemPlan) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "system CA: a new root after %s; %d controllers, %d agents (%d away), %d administrators\n",
 		resource.Last(p.AuthorityBefore), len(p.Controllers), p.Agents, p.AwayTotal, len(p.Administrators))
@@ -64,12 +52,12 @@ func (p systemPlanView) text() string {
 	return b.String()
 }
 
-func planSystem(s *cli.Session, q rotationAsk) (p systemPlanView, raw json.RawMessage, err error) {
+func planSystem(s *cli.Session, q rotationAsk) (p api.SystemPlan, raw json.RawMessage, err error) {
 	if q.to != "" || q.emergency || len(q.keep) > 0 {
 		return p, nil, fault.New(fault.Invalid, "not-a-ring", "the root of the system CA is made by the start: there is nothing to choose").
 			Do("leave --to, --emergency and --keep out")
 	}
-	return p, raw, ask(s, systemRotations+":plan", nil, &raw, &p)
+	return cli.Get(s, op.PlanSystemRotation())
 }
 
 func showSystemPlan(s *cli.Session, q rotationAsk) error {
@@ -77,7 +65,7 @@ func showSystemPlan(s *cli.Session, q rotationAsk) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Print(ui.View{Object: raw, Text: p.text()}); err != nil || len(p.Blockers) == 0 {
+	if err := s.Print(ui.View{Object: raw, Text: systemPlanText(p)}); err != nil || len(p.Blockers) == 0 {
 		return err
 	}
 	return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
@@ -94,17 +82,17 @@ func startSystem(s *cli.Session, q rotationAsk, bake string, except []string) er
 	if err := planned(s, p.Hash, "csm rotation plan --system"); err != nil {
 		return err
 	}
-	ans, err := s.Post(systemRotations, map[string]any{"planHash": p.Hash, "reason": s.Reason})
+	r, raw, err := cli.Send(s, op.As[rotationView](op.StartSystemRotation(api.SystemRotationStart{PlanHash: p.Hash, Reason: s.Reason})))
 	if err != nil || s.DryRun {
 		return err
 	}
-	return afterRotation(s, ans.Body, "done")
+	return afterRotation(s, r, raw, "done")
 }
 
 // named expands the exceptions to full names: nodes as cluster/node, and administrators. In a ring's rotation they are
 // client names.
 func named(s *cli.Session, names []string) []string {
-	out := append([]string{}, names...)
+	out := slices.Clone(names)
 	for i, n := range out {
 		switch {
 		case !onSystem(s) || strings.HasPrefix(n, "tenants/") || strings.HasPrefix(n, "system/"):
@@ -124,7 +112,7 @@ func (r rotationView) identities() string {
 		return ""
 	}
 	var b strings.Builder
-	for _, x := range append(append([]identityView{}, r.Controllers...), r.Administrators...) {
+	for _, x := range slices.Concat(r.Controllers, r.Administrators) {
 		trusts := ""
 		if strings.HasPrefix(x.Name, "system/controllers/") {
 			trusts = " trusts"
@@ -146,9 +134,9 @@ func (r rotationView) identities() string {
 	return b.String()
 }
 
-func (p retirePlanView) systemText() string {
+func systemRetireText(p api.RetirePlan) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "retire of %s: %s leaves every verifier\n", resource.Last(p.Rotation), strings.Join(p.WithdrawSha256, ", "))
+	fmt.Fprintf(&b, "retire of %s: %s leaves every verifier\n", resource.Last(p.Rotation), strings.Join(p.WithdrawSHA256, ", "))
 	b.WriteString(reasonLines("refused", p.Reasons))
 	fmt.Fprintf(&b, "plan %s\n", p.Hash[:16])
 	if len(p.Reasons) == 0 {

@@ -9,28 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type backupView struct {
-	Name, State, Controller, Location, Version, Problem, SHA256, ETag string
-	Index, Revision                                                   uint64
-	Size                                                              int64
-	Scheduled                                                         bool
-	CreateTime, VerifyTime                                            time.Time
-	Lock                                                              *lockView
-}
-
-type lockView struct {
-	Mode       string
-	ExpireTime time.Time
-	LegalHold  bool
-}
-
-func (l *lockView) text() string {
+func lockText(l *api.BackupLock) string {
 	switch {
 	case l == nil:
 		return "no"
@@ -45,11 +32,7 @@ func Command(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Encrypted backups of the system's state", create(a), list(a), verify(a), restore(a))
 }
 
-func names(a *cli.App, cmd *cobra.Command) []string {
-	return a.Offered(cmd, func(*cli.Session) string { return "system/backups" }, resource.Last)
-}
-
-func table(s *cli.Session, items []backupView) *ui.Table {
+func table(s *cli.Session, items []api.Backup) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "BACKUP"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CREATED"},
 		{Name: "VERIFIED"}, {Name: "SIZE", Right: true}, {Name: "CONTROLLER"},
 		{Name: "PROBLEM"}, {Name: "INDEX", Wide: true, Right: true}, {Name: "SHA256", Wide: true},
@@ -59,14 +42,14 @@ func table(s *cli.Session, items []backupView) *ui.Table {
 		if !b.VerifyTime.IsZero() {
 			verified = s.Ago(b.VerifyTime)
 		}
-		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, cli.Bytes(b.Size), b.Controller, b.Problem,
+		t.Add(resource.Last(b.Name), b.State, s.Ago(b.CreateTime), verified, cli.Bytes(int64(b.Size)), b.Controller, b.Problem,
 			fmt.Sprint(b.Index), b.SHA256, b.Location, b.Version)
 	}
-	if slices.ContainsFunc(items, func(b backupView) bool { return b.Lock != nil }) {
+	if slices.ContainsFunc(items, func(b api.Backup) bool { return b.Lock != nil }) {
 		const beforeProblem = 6
 		t.Columns = slices.Insert(t.Columns, beforeProblem, ui.Column{Name: "LOCKED"})
 		for i, b := range items {
-			t.Rows[i] = slices.Insert(t.Rows[i], beforeProblem, b.Lock.text())
+			t.Rows[i] = slices.Insert(t.Rows[i], beforeProblem, lockText(b.Lock))
 		}
 	}
 	return t
@@ -76,7 +59,7 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List backups, newest first", Args: cobra.NoArgs,
 		Example: "  csm backup list\n  csm backup list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[backupView](s, "system/backups", nil, 0)
+		items, raws, doc, err := cli.ListAll(s, op.ListBackups(), 0)
 		if err != nil {
 			return err
 		}
@@ -92,38 +75,30 @@ func create(a *cli.App) *cobra.Command {
 			"or bucket of backup.to. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
 		Example: "  csm backup create --wait --timeout 10m\n  csm backup create --server https://csm2.example:9640"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Post("system/backups", map[string]any{"reason": s.Reason})
+		b, raw, err := cli.Send(s, op.CreateBackup(api.CreateBackupRequest{Reason: s.Reason}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		var b backupView
-		if err := cli.Decode(ans.Body, &b); err != nil {
-			return err
-		}
-		return follow(s, ans.Body, b, time.Time{})
+		return follow(s, raw, b, time.Time{})
 	})
 }
 
 func verify(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "verify BACKUP", Short: "Verify a backup: decrypt it and restore it as a test",
-		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+		Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Complete(a, cli.InSystem(op.ListBackups)),
 		Long:    "The controller that answers must be able to read the file. No recovery share is needed: each controller can open the backups of its system.",
 		Example: "  csm backup verify 20261122t043000z-1842 --wait"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Post(resource.Backup(resource.Last(args[0]))+":verify", map[string]any{})
+		b, raw, err := cli.Send(s, op.VerifyBackup(resource.Backup(resource.Last(args[0]))))
 		if err != nil {
 			return err
 		}
-		var b backupView
-		if err := cli.Decode(ans.Body, &b); err != nil {
-			return err
-		}
-		return follow(s, ans.Body, b, b.VerifyTime)
+		return follow(s, raw, b, b.VerifyTime)
 	})
 }
 
 // follow prints a backup. With --wait it first waits until the backup fails or is verified after the time since.
-func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) error {
+func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) error {
 	was := b.Revision
 	for s.Wait && !s.DryRun {
 		if b.VerifyTime.After(since) && b.Problem != "" {
@@ -137,15 +112,13 @@ func follow(s *cli.Session, raw json.RawMessage, b backupView, since time.Time) 
 		if b.State == "ready" && b.VerifyTime.After(since) {
 			break
 		}
-		select {
-		case <-s.Cmd.Context().Done():
-			return s.Cmd.Context().Err()
-		case <-time.After(500 * time.Millisecond):
+		err := cli.Pause(s.Cmd.Context(), 500*time.Millisecond)
+		if err != nil {
+			return err
 		}
-		var err error
-		if b, raw, err = cli.Read[backupView](s, b.Name, nil); err != nil {
+		if b, raw, err = cli.Get(s, op.GetBackup(b.Name)); err != nil {
 			return err
 		}
 	}
-	return s.Print(ui.View{Object: raw, Table: table(s, []backupView{b})})
+	return s.Print(ui.View{Object: raw, Table: table(s, []api.Backup{b})})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -14,12 +15,12 @@ import (
 // the recovery share and an operator on each host, so csm-controller does it.
 func restore(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "restore BACKUP", Short: "Print the commands that restore a backup", Args: cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+		ValidArgsFunction: cli.Complete(a, cli.InSystem(op.ListBackups)),
 		Long: "A restore starts on one machine with an empty data folder and the recovery share. The other controllers join afterwards.\n" +
 			"This command changes nothing, because a restore replaces the controllers that it would ask.",
 		Example: "  csm backup restore 20261122t043000z-1842"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		b, raw, err := cli.Read[backupView](s, resource.Backup(resource.Last(args[0])), nil)
+		b, raw, err := cli.Get(s, op.GetBackup(resource.Backup(resource.Last(args[0]))))
 		if err != nil {
 			return err
 		}

@@ -7,55 +7,26 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type scenarioView struct {
-	Drill, Controller, Region string
-	FaultMs                   int64
-	HandOver                  bool
-}
+func targetOf(s api.Scenario) string { return cmp.Or(s.Controller, s.Region) }
 
-func (s scenarioView) target() string { return cmp.Or(s.Controller, s.Region) }
-
-type momentView struct {
-	Time time.Time
-	What string
-}
-
-type reportView struct {
-	Regions []struct {
-		Region, Controller string
-		Away               bool
-		Sent, Acknowledged int
-		RecoveryMs         int64
-	}
-	Lost     int
-	Problems []string
-	Timeline []momentView
-}
-
-type runView struct {
-	UID, Name, State, Coordinator, Actor, Reason string
-	Scenario                                     scenarioView
-	CreateTime, EndTime                          time.Time
-	Report                                       *reportView
-}
-
-// recovery returns the longest write outage among the regions that should stay available, or "" if there is no data.
-func (r *runView) recovery() string {
+// recoveryText returns the longest write outage among the regions that should stay available, or "" if there is no data.
+func recoveryText(r *api.DrillRun) string {
 	if r == nil || r.Report == nil || len(r.Report.Regions) == 0 {
 		return ""
 	}
-	var most int64
+	most := 0
 	for _, x := range r.Report.Regions {
 		if !x.Away {
 			most = max(most, x.RecoveryMs)
@@ -64,7 +35,7 @@ func (r *runView) recovery() string {
 	return seconds(most)
 }
 
-func seconds(ms int64) string { return fmt.Sprintf("%.1f s", float64(ms)/1000) }
+func seconds(ms int) string { return fmt.Sprintf("%.1f s", float64(ms)/1000) }
 
 // Command returns the `csm drill` command.
 func Command(a *cli.App) *cobra.Command {
@@ -85,11 +56,7 @@ func list(a *cli.App) *cobra.Command {
 		if runs {
 			return listRuns(s)
 		}
-		items, raws, doc, err := cli.List[struct {
-			Name, Summary string
-			LastRun       *runView
-			Schedule      *struct{ Every string }
-		}](s, "system/drills", nil, 0)
+		items, raws, doc, err := cli.ListAll(s, op.ListDrills(), 0)
 		if err != nil {
 			return err
 		}
@@ -104,17 +71,19 @@ func list(a *cli.App) *cobra.Command {
 			if k.Schedule != nil {
 				every = strings.TrimSuffix(k.Schedule.Every, "0m0s")
 			}
-			t.Add(resource.Last(k.Name), when, state, k.LastRun.recovery(), every, k.Summary)
+			t.Add(resource.Last(k.Name), when, state, recoveryText(k.LastRun), every, k.Summary)
 		}
 		t.Add("rotation", "", "", "", "", "The CA of a ring is replaced under load: csm drill run rotation --help")
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: "faults are simulated inside the controllers"})
 	})
 }
 
-const allRuns = "system/drills/-/runs"
+func drillName(id string) string { return "system/drills/" + id }
+
+func allRuns() op.Request[op.Page[api.DrillRun]] { return op.ListDrillRuns(drillName("-")) }
 
 func listRuns(s *cli.Session) error {
-	items, raws, doc, err := cli.List[runView](s, allRuns, nil, 0)
+	items, raws, doc, err := cli.ListAll(s, allRuns(), 0)
 	if err != nil {
 		return err
 	}
@@ -123,50 +92,46 @@ func listRuns(s *cli.Session) error {
 	t := &ui.Table{Columns: []ui.Column{{Name: "RUN"}, {Name: "DRILL"}, {Name: "TARGET"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "STARTED"}, {Name: "RECOVERY", Right: true}, {Name: "REASON"}}}
 	for _, r := range items {
-		t.Add(r.UID, r.Scenario.Drill, r.Scenario.target(), r.State, s.Ago(r.CreateTime), r.recovery(), r.Reason)
+		t.Add(r.UID, r.Scenario.Drill, targetOf(r.Scenario), r.State, s.Ago(r.CreateTime), recoveryText(&r), r.Reason)
 	}
 	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
 }
 
 // newest returns the run named in args, or else the latest one.
-func newest(s *cli.Session, args []string, running bool) (r runView, raw json.RawMessage, err error) {
+func newest(s *cli.Session, args []string, running bool) (r api.DrillRun, raw json.RawMessage, err error) {
 	id := cli.First(args)
 	if id == "" {
-		items, _, _, err := cli.List[runView](s, allRuns, nil, 0)
+		items, _, _, err := cli.ListAll(s, allRuns(), 0)
 		if err != nil {
 			return r, nil, err
 		}
 		if running {
-			items = slices.DeleteFunc(items, func(r runView) bool { return r.State != "running" })
+			items = slices.DeleteFunc(items, func(r api.DrillRun) bool { return r.State != "running" })
 		}
 		if len(items) == 0 {
 			return r, nil, fault.New(fault.NotFound, "no-run", "there is no such run of a drill").Do("`csm drill list --runs` shows all")
 		}
 		id = items[len(items)-1].UID
 	}
-	return cli.Read[runView](s, allRuns+"/"+resource.Last(id), nil)
+	return cli.Get(s, op.GetDrillRun(drillName("-")+"/runs/"+resource.Last(id)))
 }
 
 func report(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "report [RUN]", Short: "Show the report of a run; the newest one by default",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, cli.InSystem(allRuns)),
 		Example: "  csm drill report\n  csm drill report 20261222t090000z-1842 -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := newest(s, args, false)
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Text: r.text(s)})
+		return s.Print(ui.View{Object: raw, Text: runText(r, s)})
 	})
 }
 
-func names(a *cli.App, cmd *cobra.Command) []string {
-	return a.Offered(cmd, func(*cli.Session) string { return allRuns }, resource.Last)
-}
-
-func (r runView) text(s *cli.Session) string {
+func runText(r api.DrillRun, s *cli.Session) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s of %s: %s\n  started %s by %s: %s\n", r.Scenario.Drill, r.Scenario.target(), r.State,
+	fmt.Fprintf(&b, "%s of %s: %s\n  started %s by %s: %s\n", r.Scenario.Drill, targetOf(r.Scenario), r.State,
 		s.At(r.CreateTime), r.Actor, r.Reason)
 	if r.Scenario.Drill != "restore" && !r.Scenario.HandOver {
 		b.WriteString("  the fault is simulated inside the controllers\n")
@@ -213,15 +178,15 @@ func schedule(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		_, err := s.Post("system/drills/"+args[0]+":schedule",
-			map[string]any{"every": every.String(), "region": region, "reason": s.Reason})
+		_, _, err := cli.Send(s, op.ScheduleDrill(drillName(args[0]),
+			api.ScheduleDrillRequest{Every: every.String(), Region: region, Reason: s.Reason}))
 		return err
 	})
 }
 
 func abort(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "abort [RUN]", Short: "Abort the running drill: everything is put back at once",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string { return names(a, cmd) }),
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, cli.InSystem(allRuns)),
 		Example: "  csm drill abort --reason 'real trouble elsewhere'"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if err := s.NeedReason(); err != nil {
@@ -235,10 +200,10 @@ func abort(a *cli.App) *cobra.Command {
 			s.Say("would abort %s", r.UID)
 			return nil
 		}
-		ans, err := s.Post(r.Name+":abort", map[string]any{"reason": s.Reason})
+		r, raw, err := cli.Send(s, op.AbortDrillRun(r.Name, api.Why{Reason: s.Reason}))
 		if err != nil {
 			return err
 		}
-		return follow(s, ans.Body, "%s (run %s) is being aborted", "aborted")
+		return follow(s, r, raw, "%s (run %s) is being aborted", "aborted")
 	})
 }

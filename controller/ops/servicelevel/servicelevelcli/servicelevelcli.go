@@ -2,10 +2,9 @@
 package servicelevelcli
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
 	"math"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,16 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type level struct {
-	Name                                      string
-	Availability, ErrorBudgetLeft             *float64
-	Renewals, FailedRenewals                  int
-	MeanRenewalSeconds, LongestRenewalSeconds float64
-}
+const defaultObjective = "99.9"
 
 // Command returns the `csm service-level` command.
 func Command(a *cli.App) *cobra.Command {
@@ -31,34 +28,30 @@ func Command(a *cli.App) *cobra.Command {
 		Long:    "Shows the controllers, and each tenant and cluster that you may see. With --tenant, it shows only that tenant.",
 		Example: "  csm service-level\n  csm service-level --month 2026-11 --objective 99.99"}
 	c.Flags().StringVar(&month, "month", "", "month in UTC, such as 2026-11 (default: the current one)")
-	c.Flags().StringVar(&objective, "objective", "99.9", "availability in percent that the error budget refers to")
+	c.Flags().StringVar(&objective, "objective", defaultObjective, "availability in percent that the error budget refers to")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		tenant := "tenants/-"
 		if s.Cmd.Flags().Changed("tenant") {
 			tenant = s.TenantName()
 		}
-		var report struct {
-			Month             string
-			ControlPlane      level
-			Tenants, Clusters []level
+		percent, err := strconv.ParseFloat(cmp.Or(strings.TrimSuffix(objective, "%"), defaultObjective), 64)
+		if err != nil || percent == 0 {
+			return fault.New(fault.Invalid, "bad-request", "--objective %.40q is not an availability in percent", objective).
+				Do("write it like 99.9")
 		}
-		query := url.Values{"month": {month}, "objective": {strings.TrimSuffix(objective, "%")}}
-		answer, err := s.Get(tenant+"/serviceLevels", query)
+		report, raw, err := cli.Get(s, op.GetServiceLevels(tenant, op.GetServiceLevelsQuery{Month: month, Objective: percent}))
 		if err != nil {
-			return err
-		}
-		if err := json.Unmarshal(answer.Body, &report); err != nil {
 			return err
 		}
 		if report.ControlPlane.Availability == nil {
 			s.Say("nothing was measured in %s", report.Month)
 		}
-		return s.Print(ui.View{Object: answer.Body,
-			Table: table(slices.Concat([]level{report.ControlPlane}, report.Tenants, report.Clusters))})
+		return s.Print(ui.View{Object: raw,
+			Table: table(slices.Concat([]api.ServiceLevel{report.ControlPlane}, report.Tenants, report.Clusters))})
 	})
 }
 
-func table(all []level) *ui.Table {
+func table(all []api.ServiceLevel) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "AVAILABILITY", Right: true}, {Name: "BUDGET LEFT", Right: true},
 		{Name: "RENEWALS", Right: true}, {Name: "FAILED", Right: true}, {Name: "MEAN", Right: true}, {Name: "LONGEST", Right: true}}}
 	for _, l := range all {

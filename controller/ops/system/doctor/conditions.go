@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -42,7 +43,7 @@ var checks = map[string]string{
 	"template-misread":  CheckRules,
 }
 
-func fromCondition(c health.Condition, subject, defaultCheck string) Finding {
+func fromCondition(c api.Condition, subject, defaultCheck string) Finding {
 	severity := c.Severity
 	if severity == health.Error {
 		severity = Critical

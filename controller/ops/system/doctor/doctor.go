@@ -9,8 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
 // The severities of a finding, worst first.
@@ -65,10 +64,10 @@ type Diagnosis struct {
 // Facts are all that the rules read.
 type Facts struct {
 	Now    time.Time
-	Status view.Status
-	Nodes  []view.Node
+	Status api.Status
+	Nodes  []api.Node
 	// Diagnosed holds the conditions from the features' slower checks, which the status does not show.
-	Diagnosed []health.Condition
+	Diagnosed []api.Condition
 }
 
 // Limits are the remaining lifetimes at which a node's certificate is a warning, or critical.

@@ -5,8 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
 var noon = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
@@ -15,11 +14,11 @@ const day = 24 * time.Hour
 
 // healthy returns the facts of two controllers and one node, with nothing to find.
 func healthy() Facts {
-	n := view.Node{Name: "tenants/default/clusters/prod/nodes/n1", Stores: []view.Store{{NotAfter: noon.Add(60 * day)}}}
+	n := api.Node{Name: "tenants/default/clusters/prod/nodes/n1", Stores: []api.Store{{NotAfter: noon.Add(60 * day)}}}
 	n.Agent.Connected, n.Instance.Running = true, true
-	controller := view.Controller{Reachable: true, Version: "v1"}
-	return Facts{Now: noon, Nodes: []view.Node{n},
-		Status: view.Status{Quorum: true, Controllers: []view.Controller{controller, controller}}}
+	controller := api.Controller{Reachable: true, Version: "v1"}
+	return Facts{Now: noon, Nodes: []api.Node{n},
+		Status: api.Status{Quorum: true, Controllers: []api.Controller{controller, controller}}}
 }
 
 type change func(*Facts)
@@ -30,8 +29,8 @@ func expiresIn(d time.Duration) change {
 
 func problem(text string) change { return func(f *Facts) { f.Status.Problems = []string{text} } }
 
-func condition(severity, kind string) []health.Condition {
-	return []health.Condition{{Type: kind, Severity: severity, Resource: "system", Remedy: "look"}}
+func condition(severity, kind string) []api.Condition {
+	return []api.Condition{{Type: kind, Severity: severity, Resource: "system", Remedy: "look"}}
 }
 
 func onNode(severity, kind string) change {
@@ -43,14 +42,14 @@ func inStatus(severity, kind string) change {
 }
 
 func frozenFor(d time.Duration) change {
-	return func(f *Facts) { f.Status.Freezes = []view.Freeze{{Scope: "system", Since: noon.Add(-d)}} }
+	return func(f *Facts) { f.Status.Freezes = []api.Freeze{{Scope: "system", Since: noon.Add(-d)}} }
 }
 
 func TestEachRuleFindsItsProblemAndNothingElse(t *testing.T) {
 	stopped := func(f *Facts) { f.Nodes[0].Instance.Running = false }
 	lostQuorum := func(f *Facts) { f.Status.Quorum = false }
 	frozenCluster := func(f *Facts) {
-		f.Nodes[0].Frozen = &view.Freeze{Scope: "tenants/default/clusters/prod",
+		f.Nodes[0].Frozen = &api.Freeze{Scope: "tenants/default/clusters/prod",
 			Since: noon}
 	}
 	for name, c := range map[string]struct {
@@ -75,7 +74,7 @@ func TestEachRuleFindsItsProblemAndNothingElse(t *testing.T) {
 		"node":          {[]change{onNode("error", "store-failed")}, "critical agents/store-failed"},
 		"reported once": {[]change{onNode("error", "leaf-expires")}, ""},
 		"held":          {[]change{onNode("warning", "held")}, "warning freeze/held"},
-		"grace":         {[]change{func(f *Facts) { f.Status.Grace = &view.Freeze{Until: noon} }}, "info agents/grace"},
+		"grace":         {[]change{func(f *Facts) { f.Status.Grace = &api.Given{Until: noon} }}, "info agents/grace"},
 		"frozen":        {[]change{frozenFor(time.Hour)}, "info freeze/frozen"},
 		"frozen long":   {[]change{frozenFor(25 * time.Hour)}, "warning freeze/frozen"},
 		"frozen and due": {[]change{frozenCluster, expiresIn(20 * day)},

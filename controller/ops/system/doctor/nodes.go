@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -15,7 +16,7 @@ import (
 // longFreeze is the age at which a freeze was probably forgotten.
 const longFreeze = 24 * time.Hour
 
-func expiresBy(n view.Node, t time.Time) bool {
+func expiresBy(n api.Node, t time.Time) bool {
 	_, first := n.WorstStore()
 	return !first.IsZero() && !first.After(t)
 }
@@ -69,7 +70,7 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 
 // freezes reports each freeze, because a forgotten one lets certificates expire.
 func freezes(f Facts, l Limits) (out []Finding) {
-	byScope := map[string]view.Freeze{}
+	byScope := map[string]api.Freeze{}
 	for _, z := range f.Status.Freezes {
 		byScope[z.Scope] = z
 	}

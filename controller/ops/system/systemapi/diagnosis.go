@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/internal/duration"
@@ -61,7 +61,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 		return nil, err
 	}
 	rest.RequestOf(ctx).Leave() // other controllers may be slow to answer
-	var nodes []view.Node
+	var nodes []wire.Node
 	if !in.SkipNodes {
 		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach); err != nil {
 			return nil, err
@@ -75,11 +75,11 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 		tenant := resource.Segment(c.Resource, "tenants")
 		return !reach.Covers(c.Resource) || tenant != "" && in.Tenant != "-" && tenant != in.Tenant
 	})
-	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: diagnosed}
+	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: conditionFacts(diagnosed)}
 	return &rest.Body[doctor.Diagnosis]{Body: doctor.Diagnose(facts, limits)}, nil
 }
 
-func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach) (out []view.Node, err error) {
+func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach) (out []wire.Node, err error) {
 	if tenant := resource.Segment(cluster, "tenants"); resource.Last(cluster) != "-" && s.Exists != nil {
 		if !reach.Covers(cluster) { // refuse first, so that the answer does not reveal whether the cluster exists
 			return nil, rest.Refusal(ctx, "diagnosis:get", cluster)
@@ -105,11 +105,11 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 }
 
 // nodeFacts copies the fields that the doctor reads.
-func nodeFacts(n fleet.Node) view.Node {
-	out := view.Node{Name: n.Name, Why: n.Why, Conditions: n.Conditions}
+func nodeFacts(n fleet.Node) wire.Node {
+	out := wire.Node{Name: n.Name, Why: n.Why, Conditions: conditionFacts(n.Conditions)}
 	out.Agent.Connected, out.Instance.Running = n.Agent.Connected, n.Instance.Running
 	for _, s := range n.Stores {
-		out.Stores = append(out.Stores, view.Store{Name: s.Name, NotAfter: s.NotAfter})
+		out.Stores = append(out.Stores, wire.Store{Name: s.Name, NotAfter: s.NotAfter})
 	}
 	if n.Frozen != nil {
 		out.Frozen = new(freezeFacts(*n.Frozen))
@@ -117,21 +117,28 @@ func nodeFacts(n fleet.Node) view.Node {
 	return out
 }
 
-func freezeFacts(z freeze.Freeze) view.Freeze {
-	return view.Freeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Since: z.Since, Until: z.Until}
+func conditionFacts(all []health.Condition) (out []wire.Condition) {
+	for _, c := range all {
+		out = append(out, wire.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy})
+	}
+	return out
+}
+
+func freezeFacts(z freeze.Freeze) wire.Freeze {
+	return wire.Freeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Since: z.Since, Until: z.Until}
 }
 
 // statusFacts copies the fields that the doctor reads.
-func statusFacts(s Status) view.Status {
-	out := view.Status{Quorum: s.Quorum, Problems: s.Problems, Conditions: s.Conditions}
+func statusFacts(s Status) wire.Status {
+	out := wire.Status{Quorum: s.Quorum, Problems: s.Problems, Conditions: conditionFacts(s.Conditions)}
 	for _, z := range s.Freezes {
 		out.Freezes = append(out.Freezes, freezeFacts(z))
 	}
 	for _, c := range s.Controllers {
-		out.Controllers = append(out.Controllers, view.Controller{Reachable: c.Reachable, Version: c.Version})
+		out.Controllers = append(out.Controllers, wire.Controller{Reachable: c.Reachable, Version: c.Version})
 	}
 	if s.Grace != nil {
-		out.Grace = &view.Freeze{Until: s.Grace.Until, Reason: s.Grace.Reason}
+		out.Grace = &wire.Given{Until: s.Grace.Until, Reason: s.Grace.Reason}
 	}
 	return out
 }

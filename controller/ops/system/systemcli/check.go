@@ -124,7 +124,7 @@ func perfdata(e examination, l doctor.Limits, names []string) string {
 	var out []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	has := func(n string) bool { return slices.Contains(names, n) }
-	voters, healthy, lag, clock, disk := 0, 0, uint64(0), 0.0, 1.0
+	voters, healthy, lag, clock, disk := 0, 0, 0, 0.0, 1.0
 	for _, c := range e.status.Controllers {
 		if c.Voter {
 			voters++

@@ -2,15 +2,14 @@ package systemcli
 
 import (
 	"cmp"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -21,7 +20,7 @@ type examination struct {
 	now     time.Time
 	servers []serverProbe
 	// status is nil if it could not be read. err is set if the diagnosis could not be read either.
-	status    *view.Status
+	status    *api.Status
 	err       error
 	diagnosis doctor.Diagnosis
 	// pin is the context's CA pin, and ownExpiry the expiry of the caller's client certificate.
@@ -48,17 +47,16 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 		}
 	}
 	for _, u := range s.Client.Servers {
-		e.servers = append(e.servers, serverProbe{u.Host, probe(s, u)})
+		e.servers = append(e.servers, serverProbe{u.Host, s.Ready(u)})
 	}
-	status, _, statusErr := cli.Read[view.Status](s, "system", nil)
+	status, _, statusErr := cli.Get(s, op.GetSystem())
 	if statusErr != nil && !fault.Is(statusErr, fault.Refused) { // a tenant's user may still get a diagnosis
 		e.err = statusErr
 		return e, nil
 	}
 	var err error
-	query := url.Values{"cluster": {resource.Last(cluster)}, "warning": {l.Warning.String()},
-		"critical": {l.Critical.String()}}
-	e.diagnosis, _, err = cli.Read[doctor.Diagnosis](s, resource.Parent(cluster)+"/diagnosis", query)
+	query := op.GetDiagnosisQuery{Cluster: resource.Last(cluster), Warning: l.Warning.String(), Critical: l.Critical.String()}
+	e.diagnosis, _, err = cli.Get(s, op.As[doctor.Diagnosis](op.GetDiagnosis(resource.Parent(cluster), query)))
 	switch {
 	case statusErr == nil:
 		e.status = &status
@@ -69,7 +67,7 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 		e.err = err
 		return e, nil
 	}
-	me, _, err := cli.Read[struct{ CertificateNotAfter time.Time }](s, "whoami", nil)
+	me, _, err := cli.Get(s, op.Whoami())
 	if e.ownExpiry = me.CertificateNotAfter; err != nil {
 		e.missing = append(e.missing, err)
 	}
@@ -78,7 +76,7 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 
 // diagnoseLocally judges the status and the nodes, after the controller's diagnosis failed with cause.
 func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.Limits, cause error) {
-	nodes, _, _, err := cli.List[view.Node](s, cluster+"/nodes", nil, 0)
+	nodes, _, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
 	e.diagnosis = doctor.Diagnose(doctor.Facts{Now: e.now, Status: *e.status, Nodes: nodes}, l)
 	if err != nil || !fault.Is(cause, fault.NotFound) {
 		e.missing = append(e.missing, cmp.Or(err, cause))
@@ -89,14 +87,6 @@ func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.L
 		Message: e.status.Controller + " runs an older release, so HSMs, Vault, issuers, policies and templates were " +
 			"not checked",
 		Next: "csm hsm list; csm vault status; csm ca list   # or finish the upgrade: csm upgrade plan"})
-}
-
-// probe asks one controller whether it is ready. It needs no login.
-func probe(s *cli.Session, u *url.URL) error {
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	_, err := s.Client.Ask(ctx, u, cli.Call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
-	return err
 }
 
 // findings returns the controller's findings together with the client's, worst first.
@@ -124,9 +114,9 @@ func (e examination) noAnswer() []doctor.Finding {
 // readinessRunbooks maps the checks of /readyz to runbooks.
 var readinessRunbooks = map[string]string{"address": "controller-moved", "disk": "disk-full", "clock": "clock-wrong"}
 
-func allReachable(s view.Status) bool {
+func allReachable(s api.Status) bool {
 	return len(s.Controllers) > 0 &&
-		!slices.ContainsFunc(s.Controllers, func(c view.Controller) bool { return !c.Reachable })
+		!slices.ContainsFunc(s.Controllers, func(c api.Controller) bool { return !c.Reachable })
 }
 
 func (e examination) serverFindings() (out []doctor.Finding) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -15,9 +15,9 @@ var noon = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // healthy returns the examination of three controllers and one node, with nothing to find.
 func healthy() examination {
-	c := view.Controller{Voter: true, Reachable: true, DiskFree: 0.5}
+	c := api.Controller{Voter: true, Reachable: true, DiskFree: 0.5}
 	return examination{now: noon, servers: []serverProbe{{"csm1:9640", nil}}, ownExpiry: noon.Add(30 * 24 * time.Hour),
-		status:    &view.Status{Quorum: true, Controllers: []view.Controller{c, c, c}},
+		status:    &api.Status{Quorum: true, Controllers: []api.Controller{c, c, c}},
 		diagnosis: doctor.Diagnosis{Nodes: 1, ConnectedNodes: 1, FirstExpiry: noon.Add(60 * 24 * time.Hour)}}
 }
 

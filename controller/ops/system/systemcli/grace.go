@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,7 +32,8 @@ func systemGrace(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		verb, body, text := "endGrace", map[string]any{"reason": s.Reason}, "no grace is in force any more\n"
+		why := api.Why{Reason: s.Reason}
+		request, text := op.EndGrace(why), "no grace is in force any more\n"
 		if !end {
 			at, err := fleetcli.UntilTime(s, until)
 			if err != nil {
@@ -39,19 +42,20 @@ func systemGrace(a *cli.App) *cobra.Command {
 			if at.IsZero() {
 				return fault.New(fault.Invalid, "bad-until", "a grace needs an end").Do("add --until 24h")
 			}
-			verb, body["until"] = "grace", at.UTC().Truncate(time.Second)
+			why.Until = at.UTC().Truncate(time.Second)
+			request = op.GiveGrace(why)
 			text = fmt.Sprintf("agents may renew expired identities until %s\n", s.At(at))
-			if err := s.ConfirmPost("system:grace", body); err != nil {
+			if err := cli.ConfirmRequest(s, request); err != nil {
 				return err
 			}
 		}
-		ans, err := s.Post("system:"+verb, body)
+		_, raw, err := cli.Send(s, request)
 		if err != nil {
 			return err
 		}
 		if s.DryRun {
 			text = ""
 		}
-		return s.Print(ui.View{Object: ans.Body, Text: text})
+		return s.Print(ui.View{Object: raw, Text: text})
 	})
 }

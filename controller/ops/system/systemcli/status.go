@@ -5,15 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"net/url"
 	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -32,7 +32,7 @@ func Status(a *cli.App) *cobra.Command {
 		if verify {
 			return verifyStates(s)
 		}
-		st, raw, err := cli.Read[view.Status](s, "system", nil)
+		st, raw, err := cli.Get(s, op.GetSystem())
 		if err != nil {
 			return err
 		}
@@ -48,15 +48,15 @@ func Status(a *cli.App) *cobra.Command {
 
 // addressWarnings returns the doctor's findings about issuers' addresses, for people who read the status. They are only
 // hints, so it ignores errors, and does not wait for a diagnosis while a controller is unreachable.
-func addressWarnings(s *cli.Session, st view.Status) []doctor.Finding {
+func addressWarnings(s *cli.Session, st api.Status) []doctor.Finding {
 	if s.Machine() || s.Format() == "name" || len(st.Controllers) < 2 || !allReachable(st) {
 		return nil
 	}
-	d, _, _ := cli.Read[doctor.Diagnosis](s, s.TenantName()+"/diagnosis", url.Values{"skipNodes": {"true"}})
+	d, _, _ := cli.Get(s, op.As[doctor.Diagnosis](op.GetDiagnosis(s.TenantName(), op.GetDiagnosisQuery{SkipNodes: true})))
 	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != doctor.CheckAddresses })
 }
 
-func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings []doctor.Finding) error {
+func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []doctor.Finding) error {
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
@@ -69,7 +69,7 @@ func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings [
 		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
 	}
 	p.Add("system CA pin", "%s", st.CAPin)
-	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.FIPS140, st.FIPS140Module))
+	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
@@ -104,7 +104,7 @@ func printStatus(s *cli.Session, st view.Status, raw json.RawMessage, warnings [
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
 }
 
-func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
+func regionTable(s *cli.Session, rs []api.Region) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "REGION"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
 		{Name: "CONTROLLERS", Right: true}, {Name: "VOTERS", Right: true}, {Name: "AGENTS", Right: true},
 		{Name: "TO LEADER", Right: true}}}
@@ -113,8 +113,8 @@ func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
 		switch {
 		case r.Leader != "":
 			rtt = "leads"
-		case r.LeaderRTTMs >= 0:
-			rtt = fmt.Sprintf("%.0fms", r.LeaderRTTMs)
+		case r.LeaderRttMs >= 0:
+			rtt = fmt.Sprintf("%.0fms", r.LeaderRttMs)
 		}
 		t.Add(resource.Last(r.Name), r.State, s.Ago(r.StateTime), fmt.Sprintf("%d/%d", r.Answering, r.Controllers),
 			fmt.Sprint(r.Voters), fmt.Sprint(r.Agents), rtt)
@@ -123,7 +123,7 @@ func regionTable(s *cli.Session, rs []view.Region) *ui.Table {
 }
 
 // troubleText describes a condition that one or more nodes have.
-func troubleText(t view.Trouble) string {
+func troubleText(t api.Trouble) string {
 	if t.Nodes == 1 {
 		return cli.Short(t.First.Resource) + ": " + t.First.Message
 	}
@@ -143,7 +143,7 @@ func offset(ms float64) string {
 	return sign + time.Duration(math.Abs(ms)*float64(time.Millisecond)).Round(time.Second).String()
 }
 
-func controllerTable(cs []view.Controller) *ui.Table {
+func controllerTable(cs []api.Controller) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "REGION"},
 		{Name: "ZONE", Wide: true}, {Name: "REACHABLE", Style: cli.StateStyle},
 		{Name: "LAG", Right: true}, {Name: "CLOCK", Right: true}, {Name: "DISK FREE", Right: true}, {Name: "VERSION"},
@@ -163,21 +163,8 @@ func controllerTable(cs []view.Controller) *ui.Table {
 }
 
 func verifyStates(s *cli.Session) error {
-	type view struct {
-		Consistent  bool
-		Index       uint64
-		Controllers []struct {
-			Controller, SHA256, Error string
-			Index                     uint64
-			Rows                      int64
-		}
-	}
-	a, err := s.Post("system:verify", nil)
+	v, raw, err := cli.Send(s, op.VerifySystem())
 	if err != nil {
-		return err
-	}
-	var v view
-	if err := cli.Decode(a.Body, &v); err != nil {
 		return err
 	}
 	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "INDEX", Right: true}, {Name: "ROWS", Right: true},
@@ -189,7 +176,7 @@ func verifyStates(s *cli.Session) error {
 	if !v.Consistent {
 		note = "NOT all controllers answered with the same state"
 	}
-	if err := s.Print(ui.View{Object: a.Body, Table: t, Note: note}); err != nil || v.Consistent {
+	if err := s.Print(ui.View{Object: raw, Table: t, Note: note}); err != nil || v.Consistent {
 		return err
 	}
 	return fault.New(fault.Differs, "inconsistent", "the states could not be shown to be equal").

@@ -10,8 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -29,11 +30,9 @@ func systemControllers(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "controllers", Short: "List controllers, including those that ask to join", Args: cobra.NoArgs,
 		Example: "  csm system controllers -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[view.Controller](s, "system/controllers", nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: controllerTable(items)})
+		return cli.PrintItems(s, op.ListControllers(), 0, func(_ *cli.Session, all []api.Controller) ui.View {
+			return ui.View{Table: controllerTable(all)}
+		})
 	})
 }
 
@@ -47,30 +46,25 @@ csm system approve %s --fingerprint FINGERPRINT
 
 func systemToken(a *cli.App) *cobra.Command {
 	var ttl time.Duration
-	var uses int
-	var name string
+	var body api.CreateControllerJoinTokenRequest
 	c := &cobra.Command{Use: "join-token [create]",
 		Short: "Create a join token for a controller, and print the commands that use it",
 		Args:  cobra.MatchAll(cobra.MaximumNArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"create"},
 		Example: "  csm system join-token --controller csm4\n  csm system join-token -o json | jq -r .token"}
 	c.Flags().Var(duration.Flag(&ttl, time.Hour), "ttl", "token lifetime")
-	c.Flags().IntVar(&uses, "uses", 1, "how often the token can be used")
-	c.Flags().StringVar(&name, "controller", "", "controller that may use the token")
+	c.Flags().IntVar(&body.Uses, "uses", 1, "how often the token can be used")
+	c.Flags().StringVar(&body.Controller, "controller", "", "controller that may use the token")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Post("system/controllerJoinTokens",
-			map[string]any{"ttl": ttl.String(), "uses": uses, "controller": name})
+		body.TTL = ttl.String()
+		t, raw, err := cli.Send(s, op.CreateControllerJoinToken(body))
 		if err != nil {
 			return err
 		}
-		var t struct{ Token, CAPin string }
-		if err := cli.Decode(ans.Body, &t); err != nil {
-			return err
-		}
-		text := fmt.Sprintf(joinCommands, t.Token, t.CAPin, cli.Pick(name, "NAME"))
+		text := fmt.Sprintf(joinCommands, t.Token, t.CAPin, cli.Pick(body.Controller, "NAME"))
 		if s.DryRun {
 			text = ""
 		}
-		return s.Print(ui.View{Object: ans.Body, Text: text})
+		return s.Print(ui.View{Object: raw, Text: text})
 	})
 }
 
@@ -88,15 +82,11 @@ func systemApprove(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		ans, err := s.Post(resource.Controller(args[0])+":approve", map[string]any{"fingerprint": key})
+		v, raw, err := cli.Send(s, op.ApproveController(resource.Controller(args[0]), api.ApproveControllerRequest{Fingerprint: key}))
 		if err != nil {
 			return err
 		}
-		var v view.Controller
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: controllerTable([]view.Controller{v})})
+		return s.PrintRaw(raw, ui.View{Table: controllerTable([]api.Controller{v})})
 	})
 }
 
@@ -121,7 +111,8 @@ func systemRemove(a *cli.App) *cobra.Command {
 			return err
 		}
 		name := resource.Controller(args[0])
-		if _, err := s.PostConfirmed(name+":remove", map[string]any{"reason": s.Reason}); err != nil || s.DryRun {
+		request := op.RemoveController(name, api.RemoveControllerRequest{Reason: s.Reason})
+		if _, _, err := cli.SendConfirmed(s, request); err != nil || s.DryRun {
 			return err
 		}
 		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "removed"},

@@ -7,18 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type unsealing struct {
-	Controller string `json:"controller"`
-	Have       int    `json:"have"`
-	Need       int    `json:"need"`
-	Open       bool   `json:"open"`
-}
 
 func systemUnseal(a *cli.App) *cobra.Command {
 	var file string
@@ -40,14 +35,10 @@ func systemUnseal(a *cli.App) *cobra.Command {
 			}
 		}
 		share := strings.TrimSpace(string(line))
-		var done []unsealing
+		var done []api.Unsealing
 		var failed error
 		for _, name := range args {
-			ans, err := s.Post(resource.Controller(name)+":unseal", map[string]string{"share": share})
-			var v unsealing
-			if err == nil {
-				err = cli.Decode(ans.Body, &v)
-			}
+			v, _, err := cli.Send(s, op.UnsealController(resource.Controller(name), api.UnsealControllerRequest{Share: share}))
 			if err != nil {
 				if len(args) > 1 {
 					s.Say("%s: %s", name, fault.From(err).Error())
@@ -70,10 +61,7 @@ func systemUnseal(a *cli.App) *cobra.Command {
 
 // sealedControllers returns the controllers that custodians can unseal. A dry run includes unsealed ones.
 func sealedControllers(s *cli.Session) (names []string, err error) {
-	items, _, _, err := cli.List[struct {
-		Name, State string
-		Seals       []string
-	}](s, "system/keks", nil, 0)
+	items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
 	if fault.Is(err, fault.Unauthenticated) { // an expired certificate may submit a share, but not list
 		return nil, fault.Wrap(err, fault.Unauthenticated, "no-list", "the sealed controllers cannot be listed").
 			Do("name them: csm system unseal CONTROLLER --share FILE")
@@ -93,7 +81,7 @@ func sealedControllers(s *cli.Session) (names []string, err error) {
 	return names, nil
 }
 
-func printUnsealing(s *cli.Session, all []unsealing) error {
+func printUnsealing(s *cli.Session, all []api.Unsealing) error {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "SHARES", Right: true},
 		{Name: "STATE", Style: cli.StateStyle}}}
 	for _, v := range all {

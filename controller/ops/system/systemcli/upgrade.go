@@ -3,15 +3,15 @@ package systemcli
 import (
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/upgrade"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -45,10 +45,13 @@ func Upgrade(a *cli.App) *cobra.Command {
 	}))
 }
 
+func getUpgrade(version string) op.Request[upgrade.UpgradePlan] {
+	return op.As[upgrade.UpgradePlan](op.GetUpgrade(op.GetUpgradeQuery{Version: version}))
+}
+
 // readPlan gets the plan from a controller. Controllers of the first release have no plans, so csm then builds one.
 func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.RawMessage, err error) {
-	if p, raw, err = cli.Read[upgrade.UpgradePlan](s, upgrade.Name, url.Values{"version": {version}}); !fault.Is(err,
-		fault.NotFound) {
+	if p, raw, err = cli.Get(s, getUpgrade(version)); !fault.Is(err, fault.NotFound) {
 		return p, raw, err
 	}
 	f, err := upgradeFacts(s, version)
@@ -62,7 +65,7 @@ func readPlan(s *cli.Session, version string) (p upgrade.UpgradePlan, raw json.R
 
 // upgradeFacts reads what controllers of the first release report.
 func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
-	st, _, err := cli.Read[view.Status](s, "system", nil)
+	st, _, err := cli.Get(s, op.GetSystem())
 	if err != nil {
 		return f, err
 	}
@@ -73,9 +76,9 @@ func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 		}
 		f.Controllers = append(f.Controllers, upgrade.Controller{Name: resource.Last(c.Name), Version: c.Version,
 			Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
-			Lag: c.Lag, Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
+			Lag: uint64(c.Lag), Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
 	}
-	backups, _, _, err := cli.List[struct{ VerifyTime time.Time }](s, "system/backups", nil, 0)
+	backups, _, _, err := cli.ListAll(s, op.ListBackups(), 0)
 	if err != nil {
 		return f, err
 	}
@@ -84,7 +87,7 @@ func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 			f.Backup = b.VerifyTime
 		}
 	}
-	nodes, _, _, err := cli.List[view.Node](s, resource.Cluster("-", "-")+"/nodes", nil, 0)
+	nodes, _, _, err := cli.ListAll(s, op.ListNodes(resource.Cluster("-", "-")), 0)
 	for _, n := range nodes {
 		if n.Agent.Version != "" {
 			f.Agents[n.Agent.Version]++
@@ -152,11 +155,11 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		post := s.PostConfirmed
+		send := cli.SendConfirmed[api.UpgradePlan]
 		if p.State == upgrade.Ready || p.State == upgrade.Finalizing { // the request changes nothing
-			post = s.Post
+			send = cli.Send[api.UpgradePlan]
 		}
-		ans, err := post("system:finalizeUpgrade", map[string]any{"reason": s.Reason})
+		after, raw, err := send(s, op.FinalizeUpgrade(api.FinalizeUpgradeRequest{Reason: s.Reason}))
 		if fault.Is(err, fault.NotFound) {
 			return fault.New(fault.Refused, "controllers-behind",
 				"the upgrade cannot be finalized: the controller that answers runs the old release").
@@ -166,19 +169,15 @@ func systemFinalize(a *cli.App) *cobra.Command {
 			return err
 		}
 		if s.DryRun {
-			return s.Print(ui.View{Object: ans.Body})
+			return s.Print(ui.View{Object: raw})
 		}
-		raw := ans.Body
 		if s.Wait {
-			if raw, err = awaitFinalized(s); err != nil {
+			if after, raw, err = awaitFinalized(s); err != nil {
 				return err
 			}
 		}
-		if err := cli.Decode(raw, &p); err != nil {
-			return err
-		}
 		text := "the upgrade is finalized\n"
-		if p.State != upgrade.Ready {
+		if after.State != upgrade.Ready {
 			text = "the upgrade is being finalized; `csm upgrade plan` shows how far it is\n"
 		}
 		return s.Print(ui.View{Object: raw, Text: text})
@@ -186,16 +185,14 @@ func systemFinalize(a *cli.App) *cobra.Command {
 }
 
 // awaitFinalized waits until all schema changes are in force.
-func awaitFinalized(s *cli.Session) (json.RawMessage, error) {
+func awaitFinalized(s *cli.Session) (api.UpgradePlan, json.RawMessage, error) {
 	for {
-		p, raw, err := cli.Read[upgrade.UpgradePlan](s, upgrade.Name, nil)
+		p, raw, err := cli.Get(s, op.GetUpgrade(op.GetUpgradeQuery{}))
 		if err != nil || p.State == upgrade.Ready {
-			return raw, err
+			return p, raw, err
 		}
-		select {
-		case <-s.Cmd.Context().Done():
-			return nil, s.Cmd.Context().Err()
-		case <-time.After(500 * time.Millisecond):
+		if err := cli.Pause(s.Cmd.Context(), 500*time.Millisecond); err != nil {
+			return p, nil, err
 		}
 	}
 }
