@@ -2,14 +2,14 @@
 package accesscli
 
 import (
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -23,11 +23,6 @@ const (
 		"LDAP or OIDC source as user:SOURCE/NAME or group:SOURCE/NAME. A plain NAME means user:NAME."
 	scopeHelp = "The scope is the current tenant, or one cluster with -c, or the whole system with --system."
 )
-
-type binding struct {
-	Subject, Role, Scope, State, CreatedBy string
-	CreateTime                             time.Time
-}
 
 // Access returns the `csm access` command.
 func Access(a *cli.App) *cobra.Command {
@@ -77,19 +72,20 @@ func scopeText(scope string) string {
 	return "tenant " + tenant
 }
 
-func bindingTable(s *cli.Session, bindings []binding) *ui.Table {
+func bindingsView(s *cli.Session, bindings []api.RoleBinding) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "SUBJECT"}, {Name: "ROLE"}, {Name: "SCOPE"}, {Name: "STATE",
 		Style: cli.StateStyle},
 		{Name: "GRANTED", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, b := range bindings {
 		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, s.Ago(b.CreateTime), cli.ActorName(b.CreatedBy))
 	}
-	return t
+	return ui.View{Table: t}
 }
 
+func isCluster(scope string) bool { return resource.Segment(scope, "clusters") != "" }
+
 // bindingCommand builds a command that takes a role and a subject.
-func bindingCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, scope string,
-	body map[string]string) error) *cobra.Command {
+func bindingCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, scope string, body api.RoleBindingBody) error) *cobra.Command {
 	var system bool
 	c.Args, c.ValidArgsFunction = cobra.ExactArgs(2), completeRoles(a)
 	c.Flags().BoolVar(&system, "system", false, "the whole system, with all tenants")
@@ -102,7 +98,7 @@ func bindingCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, scope 
 		if err != nil {
 			return err
 		}
-		return do(s, scope, map[string]string{"role": args[0], "subject": subjectOf(args[1])})
+		return do(s, scope, api.RoleBindingBody{Role: args[0], Subject: subjectOf(args[1])})
 	})
 }
 
@@ -111,17 +107,15 @@ func grant(a *cli.App) *cobra.Command {
 		Long: scopeHelp + "\nYou can grant only permissions that you hold there yourself.\n\n" + subjectHelp,
 		Example: "  csm access grant developer alice\n  csm access grant operator group:corp/dbas -c prod-eu\n" +
 			"  csm access grant auditor bob --system"}
-	return bindingCommand(a, c, func(s *cli.Session, scope string, body map[string]string) error {
-		answer, err := s.Post(scope+"/roleBindings", body)
-		if err != nil {
-			return err
+	return bindingCommand(a, c, func(s *cli.Session, scope string, body api.RoleBindingBody) error {
+		r := op.GrantTenantRole(scope, body)
+		if isCluster(scope) {
+			r = op.GrantClusterRole(scope, body)
 		}
-		var b binding
-		if err := cli.Decode(answer.Body, &b); err != nil {
-			return err
-		}
-		warnOfUnknownSource(s, b.Subject)
-		return s.Print(ui.View{Object: answer.Body, Table: bindingTable(s, []binding{b})})
+		return cli.PrintOutcome(s, r, func(s *cli.Session, b api.RoleBinding) ui.View {
+			warnOfUnknownSource(s, b.Subject)
+			return bindingsView(s, []api.RoleBinding{b})
+		})
 	})
 }
 
@@ -132,9 +126,8 @@ func warnOfUnknownSource(s *cli.Session, subject string) {
 	if !hasSource || strings.HasPrefix(subject, "trustrule:") {
 		return
 	}
-	type source struct{ Name string }
-	options, _, err := cli.Read[struct{ Sources []source }](s, "auth", nil)
-	if err == nil && !slices.Contains(options.Sources, source{name}) {
+	options, _, err := cli.Get(s, op.GetLoginOptions())
+	if err == nil && !slices.ContainsFunc(options.Sources, func(source api.SourceInfo) bool { return source.Name == name }) {
 		s.Say("warning: this controller has no login source %q, so the role has no effect yet", name)
 	}
 }
@@ -143,12 +136,12 @@ func revoke(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "revoke ROLE SUBJECT", Short: "Take a role away",
 		Long:    scopeHelp + "\nThe change applies to the next request, and ends watches that needed the role.\n\n" + subjectHelp,
 		Example: "  csm access revoke developer alice\n  csm access revoke operator group:corp/dbas -c prod-eu"}
-	return bindingCommand(a, c, func(s *cli.Session, scope string, body map[string]string) error {
-		_, err := s.Post(scope+"/roleBindings:revoke", body)
-		if err == nil && !s.DryRun {
-			s.Say("revoked %s on %s from %s", body["role"], scopeText(scope), body["subject"])
+	return bindingCommand(a, c, func(s *cli.Session, scope string, body api.RoleBindingBody) error {
+		r := op.RevokeTenantRole(scope, body)
+		if isCluster(scope) {
+			r = op.RevokeClusterRole(scope, body)
 		}
-		return err
+		return cli.SaySend(s, r, "revoked %s on %s from %s", body.Role, scopeText(scope), body.Subject)
 	})
 }
 
@@ -166,7 +159,6 @@ func listBindings(a *cli.App) *cobra.Command {
 		if len(args) > 0 {
 			terms = append(terms, "subject="+strconv.Quote(subjectOf(args[0])))
 		}
-		query := url.Values{"filter": {strings.Join(terms, " AND ")}}
 		scope, err := scopeOf(s, s.Cluster == "" && !s.Cmd.Flags().Changed("tenant"))
 		if err != nil {
 			return err
@@ -174,10 +166,10 @@ func listBindings(a *cli.App) *cobra.Command {
 		if scope == systemScope && !allowed(s, "roleBinding:list", systemScope) {
 			scope = resource.Tenant("-")
 		}
-		items, raws, doc, err := cli.List[binding](s, scope+"/roleBindings", query, 0)
-		if err != nil {
-			return err
+		r := op.ListTenantRoleBindings(scope)
+		if isCluster(scope) {
+			r = op.ListClusterRoleBindings(scope)
 		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: bindingTable(s, items)})
+		return cli.PrintItems(s, r.Filter(strings.Join(terms, " AND ")), 0, bindingsView)
 	})
 }

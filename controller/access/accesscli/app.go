@@ -1,14 +1,14 @@
 package accesscli
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -25,29 +25,21 @@ func App(more ...func(*cli.App) *cobra.Command) func(*cli.App) *cobra.Command {
 }
 
 func completeApps(a *cli.App) cobra.CompletionFunc {
-	return a.CompleteWith(func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/applications" }, resource.Last)
-	})
+	return cli.Complete(a, cli.InTenant(op.ListApplications))
 }
 
-func appName(s *cli.Session, arg string) string { return view.ApplicationName(s.Target.Tenant, arg) }
+func appName(s *cli.Session, arg string) string { return s.NameIn("applications", arg) }
 
 func listApps(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List applications; a developer sees only their own", Args: cobra.NoArgs,
 		Example: "  csm app list\n  csm app list -T - -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[view.Application](s, s.TenantName()+"/applications", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "APPLICATION"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"},
-			{Name: "OWNERS"},
-			{Name: "NAMES"}, {Name: "CA"}, {Name: "DESCRIPTION", Wide: true}}}
-		for _, app := range items {
-			t.Add(resource.Last(app.Name), resource.Segment(app.Name, "tenants"), strings.Join(app.Owners, ", "),
-				cli.NamesCell(app.DNS, app.IPs, app.URIs), cli.Pick(resource.Last(app.Authority), "any"), app.Description)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		columns := []ui.Column{{Name: "APPLICATION"}, {Name: "TENANT", Wide: s.Target.Tenant != "-"}, {Name: "OWNERS"},
+			{Name: "NAMES"}, {Name: "CA"}, {Name: "DESCRIPTION", Wide: true}}
+		return cli.PrintList(s, op.ListApplications(s.TenantName()), columns, func(app api.Application) []string {
+			return []string{resource.Last(app.Name), resource.Segment(app.Name, "tenants"), strings.Join(app.Owners, ", "),
+				cli.NamesCell(app.DNS, app.IPs, app.URIs), cli.Pick(resource.Last(app.Authority), "any"), app.Description}
+		})
 	})
 }
 
@@ -56,19 +48,11 @@ func getApp(a *cli.App) *cobra.Command {
 		ValidArgsFunction: completeApps(a),
 		Example:           "  csm app get orders"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		answer, err := s.Get(appName(s, args[0]), nil)
-		if err != nil {
-			return err
-		}
-		return printApp(s, answer.Body)
+		return cli.PrintGet(s, op.GetApplication(appName(s, args[0])), appView)
 	})
 }
 
-func printApp(s *cli.Session, raw json.RawMessage) error {
-	var app view.Application
-	if err := cli.Decode(raw, &app); err != nil {
-		return err
-	}
+func appView(s *cli.Session, app api.Application) ui.View {
 	for _, w := range app.Warnings {
 		s.Say("warning: %s", w)
 	}
@@ -79,11 +63,11 @@ func printApp(s *cli.Session, raw json.RawMessage) error {
 	p.Add("names", "%s", strings.Join(slices.Concat(app.DNS, app.IPs, app.URIs), "\n"))
 	p.Add("CA", "%s", cli.Pick(resource.Last(app.Authority), "any"))
 	p.Add("templates", "%s", cli.Pick(strings.Join(app.Templates, ", "), "any"))
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 // appFlags holds the values of the flags that define an application.
-type appFlags view.Application
+type appFlags api.ApplicationBody
 
 func (v *appFlags) add(c *cobra.Command) {
 	f := c.Flags()
@@ -97,22 +81,17 @@ func (v *appFlags) add(c *cobra.Command) {
 }
 
 // body returns the request for old with the fields whose flags are set. An empty value clears a field.
-func (v *appFlags) body(s *cli.Session, old view.Application) map[string]any {
-	body := map[string]any{}
-	set := func(flag, field string, given, kept any) {
-		if body[field] = kept; s.Cmd.Flags().Changed(flag) {
-			body[field] = given
-		}
-	}
+func (v *appFlags) body(s *cli.Session, old api.Application) api.ApplicationBody {
 	nonEmpty := func(list []string) []string { return slices.DeleteFunc(list, func(v string) bool { return v == "" }) }
-	set("owner", "owners", subjectsOf(nonEmpty(v.Owners)), old.Owners)
-	set("dns", "dns", v.DNS, old.DNS)
-	set("ip", "ips", v.IPs, old.IPs)
-	set("uri", "uris", nonEmpty(v.URIs), old.URIs)
-	set("ca", "authority", v.Authority, old.Authority)
-	set("template", "templates", v.Templates, old.Templates)
-	set("description", "description", v.Description, old.Description)
-	return body
+	return api.ApplicationBody{
+		Owners:      cli.Given(s, "owner", subjectsOf(nonEmpty(v.Owners)), old.Owners),
+		DNS:         cli.Given(s, "dns", v.DNS, old.DNS),
+		IPs:         cli.Given(s, "ip", v.IPs, old.IPs),
+		URIs:        cli.Given(s, "uri", nonEmpty(v.URIs), old.URIs),
+		Authority:   cli.Given(s, "ca", v.Authority, old.Authority),
+		Templates:   cli.Given(s, "template", v.Templates, old.Templates),
+		Description: cli.Given(s, "description", v.Description, old.Description),
+	}
 }
 
 func registerApp(a *cli.App) *cobra.Command {
@@ -126,13 +105,9 @@ func registerApp(a *cli.App) *cobra.Command {
 			"  csm app register billing --owner group:corp/billing --dns '*.billing.example.com'"}
 	flags.add(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := flags.body(s, view.Application{})
-		body["id"] = args[0]
-		answer, err := s.Post(s.TenantName()+"/applications", body)
-		if err != nil {
-			return err
-		}
-		return printApp(s, answer.Body)
+		b := flags.body(s, api.Application{})
+		return cli.PrintOutcome(s, op.CreateApplication(s.TenantName(), api.NewApplicationBody{ID: args[0], Owners: b.Owners, DNS: b.DNS,
+			IPs: b.IPs, URIs: b.URIs, Authority: b.Authority, Templates: b.Templates, Description: b.Description}), appView)
 	})
 }
 
@@ -145,15 +120,11 @@ func updateApp(a *cli.App) *cobra.Command {
 	flags.add(c)
 	c.MarkFlagsOneRequired("owner", "dns", "ip", "uri", "ca", "template", "description")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		old, _, err := cli.Read[view.Application](s, appName(s, args[0]), nil)
+		old, _, err := cli.Get(s, op.GetApplication(appName(s, args[0])))
 		if err != nil {
 			return err
 		}
-		answer, err := update(s, old.Name, old.ETag, flags.body(s, old))
-		if err != nil {
-			return err
-		}
-		return printApp(s, answer.Body)
+		return cli.PrintOutcome(s, op.UpdateApplication(old.Name, flags.body(s, old)).IfMatch(old.ETag), appView)
 	})
 }
 
@@ -162,10 +133,6 @@ func deleteApp(a *cli.App) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeApps(a), Example: "  csm app delete orders"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		_, err := s.PostConfirmed(appName(s, args[0])+":delete", nil)
-		if err == nil && !s.DryRun {
-			s.Say("deleted the application %s", args[0])
-		}
-		return err
+		return cli.SayConfirmed(s, op.DeleteApplication(appName(s, args[0])), "deleted the application %s", args[0])
 	})
 }

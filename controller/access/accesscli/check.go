@@ -3,11 +3,12 @@ package accesscli
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -17,26 +18,11 @@ import (
 const checkHelp = "RESOURCE is a full name, or a name below the current tenant such as clusters/prod-eu or applications/orders.\n" +
 	"The default is the current cluster or tenant. The exit code is 0 if the permission holds and 3 if not."
 
-type result struct {
-	Allowed bool
-	Within  []string
-}
-
-// ask posts a question. It changes nothing, so --dry-run does not apply.
-func ask(s *cli.Session, verb string, body, into any) (json.RawMessage, error) {
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/whoami:" + verb, Body: body})
-	if err != nil {
-		return nil, err
+func check(s *cli.Session, permission, name string) (api.AccessResult, error) {
+	answer, _, err := cli.Get(s, op.CanI(api.AccessChecks{Checks: []api.AccessCheck{{Permission: permission, Name: name}}}))
+	if len(answer.Results) == 0 {
+		return api.AccessResult{}, err
 	}
-	return answer.Body, cli.Decode(answer.Body, into)
-}
-
-func check(s *cli.Session, permission, name string) (result, error) {
-	var answer struct{ Results [1]result }
-	_, err := ask(s, "canI", map[string]any{"checks": []any{map[string]string{"permission": permission, "name": name}}},
-		&answer)
 	return answer.Results[0], err
 }
 
@@ -64,7 +50,7 @@ func resourceOf(s *cli.Session, args []string) (string, error) {
 	}
 }
 
-func (r result) text() string {
+func verdict(r api.AccessResult) string {
 	if r.Allowed {
 		return "yes"
 	}
@@ -78,9 +64,9 @@ func (r result) text() string {
 	return "no, only on " + strings.Join(scopes, ", ")
 }
 
-// exit turns a result into the exit code.
-func (r result) exit() error {
-	if r.Allowed {
+// exitUnless turns a verdict into the exit code.
+func exitUnless(allowed bool) error {
+	if allowed {
 		return nil
 	}
 	return fault.New(fault.Refused, "not-allowed", "")
@@ -101,21 +87,11 @@ func canI(a *cli.App) *cobra.Command {
 			return err
 		}
 		object := map[string]any{"name": name, "allowed": r.Allowed, "within": append([]string{}, r.Within...)}
-		if err := s.Print(ui.View{Object: object, Text: r.text() + "\n"}); err != nil {
+		if err := s.Print(ui.View{Object: object, Text: verdict(r) + "\n"}); err != nil {
 			return err
 		}
-		return r.exit()
+		return exitUnless(r.Allowed)
 	})
-}
-
-type explanation struct {
-	result
-	Subject  string
-	Roles    []string
-	Bindings []struct {
-		Subject, Role, Scope, Reason string
-		Allows                       bool
-	}
 }
 
 func explain(a *cli.App) *cobra.Command {
@@ -133,32 +109,31 @@ func explain(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := map[string]any{"permission": args[0], "name": name}
+		body := api.ExplainAccessBody{Permission: args[0], Name: name}
 		if subject != "" {
 			for i, g := range groups {
 				groups[i] = "group:" + strings.TrimPrefix(g, "group:")
 			}
-			body["subject"], body["groups"] = subjectOf(subject), groups
+			body.Subject, body.Groups = subjectOf(subject), groups
 		} else if len(groups) > 0 {
 			return fault.New(fault.Invalid, "usage", "--group needs --as").Do("name the subject with --as")
 		}
-		var e explanation
-		raw, err := ask(s, "explain", body, &e)
+		e, raw, err := cli.Get(s, op.ExplainAccess(body))
 		if err != nil {
 			return err
 		}
-		if err := e.print(s, raw, args[0], name); err != nil {
+		if err := printExplanation(s, e, raw, args[0], name); err != nil {
 			return err
 		}
-		return e.exit()
+		return exitUnless(e.Allowed)
 	})
 }
 
-func (e explanation) print(s *cli.Session, raw json.RawMessage, permission, name string) error {
+func printExplanation(s *cli.Session, e api.AccessExplanation, raw json.RawMessage, permission, name string) error {
 	var p ui.Pairs
 	p.Add("subject", "%s", e.Subject)
 	p.Add("permission", "%s on %s", permission, name)
-	p.Add("allowed", "%s", e.text())
+	p.Add("allowed", "%s", verdict(api.AccessResult{Allowed: e.Allowed, Within: e.Within}))
 	p.Add("roles that have it", "%s", strings.Join(e.Roles, ", "))
 	if len(e.Bindings) == 0 {
 		p.Add("bindings", "none")

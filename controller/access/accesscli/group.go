@@ -5,15 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type group struct {
-	Subject string
-	Members []string
-}
 
 // Group returns the `csm group` command.
 func Group(a *cli.App) *cobra.Command {
@@ -26,27 +23,21 @@ func Group(a *cli.App) *cobra.Command {
 	return cli.Group("group", "Local groups of users", listGroups(a), changeGroup(a, add), changeGroup(a, remove))
 }
 
-func groupTable(groups []group) *ui.Table {
+func groupsView(_ *cli.Session, groups []api.Group) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "GROUP"}, {Name: "MEMBERS"}}}
 	for _, g := range groups {
 		t.Add(g.Subject, strings.Join(g.Members, ", "))
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func listGroups(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List local groups with their members", Args: cobra.NoArgs,
 		Example: "  csm group list"}
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[group](s, "system/groups", nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: groupTable(items)})
-	})
+	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintItems(s, op.ListGroups(), 0, groupsView) })
 }
 
-// changeGroup sends the subjects in the field that has the command's name.
+// changeGroup completes the command add or remove.
 func changeGroup(a *cli.App, c *cobra.Command) *cobra.Command {
 	c.Args = cobra.MinimumNArgs(2)
 	return a.Run(c, func(s *cli.Session, args []string) error {
@@ -54,14 +45,10 @@ func changeGroup(a *cli.App, c *cobra.Command) *cobra.Command {
 		if err := resource.CheckID("local group", id); err != nil {
 			return err
 		}
-		answer, err := s.Post("system/groups/"+id+":update", map[string]any{c.Name(): subjectsOf(args[1:])})
-		if err != nil || s.DryRun {
-			return err
+		body := api.GroupChangeBody{Add: subjectsOf(args[1:])}
+		if c.Name() == "remove" {
+			body = api.GroupChangeBody{Remove: body.Add}
 		}
-		var g group
-		if err := cli.Decode(answer.Body, &g); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: answer.Body, Table: groupTable([]group{g})})
+		return cli.PrintSend(s, op.UpdateGroup("system/groups/"+id, body), cli.One(groupsView))
 	})
 }

@@ -1,36 +1,26 @@
 package accesscli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type role struct {
-	Name, ETag, Description       string
-	BuiltIn                       bool
-	Permissions, OwnerPermissions []string
-}
-
-func (r role) kind() string {
+func definedBy(r api.Role) string {
 	if r.BuiltIn {
 		return "built-in"
 	}
 	return scopeText(strings.TrimSuffix(r.Name, "/roles/"+resource.Last(r.Name)))
-}
-
-func (r role) body() map[string]any {
-	return map[string]any{"description": r.Description, "permissions": r.Permissions, "ownerPermissions": r.OwnerPermissions}
 }
 
 // Role returns the `csm role` command.
@@ -40,76 +30,56 @@ func Role(a *cli.App) *cobra.Command {
 }
 
 func completeRoles(a *cli.App) cobra.CompletionFunc {
-	return a.CompleteWith(func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/roles" }, resource.Last)
-	})
+	return cli.Complete(a, cli.InTenant(op.ListTenantRoles))
 }
 
-// roleCommand adds --system, and passes do the collection of the roles.
-func roleCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, roles string, args []string) error) *cobra.Command {
+// roleCommand adds --system, and passes do the name of the system or of the tenant.
+func roleCommand(a *cli.App, c *cobra.Command, do func(s *cli.Session, scope string, args []string) error) *cobra.Command {
 	var system bool
 	c.Flags().BoolVar(&system, "system", false, "roles of the system, which can be granted in every tenant")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if system {
-			return do(s, systemScope+"/roles", args)
+			return do(s, systemScope, args)
 		}
-		return do(s, s.TenantName()+"/roles", args)
+		return do(s, s.TenantName(), args)
 	})
 }
 
-// rolePath takes an ID or a full name.
-func rolePath(roles, arg string) string {
+// roleName takes an ID or a full name.
+func roleName(scope, arg string) string {
 	if strings.Contains(arg, "/") {
 		return arg
 	}
-	return roles + "/" + arg
-}
-
-func readRole(s *cli.Session, roles, arg string) (role, json.RawMessage, error) {
-	return cli.Read[role](s, rolePath(roles, arg), nil)
+	return scope + "/roles/" + arg
 }
 
 func listRoles(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the roles that can be granted", Args: cobra.NoArgs,
 		Example: "  csm role list"}
-	return roleCommand(a, c, func(s *cli.Session, roles string, _ []string) error {
-		items, raws, doc, err := cli.List[role](s, roles, nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ROLE"}, {Name: "DEFINED BY"}, {Name: "PERMISSIONS", Right: true},
-			{Name: "DESCRIPTION"}}}
-		for _, r := range items {
-			t.Add(resource.Last(r.Name), r.kind(), fmt.Sprint(len(r.Permissions)+len(r.OwnerPermissions)), r.Description)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	columns := []ui.Column{{Name: "ROLE"}, {Name: "DEFINED BY"}, {Name: "PERMISSIONS", Right: true}, {Name: "DESCRIPTION"}}
+	return roleCommand(a, c, func(s *cli.Session, scope string, _ []string) error {
+		return cli.PrintList(s, op.ListTenantRoles(scope), columns, func(r api.Role) []string {
+			return []string{resource.Last(r.Name), definedBy(r), fmt.Sprint(len(r.Permissions) + len(r.OwnerPermissions)), r.Description}
+		})
 	})
 }
 
 func getRole(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get ROLE", Short: "Show a role with its permissions", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: completeRoles(a), Example: "  csm role get operator"}
-	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
-		_, raw, err := readRole(s, roles, args[0])
-		if err != nil {
-			return err
-		}
-		return printRole(s, raw)
+	return roleCommand(a, c, func(s *cli.Session, scope string, args []string) error {
+		return cli.PrintGet(s, op.GetTenantRole(roleName(scope, args[0])), roleView)
 	})
 }
 
-func printRole(s *cli.Session, raw json.RawMessage) error {
-	var r role
-	if err := cli.Decode(raw, &r); err != nil {
-		return err
-	}
+func roleView(_ *cli.Session, r api.Role) ui.View {
 	var p ui.Pairs
 	p.Add("role", "%s", resource.Last(r.Name))
-	p.Add("defined by", "%s", r.kind())
+	p.Add("defined by", "%s", definedBy(r))
 	p.Add("description", "%s", r.Description)
 	p.Add("permissions", "%s", byResource(r.Permissions))
 	p.Add("on own applications", "%s", byResource(r.OwnerPermissions))
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 // byResource writes sorted permissions as one line for each kind of resource.
@@ -130,8 +100,8 @@ func listPermissions(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "permissions", Short: "List all permissions with the roles that have them", Args: cobra.NoArgs,
 		Long:    "The administrator has every permission. \"(own)\" means only on applications that the subject owns.",
 		Example: "  csm role permissions\n  csm role permissions | grep rollout"}
-	return roleCommand(a, c, func(s *cli.Session, roles string, _ []string) error {
-		items, _, _, err := cli.List[role](s, roles, nil, 0)
+	return roleCommand(a, c, func(s *cli.Session, scope string, _ []string) error {
+		items, _, _, err := cli.ListAll(s, op.ListTenantRoles(scope), 0)
 		if err != nil {
 			return err
 		}
@@ -172,7 +142,7 @@ func (e *roleEdit) flags(c *cobra.Command) {
 	c.Flags().StringSliceVar(&e.remove, "remove", nil, "permissions to remove; * stands for any resource or verb")
 }
 
-func (e *roleEdit) apply(s *cli.Session, r *role) error {
+func (e *roleEdit) apply(s *cli.Session, r *api.Role) error {
 	for _, pattern := range e.remove {
 		matches := func(permission string) bool { ok, _ := path.Match(pattern, permission); return ok }
 		if !slices.ContainsFunc(slices.Concat(r.Permissions, r.OwnerPermissions), matches) {
@@ -183,9 +153,7 @@ func (e *roleEdit) apply(s *cli.Session, r *role) error {
 			matches)
 	}
 	r.Permissions, r.OwnerPermissions = append(r.Permissions, e.allow...), append(r.OwnerPermissions, e.allowOwn...)
-	if s.Cmd.Flags().Changed("description") {
-		r.Description = e.description
-	}
+	r.Description = cli.Given(s, "description", e.description, r.Description)
 	return nil
 }
 
@@ -199,10 +167,10 @@ func createRole(a *cli.App) *cobra.Command {
 			"  csm role create careful-operator --from operator --remove 'cluster:release,*:forget' --system"}
 	edit.flags(c)
 	c.Flags().StringVar(&from, "from", "", "start with the permissions of this role")
-	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) (err error) {
-		var r role
+	return roleCommand(a, c, func(s *cli.Session, scope string, args []string) (err error) {
+		var r api.Role
 		if from != "" {
-			if r, _, err = readRole(s, roles, from); err != nil {
+			if r, _, err = cli.Get(s, op.GetTenantRole(roleName(scope, from))); err != nil {
 				return err
 			}
 			r.Description = ""
@@ -210,13 +178,8 @@ func createRole(a *cli.App) *cobra.Command {
 		if err := edit.apply(s, &r); err != nil {
 			return err
 		}
-		body := r.body()
-		body["id"] = args[0]
-		answer, err := s.Post(roles, body)
-		if err != nil {
-			return err
-		}
-		return printRole(s, answer.Body)
+		body := api.NewRoleBody{ID: args[0], Description: r.Description, Permissions: r.Permissions, OwnerPermissions: r.OwnerPermissions}
+		return cli.PrintOutcome(s, op.CreateTenantRole(scope, body), roleView)
 	})
 }
 
@@ -227,36 +190,23 @@ func updateRole(a *cli.App) *cobra.Command {
 		Example: "  csm role update night-shift --allow rollout:pause --remove node:renew"}
 	edit.flags(c)
 	c.MarkFlagsOneRequired("description", "allow", "allow-own", "remove")
-	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
-		r, _, err := readRole(s, roles, args[0])
+	return roleCommand(a, c, func(s *cli.Session, scope string, args []string) error {
+		r, _, err := cli.Get(s, op.GetTenantRole(roleName(scope, args[0])))
 		if err != nil {
 			return err
 		}
 		if err := edit.apply(s, &r); err != nil {
 			return err
 		}
-		answer, err := update(s, rolePath(roles, args[0]), r.ETag, r.body())
-		if err != nil {
-			return err
-		}
-		return printRole(s, answer.Body)
+		body := api.RoleBody{Description: r.Description, Permissions: r.Permissions, OwnerPermissions: r.OwnerPermissions}
+		return cli.PrintOutcome(s, op.UpdateTenantRole(roleName(scope, args[0]), body).IfMatch(r.ETag), roleView)
 	})
-}
-
-// update replaces a resource, unless it has changed since it was read.
-func update(s *cli.Session, name, etag string, body any) (*cli.Answer, error) {
-	return s.Send(cli.Call{Method: http.MethodPost, Path: "/v1/" + name + ":update", Body: body,
-		Header: http.Header{"If-Match": {etag}}})
 }
 
 func deleteRole(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete ROLE", Short: "Delete a custom role that is granted to no one", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: completeRoles(a), Example: "  csm role delete night-shift"}
-	return roleCommand(a, c, func(s *cli.Session, roles string, args []string) error {
-		_, err := s.Post(rolePath(roles, args[0])+":delete", nil)
-		if err == nil && !s.DryRun {
-			s.Say("deleted the role %s", args[0])
-		}
-		return err
+	return roleCommand(a, c, func(s *cli.Session, scope string, args []string) error {
+		return cli.SaySend(s, op.DeleteTenantRole(roleName(scope, args[0])), "deleted the role %s", args[0])
 	})
 }

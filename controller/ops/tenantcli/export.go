@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"os"
 	"strings"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -28,13 +31,13 @@ func export(a *cli.App) *cobra.Command {
 		Example: "  csm tenant export acme\n  csm tenant export acme --out acme-2027.zip"}
 	c.Flags().StringVar(&out, "out", "", "file to create (default NAME.zip)")
 	return run(a, c, func(s *cli.Session, name string) error {
-		ans, err := s.Post(name+":export", nil)
+		manifest, raw, err := cli.Send(s, op.ExportTenant(name))
 		if err != nil || s.DryRun {
 			return err
 		}
 		e := &exporter{Session: s, tenant: name, items: map[string][]string{}, Counts: map[string]int{},
 			File: cli.Pick(out, resource.Last(name)+".zip")}
-		if err := e.writeFile(ans.Body); err != nil {
+		if err := e.writeFile(manifest.Parts, raw); err != nil {
 			return err
 		}
 		if err := s.Print(ui.View{Object: e, Text: fmt.Sprintf("wrote %s (CAs: %d, clusters: %d, certificates: %d)\n",
@@ -59,19 +62,14 @@ type exporter struct {
 	items map[string][]string
 }
 
-type part struct {
-	Path  string
-	Paged bool
-}
-
 // writeFile removes the file again if it fails, so that an incomplete file is never mistaken for an export.
-func (e *exporter) writeFile(manifest []byte) error {
+func (e *exporter) writeFile(parts []api.ExportPart, manifest []byte) error {
 	f, err := os.OpenFile(e.File, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return fault.Wrap(err, fault.Invalid, "no-file", "cannot create the export").Do("name another file with --out")
 	}
 	e.zip = zip.NewWriter(f)
-	if err = e.writeParts(manifest); err == nil {
+	if err = e.writeParts(parts, manifest); err == nil {
 		err = errors.Join(e.zip.Close(), f.Sync())
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -80,20 +78,16 @@ func (e *exporter) writeFile(manifest []byte) error {
 	return err
 }
 
-func (e *exporter) writeParts(manifest []byte) error {
-	var m struct{ Parts []part }
-	if err := cli.Decode(manifest, &m); err != nil {
-		return err
-	}
+func (e *exporter) writeParts(parts []api.ExportPart, manifest []byte) error {
 	if err := e.add("tenant.json", manifest); err != nil {
 		return err
 	}
-	for _, p := range m.Parts {
+	for _, p := range parts {
 		if parent, _, nested := strings.Cut(p.Path, "/*/"); nested {
 			e.items[parent] = nil
 		}
 	}
-	for _, p := range m.Parts {
+	for _, p := range parts {
 		paths := []string{p.Path}
 		if parent, child, nested := strings.Cut(p.Path, "/*/"); nested {
 			paths = nil
@@ -136,24 +130,19 @@ func (e *exporter) add(name string, content []byte) error {
 	return err
 }
 
+// writePart builds its own request, because the controller's manifest names the path.
 func (e *exporter) writePart(path string, paged bool) error {
+	call := op.Call{Method: http.MethodGet, Path: e.tenant + "/" + path, Query: url.Values{}}
 	if !paged {
-		body, err := e.read(path, nil)
+		body, err := getPatiently(e.Session, op.Request[op.File]{Call: call})
 		if err != nil {
 			return err
 		}
 		return e.add(path+".json", body)
 	}
 	var w io.Writer
-	for query := (url.Values{"pageSize": {"1000"}}); ; {
-		var page struct {
-			Items         []json.RawMessage
-			NextPageToken string
-		}
-		body, err := e.read(path, query)
-		if err == nil {
-			err = cli.Decode(body, &page)
-		}
+	for token := ""; ; {
+		page, err := getPatiently(e.Session, op.Request[op.Page[json.RawMessage]]{Call: call}.Page(1000, token))
 		if err == nil && w == nil {
 			w, err = e.create(path + ".jsonl")
 		}
@@ -166,10 +155,9 @@ func (e *exporter) writePart(path string, paged bool) error {
 				return err
 			}
 		}
-		if page.NextPageToken == "" {
+		if token = page.NextPageToken; token == "" {
 			return nil
 		}
-		query.Set("pageToken", page.NextPageToken)
 	}
 }
 
@@ -194,11 +182,7 @@ func (e *exporter) writeCertificates() error {
 		if i%1000 == 999 {
 			e.Say("%d of %d certificates", i+1, len(valid))
 		}
-		var v struct{ PEM string }
-		body, err := e.read("certificates/"+id, nil)
-		if err == nil {
-			err = cli.Decode(body, &v)
-		}
+		v, err := getPatiently(e.Session, op.GetCertificate(e.tenant+"/certificates/"+id))
 		if err == nil {
 			_, err = io.WriteString(w, v.PEM)
 		}
@@ -209,18 +193,15 @@ func (e *exporter) writeCertificates() error {
 	return nil
 }
 
-// read gets a path below the tenant. It waits while a rate limit refuses the request.
-func (e *exporter) read(path string, query url.Values) ([]byte, error) {
+// getPatiently waits while a rate limit refuses the request.
+func getPatiently[R any](s *cli.Session, r op.Request[R]) (R, error) {
 	for {
-		ans, err := e.Get(e.tenant+"/"+path, query)
-		if err == nil {
-			return ans.Body, nil
-		}
+		result, _, err := cli.Get(s, r)
 		if !fault.HasReason(err, "rate-limit") && !fault.HasReason(err, "tenant-rate-limit") {
-			return nil, err
+			return result, err
 		}
-		if err := cli.Pause(e.Cmd.Context(), time.Second); err != nil {
-			return nil, err
+		if err := cli.Pause(s.Cmd.Context(), time.Second); err != nil {
+			return result, err
 		}
 	}
 }

@@ -1,53 +1,59 @@
 package tenantcli
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// limits lists each limit with its flag, its fields in a tenant's quota and usage, and its name for people.
-var limits = []struct{ flag, field, usage, what string }{
-	{"max-clusters", "clusters", "clusters", "clusters"},
-	{"max-nodes", "nodes", "nodes", "nodes"},
-	{"max-cas", "authorities", "authorities", "CAs"},
-	{"max-certificates-per-day", "certificatesPerDay", "certificatesToday", "application certificates per day"},
-	{"max-requests-per-second", "requestsPerSecond", "", "REST requests per second"},
+// limit is one field of a quota, with its flag and its name for people. used is nil for a rate.
+type limit struct {
+	flag, what string
+	max, used  *int
 }
 
-// quotaFlags adds a flag for each limit. The returned function applies the flags that were given to a quota.
-func quotaFlags(c *cobra.Command) func(old map[string]uint32) map[string]uint32 {
-	values := make([]uint32, len(limits))
-	for i, l := range limits {
-		c.Flags().Uint32Var(&values[i], l.flag, 0, "maximum number of "+l.what+"; 0 for no limit")
+func limitsOf(q *api.Quota, u api.Usage) []limit {
+	return []limit{
+		{"max-clusters", "clusters", &q.Clusters, &u.Clusters},
+		{"max-nodes", "nodes", &q.Nodes, &u.Nodes},
+		{"max-cas", "CAs", &q.Authorities, &u.Authorities},
+		{"max-certificates-per-day", "application certificates per day", &q.CertificatesPerDay, &u.CertificatesToday},
+		{"max-requests-per-second", "REST requests per second", &q.RequestsPerSecond, nil},
 	}
-	return func(old map[string]uint32) map[string]uint32 {
-		quota := map[string]uint32{}
-		maps.Copy(quota, old)
-		for i, l := range limits {
+}
+
+// quotaFlags adds a flag for each limit. The returned function applies the flags that were given, and reports whether there were any.
+func quotaFlags(c *cobra.Command) func(*api.Quota) bool {
+	values := map[string]*uint32{}
+	for _, l := range limitsOf(&api.Quota{}, api.Usage{}) {
+		values[l.flag] = c.Flags().Uint32(l.flag, 0, "maximum number of "+l.what+"; 0 for no limit")
+	}
+	return func(q *api.Quota) (given bool) {
+		for _, l := range limitsOf(q, api.Usage{}) {
 			if c.Flags().Changed(l.flag) {
-				quota[l.field] = values[i]
+				*l.max, given = int(*values[l.flag]), true
 			}
 		}
-		return quota
+		return given
 	}
 }
 
-func quotaNote(v tenantView) string {
+func quotaNote(v api.Tenant) string {
 	var lines []string
-	for _, l := range limits {
-		switch limit := v.Quota[l.field]; {
-		case limit == 0:
-		case l.usage == "":
-			lines = append(lines, fmt.Sprintf("quota of %s: %d", l.what, limit))
+	for _, l := range limitsOf(&v.Quota, *cmp.Or(v.Usage, &api.Usage{})) {
+		switch {
+		case *l.max == 0:
+		case l.used == nil:
+			lines = append(lines, fmt.Sprintf("quota of %s: %d", l.what, *l.max))
 		default:
-			lines = append(lines, fmt.Sprintf("quota of %s: %d of %d used", l.what, v.Usage[l.usage], limit))
+			lines = append(lines, fmt.Sprintf("quota of %s: %d of %d used", l.what, *l.used, *l.max))
 		}
 	}
 	return strings.Join(lines, "\n")
@@ -57,20 +63,16 @@ func setQuota(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "set-quota NAME", Short: "Change the quota and rate limit of a tenant", Args: cobra.ExactArgs(1),
 		Long:    "Limits that you do not name stay as they are. A lower limit removes nothing. No limit applies to the renewal of nodes.",
 		Example: "  csm tenant set-quota acme --max-nodes 120 --max-certificates-per-day 500\n  csm tenant set-quota acme --max-nodes 0"}
-	quota := quotaFlags(c)
+	applyFlags := quotaFlags(c)
 	return run(a, c, func(s *cli.Session, name string) error {
-		if len(quota(nil)) == 0 {
+		if !applyFlags(&api.Quota{}) {
 			return fault.New(fault.Invalid, "usage", "no limit is named").Do("see `csm tenant set-quota --help`")
 		}
-		v, _, err := cli.Read[tenantView](s, name, nil)
+		v, _, err := cli.Get(s, op.GetTenant(name))
 		if err != nil {
 			return err
 		}
-		ans, err := s.Send(cli.Call{Method: http.MethodPost, Path: "/v1/" + name + ":setQuota", Body: quota(v.Quota),
-			Header: http.Header{"If-Match": {v.ETag}}})
-		if err != nil || s.DryRun {
-			return err
-		}
-		return show(s, ans.Body)
+		applyFlags(&v.Quota)
+		return cli.PrintSend(s, op.SetTenantQuota(name, v.Quota).IfMatch(v.ETag), tenantView)
 	})
 }

@@ -1,39 +1,24 @@
 package tenantcli
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type residencyView struct {
-	Name             string
-	Regions, Pending []string
-	Holders          []struct {
-		Controller string
-		Ready      bool
-	}
-	ExposedIssuers       []struct{ Name, Remedy string }
-	ReadableCertificates int64
-	Protected, Readable  []struct{ What string }
-}
-
 func residency(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "residency [NAME]", Short: "Show a tenant's regions, and what is readable outside them",
 		Args: cobra.MaximumNArgs(1), Example: "  csm tenant residency acme\n  csm tenant residency acme -o json   # with the tables of the state"}
 	return run(a, c, func(s *cli.Session, name string) error {
-		ans, err := s.Get(name+"/residency", nil)
-		if err != nil {
-			return err
-		}
-		return showResidency(s, ans.Body, true)
+		return cli.PrintGet(s, op.GetResidency(name), residencyView(true))
 	})
 }
 
@@ -51,14 +36,15 @@ func bind(a *cli.App) *cobra.Command {
 			return fault.New(fault.Invalid, "no-regions", "--regions is missing").Do("name the regions, or use `csm tenant unbind`")
 		}
 		if *share == "" {
-			return changeRegions(s, name+":bind", map[string]any{"regions": *regions})
+			return changeRegions(s, op.BindTenant(name, api.TenantBinding{Regions: *regions, Reason: s.Reason}))
 		}
 		line, err := s.ReadInput(*share)
 		if err != nil {
 			return err
 		}
 		defer clear(line)
-		return changeRegions(s, name+":recoverKeys", map[string]any{"regions": *regions, "recoveryShare": string(line)})
+		body := api.TenantKeyRecovery{Regions: *regions, RecoveryShare: string(line), Reason: s.Reason}
+		return changeRegions(s, op.RecoverTenantKeys(name, body))
 	})
 }
 
@@ -66,27 +52,22 @@ func unbind(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "unbind NAME", Short: "Let every controller open a tenant's keys again", Args: cobra.ExactArgs(1),
 		Example: "  csm tenant unbind acme --reason 'contract changed' --dry-run"}
 	return run(a, c, func(s *cli.Session, name string) error {
-		return changeRegions(s, name+":bind", map[string]any{"regions": []string{}})
+		return changeRegions(s, op.BindTenant(name, api.TenantBinding{Reason: s.Reason}))
 	})
 }
 
-func changeRegions(s *cli.Session, path string, body map[string]any) error {
+func changeRegions(s *cli.Session, r op.Request[api.Residency]) error {
 	if err := s.NeedReason(); err != nil {
 		return err
 	}
-	body["reason"] = s.Reason
-	ans, err := s.PostConfirmed(path, body)
-	if err != nil || s.DryRun {
-		return err
-	}
-	return showResidency(s, ans.Body, false)
+	return cli.PrintConfirmed(s, r, residencyView(false))
 }
 
-func showResidency(s *cli.Session, body []byte, withCatalog bool) error {
-	var v residencyView
-	if err := cli.Decode(body, &v); err != nil {
-		return err
-	}
+func residencyView(withCatalog bool) cli.Viewer[api.Residency] {
+	return func(_ *cli.Session, v api.Residency) ui.View { return ui.View{Text: describeResidency(v, withCatalog)} }
+}
+
+func describeResidency(v api.Residency, withCatalog bool) string {
 	var b strings.Builder
 	section := func(title string, lines []string) {
 		if len(lines) > 0 {
@@ -98,18 +79,18 @@ func showResidency(s *cli.Session, body []byte, withCatalog bool) error {
 		would = ", once it is bound"
 		fmt.Fprintf(&b, "tenant %s is not bound to regions: every controller can read all its data\n", tenant)
 	} else {
-		fmt.Fprintf(&b, "tenant %s is bound to %s\ncontrollers with its keys: %s\n", tenant, strings.Join(v.Regions, ", "), v.holders())
-		section("Left from before the binding", v.exposure())
+		fmt.Fprintf(&b, "tenant %s is bound to %s\ncontrollers with its keys: %s\n", tenant, strings.Join(v.Regions, ", "), holders(v))
+		section("Left from before the binding", exposure(v))
 	}
 	section("Not finished", v.Pending)
 	if withCatalog {
 		section("Readable only in its regions"+would, sentences(v.Protected))
 		section("Readable on every controller and in backups"+would, sentences(v.Readable))
 	}
-	return s.Print(ui.View{Object: json.RawMessage(body), Text: b.String()})
+	return b.String()
 }
 
-func (v residencyView) holders() string {
+func holders(v api.Residency) string {
 	var names []string
 	for _, h := range v.Holders {
 		if !h.Ready {
@@ -120,7 +101,7 @@ func (v residencyView) holders() string {
 	return cli.Pick(strings.Join(names, ", "), "none")
 }
 
-func (v residencyView) exposure() (lines []string) {
+func exposure(v api.Residency) (lines []string) {
 	for _, i := range v.ExposedIssuers {
 		lines = append(lines, fmt.Sprintf("the key of %s/%s was readable in other regions: %s", resource.Segment(i.Name, "authorities"),
 			resource.Last(i.Name), i.Remedy))
@@ -132,7 +113,7 @@ func (v residencyView) exposure() (lines []string) {
 	return lines
 }
 
-func sentences(all []struct{ What string }) (lines []string) {
+func sentences(all []api.Data) (lines []string) {
 	for _, data := range all {
 		lines = append(lines, data.What)
 	}

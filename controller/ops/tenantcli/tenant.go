@@ -2,16 +2,15 @@
 package tenantcli
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -25,20 +24,6 @@ func Command(a *cli.App) *cobra.Command {
 		fleetcli.FreezeCommand(a, "tenant", "freeze"), fleetcli.FreezeCommand(a, "tenant", "unfreeze"))
 }
 
-type tenantView struct {
-	Name, ETag, DisplayName, State string
-	Regions                        []string
-	Clusters                       int
-	CreateTime                     time.Time
-	Frozen                         *view.Freeze
-	Suspended                      *struct {
-		Actor, Reason string
-		Since         time.Time
-	}
-	// Quota and Usage are missing for controllers of earlier releases, and for a role in only one cluster.
-	Quota, Usage map[string]uint32
-}
-
 // tenantName returns the full name of the tenant in the arguments, or else of the context's tenant.
 func tenantName(s *cli.Session, args []string) (string, error) {
 	id := strings.TrimPrefix(cli.Pick(cli.First(args), s.Target.Tenant), "tenants/")
@@ -47,9 +32,7 @@ func tenantName(s *cli.Session, args []string) (string, error) {
 
 // run is App.Run for a command whose argument is a tenant.
 func run(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
-	c.ValidArgsFunction = a.CompleteWith(func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(*cli.Session) string { return "tenants" }, resource.Last)
-	})
+	c.ValidArgsFunction = cli.Complete(a, cli.InSystem(op.ListTenants))
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := tenantName(s, args)
 		if err != nil {
@@ -67,30 +50,23 @@ func explainOldController(err error) error {
 	return err
 }
 
-func table(tenants ...tenantView) *ui.Table {
+func table(tenants ...api.Tenant) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "TENANT"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "CLUSTERS", Right: true},
 		{Name: "NODES", Right: true}, {Name: "CAS", Right: true}, {Name: "DISPLAY NAME"}}}
 	for _, v := range tenants {
-		used := func(field string) string {
-			if n, known := v.Usage[field]; known {
-				return fmt.Sprint(n)
-			}
-			return ""
+		var clusters, nodes, authorities string
+		if v.Usage != nil { // absent in earlier releases, and for a role in only one cluster
+			nodes, authorities = fmt.Sprint(v.Usage.Nodes), fmt.Sprint(v.Usage.Authorities)
 		}
-		clusters := ""
 		if v.Usage != nil || v.Clusters > 0 {
 			clusters = fmt.Sprint(v.Clusters)
 		}
-		t.Add(resource.Last(v.Name), v.State, clusters, used("nodes"), used("authorities"), v.DisplayName)
+		t.Add(resource.Last(v.Name), v.State, clusters, nodes, authorities, v.DisplayName)
 	}
 	return t
 }
 
-func show(s *cli.Session, body []byte) error {
-	var v tenantView
-	if err := cli.Decode(body, &v); err != nil {
-		return err
-	}
+func tenantView(s *cli.Session, v api.Tenant) ui.View {
 	notes := []string{s.Notes(v.Frozen, nil), quotaNote(v)}
 	if len(v.Regions) > 0 {
 		notes = append(notes, "bound to "+strings.Join(v.Regions, ", "))
@@ -99,27 +75,21 @@ func show(s *cli.Session, body []byte) error {
 		notes = append(notes, fmt.Sprintf("suspended since %s by %s: %s", s.At(x.Since), cli.ActorName(x.Actor), x.Reason))
 	}
 	note := strings.Join(strings.FieldsFunc(strings.Join(notes, "\n"), func(r rune) bool { return r == '\n' }), "\n")
-	return s.Print(ui.View{Object: json.RawMessage(body), Table: table(v), Note: note})
+	return ui.View{Table: table(v), Note: note}
 }
 
 func create(a *cli.App) *cobra.Command {
-	var displayName string
+	body := api.NewTenant{Quota: &api.Quota{}}
 	c := &cobra.Command{Use: "create NAME", Short: "Create a tenant", Args: cobra.ExactArgs(1),
 		Long:    "A new tenant is empty. Give it a CA with `csm ca create -T NAME`, and give its users roles with `csm access grant`.",
 		Example: "  csm tenant create acme\n  csm tenant create payments --display-name 'Payments team' --max-clusters 3 --max-nodes 60"}
-	c.Flags().StringVar(&displayName, "display-name", "", "name for people to read")
-	regions := c.Flags().StringSlice("regions", nil, "bind the tenant to these regions; see csm tenant bind")
-	quota := quotaFlags(c)
+	c.Flags().StringVar(&body.DisplayName, "display-name", "", "name for people to read")
+	c.Flags().StringSliceVar(&body.Regions, "regions", nil, "bind the tenant to these regions; see csm tenant bind")
+	applyFlags := quotaFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := map[string]any{"id": args[0], "displayName": displayName, "quota": quota(nil)}
-		if len(*regions) > 0 { // earlier releases refuse the field
-			body["regions"] = *regions
-		}
-		ans, err := s.Post("tenants", body)
-		if err != nil || s.DryRun {
-			return explainOldController(err)
-		}
-		return show(s, ans.Body)
+		body.ID = args[0]
+		applyFlags(body.Quota)
+		return explainOldController(cli.PrintSend(s, op.CreateTenant(body), tenantView))
 	})
 }
 
@@ -127,11 +97,9 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the tenants in which you have a role", Args: cobra.NoArgs,
 		Example: "  csm tenant list\n  csm tenant list -o name"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[tenantView](s, "tenants", nil, 0)
-		if err != nil {
-			return explainOldController(err)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: table(items...)})
+		return explainOldController(cli.PrintItems(s, op.ListTenants(), 0, func(_ *cli.Session, all []api.Tenant) ui.View {
+			return ui.View{Table: table(all...)}
+		}))
 	})
 }
 
@@ -139,16 +107,15 @@ func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get [NAME]", Short: "Show a tenant with its quota and usage", Args: cobra.MaximumNArgs(1),
 		Example: "  csm tenant get\n  csm tenant get default -o json"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Get(resource.Tenant(strings.TrimPrefix(cli.Pick(cli.First(args), s.Target.Tenant), "tenants/")), nil)
-		if err != nil {
-			return err
-		}
-		return show(s, ans.Body)
+		name, _ := tenantName(s, args) // the controller reports a malformed name
+		return cli.PrintGet(s, op.GetTenant(name), tenantView)
 	})
 }
 
 func suspend(a *cli.App) *cobra.Command {
-	return changeState(a, "suspend", (*cli.Session).PostConfirmed, &cobra.Command{
+	return changeState(a, "suspend", func(s *cli.Session, name string, why api.TenantReason) error {
+		return cli.PrintConfirmed(s, op.SuspendTenant(name, why), tenantView)
+	}, &cobra.Command{
 		Short: "Suspend a tenant: refuse its changes and its applications' certificates",
 		Long: "Nodes keep renewing their certificates, so no ring expires. Applications get no new certificates. Users can still\n" +
 			"read and revoke. `csm status` warns until the tenant is resumed or deleted.",
@@ -156,12 +123,19 @@ func suspend(a *cli.App) *cobra.Command {
 }
 
 func resume(a *cli.App) *cobra.Command {
-	return changeState(a, "resume", (*cli.Session).Post, &cobra.Command{Short: "End the suspension of a tenant",
+	return changeState(a, "resume", func(s *cli.Session, name string, why api.TenantReason) error {
+		return cli.PrintSend(s, op.ResumeTenant(name, why), tenantView)
+	}, &cobra.Command{Short: "End the suspension of a tenant",
 		Example: "  csm tenant resume acme --reason 'invoice paid'"})
 }
 
 func remove(a *cli.App) *cobra.Command {
-	return changeState(a, "delete", (*cli.Session).PostConfirmed, &cobra.Command{
+	return changeState(a, "delete", func(s *cli.Session, name string, why api.TenantReason) error {
+		if _, _, err := cli.SendConfirmed(s, op.DeleteTenant(name, why)); err != nil || s.DryRun {
+			return err
+		}
+		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "deleted"}, Text: cli.Short(name) + " is deleted\n"})
+	}, &cobra.Command{
 		Short: "Delete a tenant and destroy its keys, for good",
 		Long: "The tenant must be suspended and have no clusters. Its CAs are retired, and its templates and policies are deleted.\n" +
 			"Its archive becomes unreadable. Recent certificates and audit events stay, and the name cannot be used again.\n" +
@@ -169,19 +143,12 @@ func remove(a *cli.App) *cobra.Command {
 		Example: "  csm tenant delete acme --reason 'contract ended' --dry-run\n  csm tenant delete acme --reason 'contract ended' --plan HASH"})
 }
 
-func changeState(a *cli.App, verb string, post func(*cli.Session, string, any) (*cli.Answer, error), c *cobra.Command) *cobra.Command {
+func changeState(a *cli.App, verb string, change func(*cli.Session, string, api.TenantReason) error, c *cobra.Command) *cobra.Command {
 	c.Use, c.Args = verb+" NAME", cobra.ExactArgs(1)
 	return run(a, c, func(s *cli.Session, name string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		ans, err := post(s, name+":"+verb, map[string]any{"reason": s.Reason})
-		switch {
-		case err != nil || s.DryRun:
-			return err
-		case verb == "delete":
-			return s.Print(ui.View{Object: map[string]string{"name": name, "state": "deleted"}, Text: cli.Short(name) + " is deleted\n"})
-		}
-		return show(s, ans.Body)
+		return change(s, name, api.TenantReason{Reason: s.Reason})
 	})
 }

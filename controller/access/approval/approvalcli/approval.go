@@ -2,16 +2,14 @@
 package approvalcli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -19,44 +17,23 @@ import (
 // Command returns csm approval.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("approval", "Manage requests that need a second person", list(a), get(a),
-		decide(a, "approve", &cobra.Command{Short: "Approve the request of another person",
+		decide(a, "approve", op.ApproveApproval, &cobra.Command{Short: "Approve the request of another person",
 			Long:    "The command shows what the request does and asks before it approves. The requester then runs the request.",
 			Example: "  csm approval approve k3m7q2xw4d\n  csm approval approve k3m7q2xw4d --reason 'change 4711' --yes"}),
-		decide(a, "deny", &cobra.Command{Short: "Deny the request of another person",
+		decide(a, "deny", op.DenyApproval, &cobra.Command{Short: "Deny the request of another person",
 			Long:    "The requester sees your reason. You can also deny an approved request that has not run yet.",
 			Example: "  csm approval deny k3m7q2xw4d --reason 'use the template payments'"}),
-		decide(a, "cancel", &cobra.Command{Short: "Cancel your own request", Example: "  csm approval cancel k3m7q2xw4d"}),
+		decide(a, "cancel", op.CancelApproval, &cobra.Command{Short: "Cancel your own request",
+			Example: "  csm approval cancel k3m7q2xw4d"}),
 		fetch(a), showRules(a), require(a), waive(a))
 }
 
-type approvalView struct {
-	Name, State, Action, Requester, Reason string
-	Decider, DecisionReason, Result        string
-	CreateTime, ExpireTime, DecideTime     time.Time
-	Plan                                   plan.Plan
-	Request                                struct {
-		Method, Path string
-		Body         json.RawMessage
-	}
-}
-
-func (v approvalView) open() bool { return v.State == "pending" || v.State == "approved" }
+func isOpen(v api.Approval) bool { return v.State == "pending" || v.State == "approved" }
 
 // run is App.Run for a command whose argument is an approval.
 func run(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
-	c.Args = cobra.ExactArgs(1)
-	c.ValidArgsFunction = a.CompleteWith(func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/approvals" }, resource.Last)
-	})
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		if strings.HasPrefix(args[0], "tenants/") {
-			return do(s, args[0])
-		}
-		if err := resource.CheckID("approval", args[0]); err != nil {
-			return err
-		}
-		return do(s, s.TenantName()+"/approvals/"+args[0])
-	})
+	c.ValidArgsFunction = cli.Complete(a, cli.InTenant(op.ListApprovals))
+	return a.RunOn("approvals", "approval", c, do)
 }
 
 func list(a *cli.App) *cobra.Command {
@@ -68,11 +45,11 @@ func list(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&state, "state", "", "pending, approved, denied, cancelled, expired or used")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		query := url.Values{}
+		r := op.ListApprovals(s.TenantName())
 		if state != "" {
-			query.Set("filter", fmt.Sprintf("state=%q", state))
+			r = r.Filter(fmt.Sprintf("state=%q", state))
 		}
-		items, raws, doc, err := cli.List[approvalView](s, s.TenantName()+"/approvals", query, limit)
+		items, raws, doc, err := cli.ListAll(s, r, limit)
 		if err != nil {
 			return err
 		}
@@ -80,7 +57,7 @@ func list(a *cli.App) *cobra.Command {
 			{Name: "ACTION"}, {Name: "REQUESTER"}, {Name: "REQUESTED"}, {Name: "EXPIRES"}, {Name: "REASON"}}}
 		for _, v := range items {
 			expires := ""
-			if v.open() {
+			if isOpen(v) {
 				expires = s.Ago(v.ExpireTime)
 			}
 			t.Add(resource.Last(v.Name), resource.Segment(v.Name, "tenants"), v.State, v.Action, v.Requester, s.Ago(v.CreateTime),
@@ -104,15 +81,12 @@ func get(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		v, raw, err := cli.Read[approvalView](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Pairs: describe(s, v)})
+		return cli.PrintGet(s, op.GetApproval(name), approvalView)
 	})
 }
 
-func describe(s *cli.Session, v approvalView) (p ui.Pairs) {
+func approvalView(s *cli.Session, v api.Approval) ui.View {
+	var p ui.Pairs
 	add := func(label, text string) {
 		if text != "" {
 			p.Add(label, "%s", text)
@@ -132,33 +106,25 @@ func describe(s *cli.Session, v approvalView) (p ui.Pairs) {
 		add("decided", s.At(v.DecideTime)+" by "+v.Decider)
 	}
 	add("comment", v.DecisionReason)
-	if v.open() {
+	if isOpen(v) {
 		add("expires", s.At(v.ExpireTime))
 	}
 	add("result", v.Result)
-	return p
+	return ui.View{Pairs: p}
 }
 
-func decide(a *cli.App, verb string, c *cobra.Command) *cobra.Command {
+func decide(a *cli.App, verb string, request func(string, api.ApprovalDecision) op.Request[api.Approval], c *cobra.Command) *cobra.Command {
 	c.Use = verb + " APPROVAL"
 	return run(a, c, func(s *cli.Session, name string) error {
-		post := s.Post
-		if verb == "approve" {
-			post = s.PostConfirmed
+		r := request(name, api.ApprovalDecision{Reason: s.Reason})
+		if verb != "approve" {
+			return cli.PrintSend(s, r, func(_ *cli.Session, v api.Approval) ui.View {
+				return ui.View{Text: fmt.Sprintf("%s is %s\n", resource.Last(name), v.State)}
+			})
 		}
-		ans, err := post(name+":"+verb, map[string]any{"reason": s.Reason})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var v approvalView
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		text := fmt.Sprintf("%s is %s\n", resource.Last(name), v.State)
-		if verb == "approve" {
-			text = fmt.Sprintf("%s is approved: %s can %s %s until %s\n", resource.Last(name), v.Requester, v.Plan.Verb, v.Plan.Name,
-				s.At(v.ExpireTime))
-		}
-		return s.Print(ui.View{Object: ans.Body, Text: text})
+		return cli.PrintConfirmed(s, r, func(s *cli.Session, v api.Approval) ui.View {
+			return ui.View{Text: fmt.Sprintf("%s is approved: %s can %s %s until %s\n", resource.Last(name), v.Requester, v.Plan.Verb,
+				v.Plan.Name, s.At(v.ExpireTime))}
+		})
 	})
 }

@@ -1,10 +1,12 @@
 package approvalcli
 
 import (
-	"net/http"
+	"encoding/json"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -23,20 +25,14 @@ func fetch(a *cli.App) *cobra.Command {
 		Example: "  csm approval fetch k3m7q2xw4d --out app.pem\n  csm approval fetch k3m7q2xw4d --wait"}
 	file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7)
 	return run(a, c, func(s *cli.Session, name string) error {
-		v, _, err := cli.Read[approvalView](s, name, nil)
+		v, _, err := cli.Get(s, op.GetApproval(name))
 		if err != nil {
 			return err
 		}
 		if err := checkOutput(s, v, &file); err != nil {
 			return err
 		}
-		q := cli.Call{Method: v.Request.Method, Path: v.Request.Path, Header: http.Header{}}
-		if q.Header.Set(plan.ApprovalHeader, name); v.Request.Body != nil {
-			q.Body = v.Request.Body
-		}
-		q.Header.Set(plan.Header, v.Plan.Hash)
-		s.Client.Reason = cli.Pick(s.Reason, v.Reason)
-		ans, err := s.Send(q)
+		raw, err := s.SendApproved(v)
 		if fault.HasReason(err, "approval-used") && v.Action == plan.Issue {
 			return fault.From(err).Do("get the certificate with `csm certificate export %s`", cli.Finger(resource.Last(v.Result)))
 		}
@@ -44,20 +40,20 @@ func fetch(a *cli.App) *cobra.Command {
 			return err
 		}
 		if !givesCertificate(v) {
-			var result any = ans.Body
-			if len(ans.Body) == 0 {
+			var result any = raw
+			if len(raw) == 0 {
 				result = map[string]string{"name": name, "state": "used"}
 			}
 			return s.Print(ui.View{Object: result, Text: "done: " + v.Plan.Verb + " " + v.Plan.Name + "\n"})
 		}
-		return writeCertificate(s, ans, &file)
+		return writeCertificate(s, raw, &file)
 	})
 }
 
-func givesCertificate(v approvalView) bool { return v.Action == plan.Issue || v.Action == plan.SignCA }
+func givesCertificate(v api.Approval) bool { return v.Action == plan.Issue || v.Action == plan.SignCA }
 
 // checkOutput finds mistakes in the flags before the approval is used.
-func checkOutput(s *cli.Session, v approvalView, file *cli.StoreFile) error {
+func checkOutput(s *cli.Session, v api.Approval, file *cli.StoreFile) error {
 	switch {
 	case v.Action == plan.ExportKey:
 		return fault.New(fault.Invalid, "usage", "this request takes a private key, which needs the flags of its own command").
@@ -70,13 +66,9 @@ func checkOutput(s *cli.Session, v approvalView, file *cli.StoreFile) error {
 	return nil
 }
 
-func writeCertificate(s *cli.Session, ans *cli.Answer, file *cli.StoreFile) error {
-	var issued struct {
-		Name, Chain, Problem string
-		Warnings             []string
-		Key                  *struct{}
-	}
-	if err := cli.Decode(ans.Body, &issued); err != nil {
+func writeCertificate(s *cli.Session, raw json.RawMessage, file *cli.StoreFile) error {
+	var issued api.IssuedCertificate // a CertifiedCA has the same name, chain and warnings
+	if err := cli.Decode(raw, &issued); err != nil {
 		return err
 	}
 	finger := cli.Finger(resource.Last(issued.Name))
@@ -90,7 +82,7 @@ func writeCertificate(s *cli.Session, ans *cli.Answer, file *cli.StoreFile) erro
 		s.Say("the private key waits: csm certificate take-key %s --out FILE", finger)
 	}
 	if file.Out == "" && file.Format == "" {
-		return s.Print(ui.View{Object: ans.Body, Text: issued.Chain})
+		return s.Print(ui.View{Object: raw, Text: issued.Chain})
 	}
 	certs, err := certificate.DecodePEM([]byte(issued.Chain))
 	if err == nil {
@@ -103,5 +95,5 @@ func writeCertificate(s *cli.Session, ans *cli.Answer, file *cli.StoreFile) erro
 	if file.Out == "" {
 		return nil
 	}
-	return s.Print(ui.View{Object: ans.Body, Text: "issued " + finger + "\n"})
+	return s.Print(ui.View{Object: raw, Text: "issued " + finger + "\n"})
 }

@@ -1,44 +1,31 @@
 package approvalcli
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type rulesView struct {
-	Actions     []string `json:"actions,omitempty"`
-	Templates   []string `json:"templates,omitempty"`
-	ExpireAfter string   `json:"expireAfter"`
-}
-
-func printRules(s *cli.Session, raw json.RawMessage) error {
-	var v rulesView
-	if err := cli.Decode(raw, &v); err != nil {
-		return err
-	}
+func rulesView(_ *cli.Session, v api.ApprovalRules) ui.View {
 	var p ui.Pairs
 	p.Add("actions", "%s", cli.Pick(strings.Join(v.Actions, ", "), "none"))
 	p.Add("templates", "%s", cli.Pick(strings.Join(v.Templates, ", "), "none"))
 	p.Add("expire after", "%s", v.ExpireAfter)
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 func showRules(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "rules", Short: "Show which requests of the tenant need a second person", Args: cobra.NoArgs,
 		Example: "  csm approval rules -T acme"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Get(s.TenantName()+"/approvalRules", nil)
-		if err != nil {
-			return err
-		}
-		return printRules(s, ans.Body)
+		return cli.PrintGet(s, op.GetApprovalRules(s.TenantName()), rulesView)
 	})
 }
 
@@ -75,22 +62,17 @@ func changeRules(a *cli.App, c *cobra.Command, edit func(what string, have, name
 	c.Flags().Var(&expiry, "expire-after", "time to decide on a request, and then to run it; 5m to 30d (at first 24h)")
 	c.MarkFlagsOneRequired("action", "template", "expire-after")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		name := s.TenantName() + "/approvalRules"
-		v, _, err := cli.Read[rulesView](s, name, nil)
+		old, _, err := cli.Get(s, op.GetApprovalRules(s.TenantName()))
 		if err != nil {
 			return err
 		}
-		if v.Actions, err = edit("action", v.Actions, actions); err != nil {
+		body := api.ApprovalRulesBody{ExpireAfter: cli.Pick(expiry.String(), old.ExpireAfter)}
+		if body.Actions, err = edit("action", old.Actions, actions); err != nil {
 			return err
 		}
-		if v.Templates, err = edit("template", v.Templates, templates); err != nil {
+		if body.Templates, err = edit("template", old.Templates, templates); err != nil {
 			return err
 		}
-		v.ExpireAfter = cli.Pick(expiry.String(), v.ExpireAfter)
-		ans, err := s.PostConfirmed(name+":set", v)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return printRules(s, ans.Body)
+		return cli.PrintConfirmed(s, op.SetApprovalRules(s.TenantName(), body), rulesView)
 	})
 }

@@ -5,10 +5,11 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -16,21 +17,6 @@ import (
 )
 
 const collection = "system/identityProviders"
-
-type provider struct {
-	Name, Kind, Controller string
-	Checks                 []check
-	User                   *struct {
-		Subject, DN, DisplayName, Email string
-		Disabled                        bool
-		Groups                          []string
-	}
-}
-
-type check struct {
-	Subject, State, Problem, Remedy string
-	Time                            time.Time
-}
 
 // Command returns the `csm directory` command.
 func Command(a *cli.App) *cobra.Command {
@@ -43,20 +29,19 @@ func list(a *cli.App) *cobra.Command {
 		Long:    "Shows the sources of the controller that answers. It checks each server once a minute.",
 		Example: "  csm directory list\n  csm directory list --server https://csm2.example:9640"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[provider](s, collection, nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "KIND"}, {Name: "SERVER"},
-			{Name: "STATE", Style: cli.StateStyle},
-			{Name: "PROBLEM"}, {Name: "CHECKED", Wide: true}, {Name: "CONTROLLER", Wide: true}}}
-		for _, p := range items {
-			for _, c := range p.Checks {
-				t.Add(resource.Last(p.Name), p.Kind, c.Subject, c.State, c.Problem, s.At(c.Time), p.Controller)
-			}
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintItems(s, op.ListIdentityProviders(), 0, providersView)
 	})
+}
+
+func providersView(s *cli.Session, all []api.IdentityProvider) ui.View {
+	t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "KIND"}, {Name: "SERVER"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "PROBLEM"}, {Name: "CHECKED", Wide: true}, {Name: "CONTROLLER", Wide: true}}}
+	for _, p := range all {
+		for _, c := range p.Checks {
+			t.Add(resource.Last(p.Name), p.Kind, c.Subject, c.State, c.Problem, s.At(c.Time), p.Controller)
+		}
+	}
+	return ui.View{Table: t}
 }
 
 func test(a *cli.App) *cobra.Command {
@@ -66,24 +51,18 @@ func test(a *cli.App) *cobra.Command {
 			"For LDAP it checks TLS, the service account and the search bases.\n" +
 			"For OIDC it checks the discovery document and the client. Exits with 10 if a check fails.",
 		Example: "  csm directory test corp\n  csm directory test corp --user alice", Args: cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteWith(func(cmd *cobra.Command) []string {
-			return a.Offered(cmd, func(*cli.Session) string { return collection }, resource.Last)
-		})}
+		ValidArgsFunction: cli.Complete(a, cli.InSystem(op.ListIdentityProviders))}
 	c.Flags().StringVar(&user, "user", "", "also show this user's entry and groups (LDAP only)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name := strings.TrimPrefix(args[0], collection+"/")
 		if err := resource.CheckID("directory", name); err != nil {
 			return err
 		}
-		answer, err := s.Post(collection+"/"+name+":test", map[string]string{"username": user})
+		p, raw, err := cli.Send(s, op.TestIdentityProvider(collection+"/"+name, api.TestIdentityProviderRequest{Username: user}))
 		if err != nil {
 			return err
 		}
-		var p provider
-		if err := cli.Decode(answer.Body, &p); err != nil {
-			return err
-		}
-		if err := s.Print(ui.View{Object: answer.Body, Pairs: p.pairs()}); err != nil {
+		if err := s.Print(ui.View{Object: raw, Pairs: describe(p)}); err != nil {
 			return err
 		}
 		for _, c := range p.Checks {
@@ -96,7 +75,7 @@ func test(a *cli.App) *cobra.Command {
 	})
 }
 
-func (p provider) pairs() (out ui.Pairs) {
+func describe(p api.IdentityProvider) (out ui.Pairs) {
 	out.Add("controller", "%s", p.Controller)
 	for _, c := range p.Checks {
 		if c.Problem == "" {
@@ -107,7 +86,7 @@ func (p provider) pairs() (out ui.Pairs) {
 	}
 	if u := p.User; u != nil {
 		out.Add("subject", "%s", u.Subject)
-		out.Add("entry", "%s", u.DN)
+		out.Add("entry", "%s", u.Dn)
 		out.Add("name", "%s", u.DisplayName)
 		out.Add("email", "%s", u.Email)
 		out.Add("enabled", "%s", cli.YesNo(!u.Disabled))

@@ -3,12 +3,13 @@ package logincli
 import (
 	"fmt"
 	"image/color"
-	"net/http"
 	"strings"
 
 	"github.com/boombuler/barcode/qr"
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -16,7 +17,7 @@ import (
 // Account returns the `csm account` command.
 func Account(a *cli.App) *cobra.Command {
 	get := a.Run(&cobra.Command{Use: "get", Short: "Show your account", Args: cobra.NoArgs, Example: "  csm account get"},
-		func(s *cli.Session, _ []string) error { return showUser(s, "account") })
+		func(s *cli.Session, _ []string) error { return cli.PrintGet(s, op.GetAccount(), userView) })
 	mfa := cli.Group("mfa", "Your second factors and recovery codes", mfaAdd(a), mfaList(a), mfaRemove(a), mfaRecoveryCodes(a))
 	return cli.Group("account", "Your own password and second factors", get, accountPassword(a), mfa)
 }
@@ -28,7 +29,7 @@ func accountPassword(a *cli.App) *cobra.Command {
 		Example: "  csm account password\n  printf '%s\\n' \"$OLD\" \"$NEW\" | csm account password --password-stdin"}
 	c.Flags().BoolVar(&stdin, "password-stdin", false, "read the current and the new password from two lines of stdin")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		me, _, err := cli.Read[struct{ Method string }](s, "whoami", nil)
+		me, _, err := cli.Get(s, op.Whoami())
 		if err != nil {
 			return err
 		}
@@ -38,7 +39,7 @@ func accountPassword(a *cli.App) *cobra.Command {
 				return err
 			}
 		} else if me.Method != "link" { // the controller explains why this caller has no password
-			_, err := post[any](s, "account:changePassword", map[string]string{"newPassword": ""})
+			_, err := post(s, op.ChangeOwnPassword(api.ChangeOwnPasswordRequest{}))
 			return err
 		}
 		return changePassword(s, current, stdin)
@@ -47,7 +48,7 @@ func accountPassword(a *cli.App) *cobra.Command {
 
 func changePassword(s *cli.Session, current string, stdin bool) error {
 	return done(s, askNewPassword(s, stdin, func(password string) error {
-		_, err := post[any](s, "account:changePassword", map[string]string{"currentPassword": current, "newPassword": password})
+		_, err := post(s, op.ChangeOwnPassword(api.ChangeOwnPasswordRequest{CurrentPassword: current, NewPassword: password}))
 		return err
 	}), "changed your password")
 }
@@ -62,12 +63,8 @@ func mfaAdd(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error { return addTOTP(s, label) })
 }
 
-type recoveryCodes struct {
-	RecoveryCodes []string `json:"recoveryCodes"`
-}
-
 func addTOTP(s *cli.Session, label string) error {
-	key, err := post[struct{ Token, Secret, URI string }](s, "account:beginTotp", nil)
+	key, err := post(s, op.BeginTOTP())
 	if err != nil {
 		return err
 	}
@@ -80,19 +77,18 @@ func addTOTP(s *cli.Session, label string) error {
 		if err != nil {
 			return err
 		}
-		codes, err := post[recoveryCodes](s, "account:confirmTotp",
-			map[string]string{"token": key.Token, "code": code, "label": label})
+		codes, err := post(s, op.ConfirmTOTP(api.ConfirmTOTPRequest{Token: key.Token, Code: code, Label: label}))
 		if retry(s, err, "wrong-code", "clock-skew") {
 			continue
 		}
 		if err := done(s, err, "added the authenticator app"); err != nil || len(codes.RecoveryCodes) == 0 {
 			return err
 		}
-		return codes.print(s)
+		return printCodes(s, codes)
 	}
 }
 
-func (c recoveryCodes) print(s *cli.Session) error {
+func printCodes(s *cli.Session, c api.RecoveryCodes) error {
 	s.Say("Store these recovery codes safely. Each replaces your second factor once, and they are not shown again.")
 	return s.Print(ui.View{Object: c, Text: strings.Join(c.RecoveryCodes, "\n") + "\n"})
 }
@@ -126,12 +122,12 @@ func drawQR(text string) string {
 func mfaList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List your second factors", Args: cobra.NoArgs, Example: "  csm account mfa list"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		u, _, err := cli.Read[userView](s, "account", nil)
+		u, _, err := cli.Get(s, op.GetAccount())
 		if err != nil {
 			return err
 		}
-		v := ui.View{Object: append([]factorView{}, u.Factors...), Items: []any{},
-			Name: func(f any) string { return f.(factorView).ID },
+		v := ui.View{Object: append([]api.Factor{}, u.Factors...), Items: []any{},
+			Name: func(f any) string { return f.(api.Factor).ID },
 			Table: &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "KIND"}, {Name: "LABEL"}, {Name: "ADDED"},
 				{Name: "LAST USED"}}},
 			Note: fmt.Sprintf("%d recovery codes are left", u.RecoveryCodesLeft)}
@@ -147,8 +143,7 @@ func mfaRemove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "remove ID", Short: "Remove one of your second factors", Args: cobra.ExactArgs(1),
 		Long: "The recovery codes are removed with the last factor.", Example: "  csm account mfa remove k3v9q2ma"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		_, err := s.Send(cli.Call{Method: http.MethodDelete, Path: "/v1/account/factors/" + args[0]})
-		return done(s, err, "removed the second factor %s", args[0])
+		return cli.SaySend(s, op.RemoveFactor("account/factors/"+args[0]), "removed the second factor %s", args[0])
 	})
 }
 
@@ -156,10 +151,10 @@ func mfaRecoveryCodes(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "recovery-codes", Short: "Replace your recovery codes with ten new ones", Args: cobra.NoArgs,
 		Example: "  csm account mfa recovery-codes"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		codes, err := post[recoveryCodes](s, "account:newRecoveryCodes", nil)
+		codes, err := post(s, op.NewRecoveryCodes())
 		if err != nil {
 			return err
 		}
-		return codes.print(s)
+		return printCodes(s, codes)
 	})
 }

@@ -1,23 +1,17 @@
 package logincli
 
 import (
-	"net/http"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type apiKeyView struct {
-	Name, Label, Subject, Scope, State, Key string
-	Permissions                             []string
-	CreateTime, ExpireTime, LastUseTime     time.Time
-}
 
 // APIKey returns the `csm apikey` command.
 func APIKey(a *cli.App) *cobra.Command {
@@ -49,28 +43,21 @@ func apiKeyCreate(a *cli.App) *cobra.Command {
 		for i := range permissions {
 			permissions[i] = strings.TrimSpace(permissions[i])
 		}
-		create := func(parent string) error {
-			ans, err := s.Post(parent+"/apiKeys", map[string]any{"label": args[0], "permissions": permissions, "scope": scope,
-				"ttl": ttl.String()})
-			if err != nil || s.DryRun {
-				return err
-			}
-			var k apiKeyView
-			if err := cli.Decode(ans.Body, &k); err != nil {
-				return err
-			}
-			s.Say("created the API key %s, which expires %s; it is not shown again", resource.Last(k.Name), s.At(k.ExpireTime))
-			return s.Print(ui.View{Object: ans.Body, Text: k.Key + "\n"})
-		}
+		body := api.NewAPIKey{Label: args[0], Permissions: permissions, Scope: scope, TTL: ttl.String()}
 		switch {
 		case user != "":
-			return forUser(user, create)
+			return asTyped(user, cli.PrintSend(s, op.CreateAPIKey(userName(user), body), newKeyView))
 		case s.HasSession():
-			return create("account")
+			return cli.PrintSend(s, op.CreateOwnAPIKey(body), newKeyView)
 		}
 		return fault.New(fault.Invalid, "usage", "an API key acts for a user, and you are not logged in as one").
 			Do("add --user NAME; `csm user create NAME --no-password` creates a user for a program")
 	})
+}
+
+func newKeyView(s *cli.Session, k api.APIKey) ui.View {
+	s.Say("created the API key %s, which expires %s; it is not shown again", resource.Last(k.Name), s.At(k.ExpireTime))
+	return ui.View{Text: k.Key + "\n"}
 }
 
 func apiKeyList(a *cli.App) *cobra.Command {
@@ -78,21 +65,14 @@ func apiKeyList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List your API keys, or those of other users", Args: cobra.NoArgs,
 		Long: "The time of last use is accurate to an hour.", Example: "  csm apikey list\n  csm apikey list --all"}
 	o.addFlags(c)
+	columns := []ui.Column{{Name: "ID"}, {Name: "LABEL"}, {Name: "USER"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "EXPIRES"}, {Name: "LAST USED"}, {Name: "LIMITS"}, {Name: "CREATED", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return o.in(s, func(parent string) error {
-			items, raws, doc, err := cli.List[apiKeyView](s, parent+"/apiKeys", nil, 0)
-			if err != nil {
-				return err
-			}
-			t := &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "LABEL"}, {Name: "USER"},
-				{Name: "STATE", Style: cli.StateStyle},
-				{Name: "EXPIRES"}, {Name: "LAST USED"}, {Name: "LIMITS"}, {Name: "CREATED", Wide: true}}}
-			for _, k := range items {
-				t.Add(resource.Last(k.Name), k.Label, strings.TrimPrefix(k.Subject, "user:"), k.State, s.Ago(k.ExpireTime),
-					agoOrNever(s, k.LastUseTime), strings.TrimSpace(k.Scope+" "+strings.Join(k.Permissions, ",")), s.Ago(k.CreateTime))
-			}
-			return s.Print(ui.View{Object: doc, Items: raws, Table: t})
-		})
+		r := listOf(s, o, op.ListOwnAPIKeys, op.ListUserAPIKeys, op.ListAPIKeys)
+		return asTyped(o.user, cli.PrintList(s, r, columns, func(k api.APIKey) []string {
+			return []string{resource.Last(k.Name), k.Label, strings.TrimPrefix(k.Subject, "user:"), k.State, s.Ago(k.ExpireTime),
+				agoOrNever(s, k.LastUseTime), strings.TrimSpace(k.Scope + " " + strings.Join(k.Permissions, ",")), s.Ago(k.CreateTime)}
+		}))
 	})
 }
 
@@ -102,9 +82,7 @@ func apiKeyDelete(a *cli.App) *cobra.Command {
 		Example: "  csm apikey delete 7hq2mc4xk5tdw3yz"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		id, _, _ := strings.Cut(strings.TrimPrefix(resource.Last(args[0]), "csmk_"), "_") // the secret stays out of the URL
-		return done(s, ownOrAny(s, func(parent string) error {
-			_, err := s.Send(cli.Call{Method: http.MethodDelete, Path: "/v1/" + parent + "/apiKeys/" + id})
-			return err
-		}), "deleted the API key %s", id)
+		err := ownOrAny(s, op.DeleteOwnAPIKey("account/apiKeys/"+id), op.DeleteAPIKey("system/apiKeys/"+id))
+		return done(s, err, "deleted the API key %s", id)
 	})
 }

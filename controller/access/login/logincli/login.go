@@ -12,18 +12,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-type loginResult struct {
-	cli.Grant
-	State, MFAToken                  string
-	MFAMethods                       []string
-	User, Username, Source, Required string
-	SessionExpireTime                time.Time
-}
 
 type loginFlags struct {
 	source, link, code string
@@ -63,7 +57,8 @@ func Login(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.StoreSession(res.Grant); err != nil {
+		grant := cli.Grant{AccessToken: res.AccessToken, RefreshToken: res.RefreshToken, ExpiresIn: res.ExpiresIn}
+		if err := s.StoreSession(grant); err != nil {
 			return err
 		}
 		if err := f.meetRequirements(s, res.Required); err != nil {
@@ -91,15 +86,13 @@ func qualified(source, name string) string {
 	return ui.OneLine(name)
 }
 
-func (f *loginFlags) firstFactor(s *cli.Session, name string) (res loginResult, err error) {
+func (f *loginFlags) firstFactor(s *cli.Session, name string) (res api.LoginResult, err error) {
 	if f.link != "" {
 		token := f.link[strings.LastIndexByte(f.link, '=')+1:]
-		return post[loginResult](s, "auth:redeemLink", map[string]string{"token": token})
+		return post(s, op.RedeemLoginLink(api.RedeemLoginLinkRequest{Token: token}))
 	}
 	// Ask the controller first, so that a wrong address fails before the user types a password.
-	options, _, err := cli.Read[struct {
-		Sources []struct{ Name, DeviceURL string }
-	}](s, "auth", nil)
+	options, _, err := cli.Get(s, op.GetLoginOptions())
 	if fault.HasReason(err, "no-such-path") {
 		return res, fault.New(fault.Refused, "no-logins", "the controllers run a release without logins").
 			Do("use a client certificate")
@@ -110,7 +103,7 @@ func (f *loginFlags) firstFactor(s *cli.Session, name string) (res loginResult, 
 	for _, source := range options.Sources {
 		all = append(all, source.Name)
 		if source.DeviceURL != "" && source.Name == f.source {
-			return deviceLogin(s, source.DeviceURL)
+			return deviceLogin(s, "auth/oidc/"+source.Name)
 		} else if source.DeviceURL != "" {
 			providers = append(providers, source.Name)
 		}
@@ -132,10 +125,10 @@ func (f *loginFlags) firstFactor(s *cli.Session, name string) (res loginResult, 
 	if f.password, err = askPassword(s, "Password", f.stdin); err != nil {
 		return res, err
 	}
-	return post[loginResult](s, "auth:login", map[string]string{"username": name, "password": f.password, "source": f.source})
+	return post(s, op.Login(api.LoginRequest{Username: name, Password: f.password, Source: f.source}))
 }
 
-func (f *loginFlags) secondFactor(s *cli.Session, pending loginResult) (loginResult, error) {
+func (f *loginFlags) secondFactor(s *cli.Session, pending api.LoginResult) (api.LoginResult, error) {
 	prompt := "Code of your authenticator app"
 	if !slices.Contains(pending.MFAMethods, "totp") {
 		s.Say("security keys work only in a browser; add an authenticator app there for logins in a terminal")
@@ -151,7 +144,7 @@ func (f *loginFlags) secondFactor(s *cli.Session, pending loginResult) (loginRes
 				return pending, err
 			}
 		}
-		res, err := post[loginResult](s, "auth:verify", map[string]string{"mfaToken": pending.MFAToken, "code": code})
+		res, err := post(s, op.VerifyLogin(api.VerifyLoginRequest{MFAToken: pending.MFAToken, Code: code}))
 		if !retry(s, err, "wrong-code", "code-used", "clock-skew") {
 			return res, err
 		}
@@ -169,7 +162,7 @@ func (f *loginFlags) meetRequirements(s *cli.Session, required string) error {
 		if err := changePassword(s, f.password, false); err != nil {
 			return err
 		}
-		if _, err := s.Get("account/sessions", nil); !fault.HasReason(err, "mfa-enrolment-required") {
+		if _, _, err := cli.Get(s, op.ListOwnSessions()); !fault.HasReason(err, "mfa-enrolment-required") {
 			return err
 		}
 		required = "enrolMfa"
@@ -186,13 +179,10 @@ func (f *loginFlags) meetRequirements(s *cli.Session, required string) error {
 }
 
 // deviceLogin lets the user log in to an identity provider on another device (RFC 8628).
-func deviceLogin(s *cli.Session, path string) (loginResult, error) {
-	device, err := post[struct {
-		UserCode, VerificationURI, VerificationURIComplete, DeviceToken string
-		Interval, ExpiresIn                                             int
-	}](s, path, struct{}{})
+func deviceLogin(s *cli.Session, provider string) (api.LoginResult, error) {
+	device, err := post(s, op.DeviceLogin(provider, api.DeviceInputBody{}))
 	if err != nil {
-		return loginResult{}, err
+		return api.LoginResult{}, err
 	}
 	fmt.Fprintf(s.Err, "Open %s on any device, and confirm the code %s\n",
 		ui.OneLine(cli.Pick(device.VerificationURIComplete, device.VerificationURI)), ui.OneLine(device.UserCode))
@@ -200,17 +190,19 @@ func deviceLogin(s *cli.Session, path string) (loginResult, error) {
 	defer cancel()
 	const slowDown = 5 * time.Second
 	for pause := time.Duration(max(device.Interval, 1)) * time.Second; cli.Pause(ctx, pause) == nil; {
-		res, err := post[loginResult](s, path, map[string]string{"deviceToken": device.DeviceToken})
+		res, err := post(s, op.DeviceLogin(provider, api.DeviceInputBody{DeviceToken: device.DeviceToken}))
 		if res.State == "slowDown" {
 			pause += slowDown
 		} else if res.State != "pending" {
-			return res, err
+			return api.LoginResult{State: res.State, AccessToken: res.AccessToken, RefreshToken: res.RefreshToken, ExpiresIn: res.ExpiresIn,
+				MFAToken: res.MFAToken, MFAMethods: res.MFAMethods, Required: res.Required, User: res.User, Username: res.Username,
+				Source: res.Source, SessionExpireTime: res.SessionExpireTime}, err
 		}
 	}
 	if s.Cmd.Context().Err() != nil {
-		return loginResult{}, ui.Exit(ui.ExitInterrupted)
+		return api.LoginResult{}, ui.Exit(ui.ExitInterrupted)
 	}
-	return loginResult{}, fault.New(fault.Unauthenticated, "device-code-expired", "the code was not confirmed in time").
+	return api.LoginResult{}, fault.New(fault.Unauthenticated, "device-code-expired", "the code was not confirmed in time").
 		Do("run `csm login` again")
 }
 

@@ -4,12 +4,12 @@ package logincli
 import (
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"strings"
 
 	"golang.org/x/term"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -113,18 +113,12 @@ func retry(s *cli.Session, err error, reasons ...string) bool {
 	return false
 }
 
-// post sends a request that has no dry run, and decodes the response if there is one.
-func post[T any](s *cli.Session, path string, body any) (v T, err error) {
-	if err := refuseDryRun(s); err != nil {
-		return v, err
+// post sends a request that has no dry run.
+func post[R any](s *cli.Session, r op.Request[R]) (result R, err error) {
+	if err = refuseDryRun(s); err == nil {
+		result, _, err = cli.Get(s, r)
 	}
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	a, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + strings.TrimPrefix(path, "/v1/"), Body: body})
-	if err != nil || len(a.Body) == 0 {
-		return v, err
-	}
-	return v, cli.Decode(a.Body, &v)
+	return result, err
 }
 
 func refuseDryRun(s *cli.Session) error {

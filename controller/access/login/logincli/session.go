@@ -2,10 +2,11 @@ package logincli
 
 import (
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,27 +31,28 @@ func (o *owner) addFlags(c *cobra.Command) {
 	c.MarkFlagsMutuallyExclusive("user", "all")
 }
 
-// in calls do with the parent of the selected collection.
-func (o *owner) in(s *cli.Session, do func(parent string) error) error {
+// listOf returns the request that o selects.
+func listOf[R any](s *cli.Session, o owner, own func() R, ofUser func(name string) R, all func() R) R {
 	switch {
 	case o.user != "":
-		return forUser(o.user, do)
+		return ofUser(userName(o.user))
 	case o.all || !s.HasSession():
-		return do("system")
+		return all()
 	}
-	return do("account")
+	return own()
 }
 
 // ownOrAny tries a change on the caller's own account, which needs no permission, and then on the system.
-func ownOrAny(s *cli.Session, do func(parent string) error) error {
+func ownOrAny(s *cli.Session, own, system op.Request[op.Empty]) error {
 	if !s.HasSession() {
-		return do("system")
+		_, _, err := cli.Send(s, system)
+		return err
 	}
-	notOwn := do("account")
+	_, _, notOwn := cli.Send(s, own)
 	if !fault.Is(notOwn, fault.NotFound) {
 		return notOwn
 	}
-	if err := do("system"); !fault.HasReason(err, "not-allowed") {
+	if _, _, err := cli.Send(s, system); !fault.HasReason(err, "not-allowed") {
 		return err
 	}
 	return notOwn
@@ -61,25 +63,14 @@ func sessionList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List your sessions, or those of other users", Args: cobra.NoArgs,
 		Example: "  csm session list\n  csm session list --user ada\n  csm session list --all"}
 	o.addFlags(c)
+	columns := []ui.Column{{Name: "SESSION"}, {Name: "USER"}, {Name: "METHOD"}, {Name: "MFA"}, {Name: "ADDRESS"},
+		{Name: "LOGIN"}, {Name: "REFRESHED"}, {Name: "CURRENT"}, {Name: "EXPIRES", Wide: true}, {Name: "CLIENT", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return o.in(s, func(parent string) error {
-			items, raws, doc, err := cli.List[struct {
-				Name, Subject, Method, Address, UserAgent string
-				MFA, Current                              bool
-				CreateTime, RefreshTime, ExpireTime       time.Time
-			}](s, parent+"/sessions", nil, 0)
-			if err != nil {
-				return err
-			}
-			t := &ui.Table{Columns: []ui.Column{{Name: "SESSION"}, {Name: "USER"}, {Name: "METHOD"}, {Name: "MFA"},
-				{Name: "ADDRESS"},
-				{Name: "LOGIN"}, {Name: "REFRESHED"}, {Name: "CURRENT"}, {Name: "EXPIRES", Wide: true}, {Name: "CLIENT", Wide: true}}}
-			for _, x := range items {
-				t.Add(resource.Last(x.Name), strings.TrimPrefix(x.Subject, "user:"), x.Method, yesNo(x.MFA), x.Address,
-					s.Ago(x.CreateTime), s.Ago(x.RefreshTime), map[bool]string{true: "*"}[x.Current], s.At(x.ExpireTime), x.UserAgent)
-			}
-			return s.Print(ui.View{Object: doc, Items: raws, Table: t})
-		})
+		r := listOf(s, o, op.ListOwnSessions, op.ListUserSessions, op.ListSessions)
+		return asTyped(o.user, cli.PrintList(s, r, columns, func(x api.Session) []string {
+			return []string{resource.Last(x.Name), strings.TrimPrefix(x.Subject, "user:"), x.Method, cli.YesNo(x.MFA), x.Address,
+				s.Ago(x.CreateTime), s.Ago(x.RefreshTime), map[bool]string{true: "*"}[x.Current], s.At(x.ExpireTime), x.UserAgent}
+		}))
 	})
 }
 
@@ -87,10 +78,9 @@ func sessionRevoke(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "revoke SESSION", Short: "End a session on all controllers", Args: cobra.ExactArgs(1),
 		Long: "To end all sessions of a user, use `csm user logout`.", Example: "  csm session revoke 4xq7tm2kd5hvw3yzr6bnc4fj7a"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return done(s, ownOrAny(s, func(parent string) error {
-			_, err := s.Post(parent+"/sessions/"+resource.Last(args[0])+":revoke", nil)
-			return err
-		}), "ended the session")
+		id := resource.Last(args[0])
+		err := ownOrAny(s, op.RevokeOwnSession("account/sessions/"+id), op.RevokeSession("system/sessions/"+id))
+		return done(s, err, "ended the session")
 	})
 }
 
@@ -98,23 +88,11 @@ func keyList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "keys", Short: "List the keys that sign access tokens", Args: cobra.NoArgs,
 		Example: "  csm session keys",
 		Long:    "The first login creates the first key. The leader replaces it every 30 days."}
+	columns := []ui.Column{{Name: "KEY"}, {Name: "STATE"}, {Name: "CREATED"}, {Name: "ACCEPTED UNTIL"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[struct {
-			Name, State            string
-			CreateTime, RetireTime time.Time
-		}](s, "system/signingKeys", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "STATE"}, {Name: "CREATED"}, {Name: "ACCEPTED UNTIL"}}}
-		for _, k := range items {
-			until := ""
-			if !k.RetireTime.IsZero() {
-				until = s.At(k.RetireTime)
-			}
-			t.Add(resource.Last(k.Name), k.State, s.Ago(k.CreateTime), until)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListSigningKeys(), columns, func(k api.SigningKey) []string {
+			return []string{resource.Last(k.Name), k.State, s.Ago(k.CreateTime), s.At(k.RetireTime)}
+		})
 	})
 }
 
@@ -126,10 +104,8 @@ func keyRotate(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&revoke, "revoke", false, "stop accepting the old keys at once, which ends the sessions of all users")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if revoke {
-			_, err := s.PostConfirmed("system/signingKeys:revoke", nil)
-			return done(s, err, "replaced the signing key and ended all sessions")
+			return cli.SayConfirmed(s, op.RevokeSigningKeys(), "replaced the signing key and ended all sessions")
 		}
-		_, err := s.Post("system/signingKeys:rotate", nil)
-		return done(s, err, "replaced the signing key")
+		return cli.SaySend(s, op.RotateSigningKeys(), "replaced the signing key")
 	})
 }

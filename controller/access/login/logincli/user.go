@@ -2,34 +2,18 @@ package logincli
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-type userView struct {
-	Name, Username, Source, Subject, DisplayName, Email, State, DisabledBy string
-	HasPassword, TemporaryPassword, MFA                                    bool
-	Failures, RecoveryCodesLeft                                            int
-	CreateTime, LastLoginTime, LockedUntil                                 time.Time
-	Factors                                                                []factorView
-	Groups                                                                 []string
-}
-
-type factorView struct {
-	ID          string    `json:"id"`
-	Kind        string    `json:"kind"`
-	Label       string    `json:"label"`
-	CreateTime  time.Time `json:"createTime"`
-	LastUseTime time.Time `json:"lastUseTime,omitzero"`
-}
 
 const users = "system/users"
 
@@ -37,13 +21,13 @@ const users = "system/users"
 func User(a *cli.App) *cobra.Command {
 	return cli.Group("user", "Local users, and the users of directories who have logged in",
 		userCreate(a), userList(a), userPassword(a), userLink(a), userDelete(a),
-		onUser(a, &cobra.Command{Use: "get USER", Short: "Show a user",
-			Example: "  csm user get ada\n  csm user get corp/ada"}, showUser),
-		userAction(a, "disable", "disable", "Disable a user: sessions end, and API keys stop working", "disabled %s"),
-		userAction(a, "enable", "enable", "Enable a disabled user", "enabled %s"),
-		userAction(a, "unlock", "unlock", "Unlock a user after failed logins", "unlocked %s"),
-		userAction(a, "logout", "logout", "End all sessions of a user", "ended all sessions of %s"),
-		userAction(a, "reset-mfa", "resetMfa", "Remove all second factors of a user who has lost them",
+		onUser(a, &cobra.Command{Use: "get USER", Short: "Show a user", Example: "  csm user get ada\n  csm user get corp/ada"},
+			func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetUser(name), userView) }),
+		userAction(a, "disable", op.DisableUser, "Disable a user: sessions end, and API keys stop working", "disabled %s"),
+		userAction(a, "enable", op.EnableUser, "Enable a disabled user", "enabled %s"),
+		userAction(a, "unlock", op.UnlockUser, "Unlock a user after failed logins", "unlocked %s"),
+		userAction(a, "logout", op.LogoutUser, "End all sessions of a user", "ended all sessions of %s"),
+		userAction(a, "reset-mfa", op.ResetMFAUser, "Remove all second factors of a user who has lost them",
 			"removed the second factors of %s"))
 }
 
@@ -56,10 +40,9 @@ func userName(arg string) string {
 	return users + "/" + username.ID(cli.Pick(source, username.Local), name)
 }
 
-// forUser calls do with a user's resource name. If the user is missing, the error names what was typed and not the ID.
-func forUser(arg string, do func(name string) error) error {
-	err := do(userName(arg))
-	if fault.HasReason(err, "no-user") {
+// asTyped makes the error about a missing user name what was typed and not the ID.
+func asTyped(arg string, err error) error {
+	if arg != "" && fault.HasReason(err, "no-user") {
 		return fault.New(fault.NotFound, "no-user", "there is no user %.200q", arg).Do("%s", fault.From(err).Remedy)
 	}
 	return err
@@ -69,16 +52,14 @@ func forUser(arg string, do func(name string) error) error {
 func onUser(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
 	c.Args = cobra.ExactArgs(1)
 	c.ValidArgsFunction = a.CompleteWith(func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(*cli.Session) string { return users }, func(name string) string {
+		return cli.Names(a, cmd, cli.InSystem(op.ListUsers), func(name string) string {
 			if id := strings.TrimPrefix(name, users+"/"); userName(id) == name {
 				return id
 			}
 			return name
 		})
 	})
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		return forUser(args[0], func(name string) error { return do(s, name) })
-	})
+	return a.Run(c, func(s *cli.Session, args []string) error { return asTyped(args[0], do(s, userName(args[0]))) })
 }
 
 func agoOrNever(s *cli.Session, t time.Time) string {
@@ -88,41 +69,24 @@ func agoOrNever(s *cli.Session, t time.Time) string {
 	return s.Ago(t)
 }
 
-func yesNo(b bool) string {
-	if b {
-		return "yes"
-	}
-	return "no"
-}
-
-func userTable(s *cli.Session, all ...userView) *ui.Table {
+func usersView(s *cli.Session, all []api.User) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "USER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "MFA"},
 		{Name: "LAST LOGIN"},
 		{Name: "DISPLAY NAME"}, {Name: "EMAIL", Wide: true}, {Name: "SUBJECT", Wide: true}, {Name: "CREATED", Wide: true}}}
 	for _, u := range all {
-		t.Add(qualified(u.Source, u.Username), u.State, yesNo(u.MFA), agoOrNever(s, u.LastLoginTime), u.DisplayName, u.Email,
+		t.Add(qualified(u.Source, u.Username), u.State, cli.YesNo(u.MFA), agoOrNever(s, u.LastLoginTime), u.DisplayName, u.Email,
 			u.Subject, s.Ago(u.CreateTime))
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func userList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List users", Args: cobra.NoArgs,
 		Example: "  csm user list\n  csm user list -o wide"}
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[userView](s, users, nil, 0)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: userTable(s, items...)})
-	})
+	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintItems(s, op.ListUsers(), 0, usersView) })
 }
 
-func showUser(s *cli.Session, name string) error {
-	u, raw, err := cli.Read[userView](s, name, nil)
-	if err != nil {
-		return err
-	}
+func userView(s *cli.Session, u api.User) ui.View {
 	var p ui.Pairs
 	p.Add("user", "%s", qualified(u.Source, u.Username))
 	p.Add("subject", "%s", u.Subject)
@@ -139,7 +103,7 @@ func showUser(s *cli.Session, name string) error {
 	if u.TemporaryPassword {
 		p.Add("password", "temporary")
 	} else if u.Source == username.Local {
-		p.Add("password", "%s", yesNo(u.HasPassword))
+		p.Add("password", "%s", cli.YesNo(u.HasPassword))
 	}
 	var factors []string
 	for _, f := range u.Factors {
@@ -155,20 +119,15 @@ func showUser(s *cli.Session, name string) error {
 	}
 	p.Add("groups", "%s", strings.Join(u.Groups, "; "))
 	p.Add("last login", "%s", agoOrNever(s, u.LastLoginTime))
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
-// printUser prints the user in the response to a change.
-func printUser(s *cli.Session, a *cli.Answer, err error, message string) error {
-	if err != nil || s.DryRun {
-		return err
+// changedUser says the message with the user's name, and shows the user.
+func changedUser(message string) cli.Viewer[api.User] {
+	return func(s *cli.Session, u api.User) ui.View {
+		s.Say(message, qualified(u.Source, u.Username))
+		return usersView(s, []api.User{u})
 	}
-	var u userView
-	if err := cli.Decode(a.Body, &u); err != nil {
-		return err
-	}
-	s.Say(message, qualified(u.Source, u.Username))
-	return s.Print(ui.View{Object: a.Body, Table: userTable(s, u)})
 }
 
 func userCreate(a *cli.App) *cobra.Command {
@@ -190,9 +149,9 @@ func userCreate(a *cli.App) *cobra.Command {
 			return err
 		}
 		create := func(password string) error {
-			ans, err := s.Post(users, map[string]any{"username": args[0], "displayName": displayName, "email": email,
-				"password": password, "temporary": temporary})
-			return printUser(s, ans, err, "created the user %s; `csm access grant` gives it a role")
+			body := api.CreateUserRequest{Username: args[0], DisplayName: displayName, Email: email,
+				Password: password, Temporary: temporary}
+			return cli.PrintSend(s, op.CreateUser(body), changedUser("created the user %s; `csm access grant` gives it a role"))
 		}
 		if none {
 			return create("")
@@ -214,21 +173,19 @@ func userPassword(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&temporary, "temporary", false, "make the user choose a new password at the next login")
 	return onUser(a, c, func(s *cli.Session, name string) error {
 		return askNewPassword(s, stdin, func(password string) error {
-			ans, err := s.Post(name+":setPassword", map[string]any{"password": password, "temporary": temporary})
-			return printUser(s, ans, err, "set the password of %s")
+			body := api.SetUserPasswordRequest{Password: password, Temporary: temporary}
+			return cli.PrintSend(s, op.SetUserPassword(name, body), changedUser("set the password of %s"))
 		})
 	})
 }
 
-func userAction(a *cli.App, verb, restVerb, short, message string) *cobra.Command {
+func userAction(a *cli.App, verb string, request func(name string) op.Request[api.User], short, message string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " USER", Short: short, Example: "  csm user " + verb + " ada"}
 	return onUser(a, c, func(s *cli.Session, name string) error {
-		send := s.Post
-		if restVerb == "resetMfa" {
-			send = s.PostConfirmed
+		if verb == "reset-mfa" {
+			return cli.PrintConfirmed(s, request(name), changedUser(message))
 		}
-		ans, err := send(name+":"+restVerb, nil)
-		return printUser(s, ans, err, message)
+		return cli.PrintSend(s, request(name), changedUser(message))
 	})
 }
 
@@ -237,8 +194,7 @@ func userDelete(a *cli.App) *cobra.Command {
 		Example: "  csm user delete ada",
 		Long:    "A user of a directory can log in again afterwards. To keep such a user out, use `csm user disable`."}
 	return onUser(a, c, func(s *cli.Session, name string) error {
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + name})
-		return done(s, err, "deleted %s", name)
+		return cli.SayConfirmed(s, op.DeleteUser(name), "deleted %s", name)
 	})
 }
 
@@ -250,18 +206,10 @@ func userLink(a *cli.App) *cobra.Command {
 		Example: "  csm user link ada\n  csm user link ada --ttl 24h"}
 	c.Flags().Var(&ttl, "ttl", "lifetime of the link, 7d at most (default 1h)")
 	return onUser(a, c, func(s *cli.Session, name string) error {
-		ans, err := s.Post(name+":createLoginLink", map[string]string{"ttl": ttl.String()})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var link struct {
-			URL        string
-			ExpireTime time.Time
-		}
-		if err := cli.Decode(ans.Body, &link); err != nil {
-			return err
-		}
-		s.Say("this link works once, until %s", s.At(link.ExpireTime))
-		return s.Print(ui.View{Object: ans.Body, Text: link.URL + "\n", Name: func(any) string { return link.URL }})
+		r := op.CreateLoginLink(name, api.CreateLoginLinkRequest{TTL: ttl.String()})
+		return cli.PrintSend(s, r, func(s *cli.Session, link api.LoginLink) ui.View {
+			s.Say("this link works once, until %s", s.At(link.ExpireTime))
+			return ui.View{Text: link.URL + "\n", Name: func(any) string { return link.URL }}
+		})
 	})
 }

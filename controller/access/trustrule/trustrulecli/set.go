@@ -1,25 +1,17 @@
 package trustrulecli
 
 import (
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type body struct {
-	Issuer   string              `json:"issuer"`
-	Audience string              `json:"audience"`
-	Claims   map[string][]string `json:"claims"`
-	TTL      string              `json:"ttl,omitempty"`
-	JWKS     string              `json:"jwks,omitempty"`
-	CA       string              `json:"ca,omitempty"`
-}
 
 var issuerAliases = map[string]string{"github": "https://token.actions.githubusercontent.com", "gitlab": "https://gitlab.com"}
 
@@ -41,7 +33,7 @@ func addFlags(c *cobra.Command) *ruleFlags {
 }
 
 // apply changes the fields whose flags were given.
-func (f *ruleFlags) apply(s *cli.Session, b *body) error {
+func (f *ruleFlags) apply(s *cli.Session, b *api.TrustRuleBody) error {
 	b.Issuer, b.Audience = cli.Pick(issuerAliases[f.issuer], f.issuer, b.Issuer), cli.Pick(f.audience, b.Audience)
 	b.TTL = cli.Pick(f.ttl, b.TTL)
 	if f.set.Changed("claim") {
@@ -87,20 +79,13 @@ func create(a *cli.App) *cobra.Command {
 		if flags.issuer == "" || len(flags.claims) == 0 {
 			return fault.New(fault.Invalid, "usage", "a trust rule needs an issuer and a claim").Do("add --issuer and --claim")
 		}
-		request := struct {
-			body
-			ID      string `json:"id"`
-			Role    string `json:"role,omitempty"`
-			Cluster string `json:"cluster,omitempty"`
-		}{body{Audience: "csm"}, args[0], *role, resource.Last(s.Cluster)}
-		if err := flags.apply(s, &request.body); err != nil {
+		b := api.TrustRuleBody{Audience: "csm"}
+		if err := flags.apply(s, &b); err != nil {
 			return err
 		}
-		answer, err := s.Post(s.TenantName()+"/trustRules", request)
-		if s.DryRun {
-			return err
-		}
-		return show(s, answer, err)
+		body := api.NewTrustRule{ID: args[0], Role: *role, Cluster: resource.Last(s.Cluster),
+			Issuer: b.Issuer, Audience: b.Audience, Claims: b.Claims, TTL: b.TTL, JWKS: b.JWKS, CA: b.CA}
+		return cli.PrintSend(s, op.CreateTrustRule(s.TenantName(), body), ruleView)
 	})
 }
 
@@ -109,19 +94,15 @@ func update(a *cli.App) *cobra.Command {
 		Long:    "--claim replaces all claims. An empty --jwks or --issuer-ca removes the stored one. The rule's access tokens stop working.",
 		Example: "  csm trust-rule update jenkins --jwks keys.json"}
 	flags := addFlags(c)
-	return withRule(a, c, func(s *cli.Session, name string) error {
-		rule, _, err := cli.Read[ruleView](s, name, nil)
+	return a.RunOn(collection, noun, c, func(s *cli.Session, name string) error {
+		r, _, err := cli.Get(s, op.GetTrustRule(name))
 		if err != nil {
 			return err
 		}
-		if err := flags.apply(s, &rule.body); err != nil {
+		b := api.TrustRuleBody{Issuer: r.Issuer, Audience: r.Audience, Claims: r.Claims, TTL: r.TTL, JWKS: r.JWKS, CA: r.CA}
+		if err := flags.apply(s, &b); err != nil {
 			return err
 		}
-		answer, err := s.Send(cli.Call{Method: http.MethodPost, Path: "/v1/" + name + ":update", Body: rule.body,
-			Header: http.Header{"If-Match": {rule.ETag}}})
-		if s.DryRun {
-			return err
-		}
-		return show(s, answer, err)
+		return cli.PrintSend(s, op.UpdateTrustRule(name, b).IfMatch(r.ETag), ruleView)
 	})
 }

@@ -2,14 +2,15 @@
 package trustrulecli
 
 import (
+	"encoding/json"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,20 +23,16 @@ func Command(a *cli.App) *cobra.Command {
 		create(a), list(a), get(a), update(a), remove(a), login(a))
 }
 
-type ruleView struct {
-	body
-	Name, Subject, ETag string
-	Roles               []struct{ Role, Scope string }
-}
+const collection, noun = "trustRules", "trust rule"
 
-func (r ruleView) claims() (all []string) {
+func claims(r api.TrustRule) (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Claims)) {
 		all = append(all, name+"="+strings.Join(r.Claims[name], " or "))
 	}
 	return all
 }
 
-func (r ruleView) roles() string {
+func roles(r api.TrustRule) string {
 	var all []string
 	for _, b := range r.Roles {
 		all = append(all, resource.Last(b.Role)+" on "+b.Scope)
@@ -43,32 +40,7 @@ func (r ruleView) roles() string {
 	return cli.Pick(strings.Join(all, ", "), "none")
 }
 
-func ruleName(s *cli.Session, arg string) (string, error) {
-	if strings.HasPrefix(arg, "tenants/") {
-		return arg, nil
-	}
-	return s.TenantName() + "/trustRules/" + arg, resource.CheckID("trust rule", arg)
-}
-
-func withRule(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
-	c.Args = cobra.ExactArgs(1)
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := ruleName(s, args[0])
-		if err != nil {
-			return err
-		}
-		return do(s, name)
-	})
-}
-
-func show(s *cli.Session, answer *cli.Answer, err error) error {
-	if err != nil {
-		return err
-	}
-	var r ruleView
-	if err := cli.Decode(answer.Body, &r); err != nil {
-		return err
-	}
+func ruleView(_ *cli.Session, r api.TrustRule) ui.View {
 	keys := "fetched from the issuer"
 	if r.JWKS != "" {
 		keys = "stored in the rule"
@@ -78,46 +50,34 @@ func show(s *cli.Session, answer *cli.Answer, err error) error {
 	p.Add("issuer", "%s", r.Issuer)
 	p.Add("keys", "%s", keys)
 	p.Add("audience", "%s", r.Audience)
-	for _, claim := range r.claims() {
+	for _, claim := range claims(r) {
 		p.Add("claim", "%s", claim)
 	}
-	p.Add("roles", "%s", r.roles())
+	p.Add("roles", "%s", roles(r))
 	p.Add("token lifetime", "%s", r.TTL)
-	return s.Print(ui.View{Object: answer.Body, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NAME", Short: "Show a trust rule", Example: "  csm trust-rule get deploy"}
-	return withRule(a, c, func(s *cli.Session, name string) error {
-		answer, err := s.Get(name, nil)
-		return show(s, answer, err)
-	})
+	return a.RunOn(collection, noun, c, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetTrustRule(name), ruleView) })
 }
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List trust rules", Args: cobra.NoArgs, Example: "  csm trust-rule list"}
+	columns := []ui.Column{{Name: "NAME"}, {Name: "ISSUER"}, {Name: "CLAIMS"}, {Name: "ROLES"}, {Name: "AUDIENCE", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		all, raws, doc, err := cli.List[ruleView](s, s.TenantName()+"/trustRules", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "NAME"}, {Name: "ISSUER"}, {Name: "CLAIMS"}, {Name: "ROLES"}, {Name: "AUDIENCE", Wide: true}}}
-		for _, r := range all {
-			t.Add(resource.Last(r.Name), r.Issuer, strings.Join(r.claims(), ", "), r.roles(), r.Audience)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListTrustRules(s.TenantName()), columns, func(r api.TrustRule) []string {
+			return []string{resource.Last(r.Name), r.Issuer, strings.Join(claims(r), ", "), roles(r), r.Audience}
+		})
 	})
 }
 
 func remove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete NAME", Short: "Delete a trust rule with its roles", Example: "  csm trust-rule delete deploy",
 		Long: "Its access tokens stop working. The certificates that they requested stay valid."}
-	return withRule(a, c, func(s *cli.Session, name string) error {
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + name})
-		if err == nil && !s.DryRun {
-			s.Say("deleted the trust rule %s", resource.Last(name))
-		}
-		return err
+	return a.RunOn(collection, noun, c, func(s *cli.Session, name string) error {
+		return cli.SayConfirmed(s, op.DeleteTrustRule(name), "deleted the trust rule %s", resource.Last(name))
 	})
 }
 
@@ -138,35 +98,25 @@ func login(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		accessToken, answer, err := Exchange(s, args[0], string(idToken))
+		accessToken, raw, err := Exchange(s, args[0], string(idToken))
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: answer.Body, Text: accessToken + "\n"})
+		return s.Print(ui.View{Object: raw, Text: accessToken + "\n"})
 	}
 	return c
 }
 
 // Exchange logs in by a rule, given by its ID or full name, and returns the access token with the whole response.
-func Exchange(s *cli.Session, rule, idToken string) (string, *cli.Answer, error) {
-	name, err := ruleName(s, rule)
+func Exchange(s *cli.Session, rule, idToken string) (string, json.RawMessage, error) {
+	name, err := s.CheckedNameIn(collection, noun, rule)
 	if err != nil {
 		return "", nil, err
 	}
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	answer, err := s.Client.Do(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/auth:exchange",
-		Body: map[string]string{"rule": name, "idToken": strings.TrimSpace(strings.TrimPrefix(idToken, "\ufeff"))}})
-	if err != nil {
-		return "", nil, err
+	idToken = strings.TrimSpace(strings.TrimPrefix(idToken, "\ufeff"))
+	token, raw, err := cli.Get(s, op.ExchangeIDToken(api.TokenExchange{Rule: name, IDToken: idToken}))
+	if err == nil {
+		s.Say("logged in as %s; the access token expires %s", token.Subject, s.At(token.ExpireTime))
 	}
-	var result struct {
-		AccessToken, Subject string
-		ExpireTime           time.Time
-	}
-	if err := cli.Decode(answer.Body, &result); err != nil {
-		return "", nil, err
-	}
-	s.Say("logged in as %s; the access token expires %s", result.Subject, s.At(result.ExpireTime))
-	return result.AccessToken, answer, nil
+	return token.AccessToken, raw, err
 }
