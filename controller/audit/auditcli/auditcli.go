@@ -2,25 +2,26 @@
 package auditcli
 
 import (
-	"github.com/spf13/cobra"
 	"net/url"
 
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const entriesPath = "system/auditEntries"
-
-// entriesOf returns the collection that has a tenant's entries. If the tenant is bound to regions, only its own
+// entriesOf returns the request for a tenant's entries. If the tenant is bound to regions, only its own
 // collection is served there. The system's still answers if those regions are down, or the tenant was deleted.
-func entriesOf(s *cli.Session, tenant string) string {
+func entriesOf(s *cli.Session, tenant string) op.Request[op.Page[api.AuditEntry]] {
 	if tenant == "" || tenant == "-" {
-		return entriesPath
+		return op.ListAuditEntries()
 	}
-	own := resource.Tenant(url.PathEscape(tenant)) + "/auditEntries"
-	if _, err := s.Get(own, url.Values{"pageSize": {"1"}}); err != nil {
-		return entriesPath
+	own := op.ListTenantAuditEntries(resource.Tenant(url.PathEscape(tenant)))
+	if _, _, err := cli.Get(s, own.Page(1, "")); err != nil {
+		return op.ListAuditEntries()
 	}
 	return own
 }
@@ -45,28 +46,18 @@ func Events(a *cli.App) *cobra.Command {
 		if follow {
 			return s.Follow("events", s.PrintEvent)
 		}
-		return printEntries(s, entriesPath, nil, limit)
+		return printEntries(s, op.ListAuditEntries(), limit)
 	})
-}
-
-type action struct {
-	Name, Severity, Description string
-	Security                    bool
 }
 
 func actionsCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "actions", Short: "List the types of audit events", Args: cobra.NoArgs,
 		Long:    "List the types of audit events, with the usual severity of each. Use them with `csm audit search --action`.",
 		Example: "  csm audit actions"}
+	columns := []ui.Column{{Name: "ACTION"}, {Name: "SEVERITY"}, {Name: "SECURITY"}, {Name: "MEANING"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[action](s, "system/auditActions", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ACTION"}, {Name: "SEVERITY"}, {Name: "SECURITY"}, {Name: "MEANING"}}}
-		for _, x := range items {
-			t.Add(x.Name, x.Severity, cli.YesNo(x.Security), x.Description)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListAuditActions(), columns, func(x api.AuditAction) []string {
+			return []string{x.Name, x.Severity, cli.YesNo(x.Security), x.Description}
+		})
 	})
 }

@@ -1,31 +1,21 @@
 package auditcli
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-const checkpointsPath = "system/auditCheckpoints"
-
-// auditLog is the newest checkpoint with the controllers' keys.
-type auditLog struct {
-	Size       uint64
-	Checkpoint struct {
-		Size uint64
-		Note string
-	}
-	Keys []struct{ Key string }
-	raw  json.RawMessage
-}
-
-func (l auditLog) keys() (keys []string) {
+func keysOf(l api.AuditLog) (keys []string) {
 	for _, k := range l.Keys {
 		keys = append(keys, k.Key)
 	}
@@ -37,35 +27,29 @@ const signWait = 15 * time.Second
 
 // currentLog returns a checkpoint that covers every event up to now. Without a quorum, or if the controllers do not sign
 // in time, it warns and returns the newest that there is.
-func currentLog(s *cli.Session) (l auditLog, err error) {
-	read := func() error {
-		var raw json.RawMessage
-		l, raw, err = cli.Read[auditLog](s, checkpointsPath+":latest", nil)
-		l.raw = raw
-		return err
-	}
-	if err := read(); err != nil {
-		return l, err
-	}
-	target := max(l.Size, 1)
-	for waited := time.Duration(0); l.Checkpoint.Size < target && waited < signWait; waited += 200 * time.Millisecond {
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-s.Cmd.Context().Done():
-			return l, s.Cmd.Context().Err()
+func currentLog(s *cli.Session) (l api.AuditLog, raw json.RawMessage, err error) {
+	const poll = 200 * time.Millisecond
+	target := 0
+	for waited := time.Duration(0); ; waited += poll {
+		if l, raw, err = cli.Get(s, op.GetAuditLog()); err != nil {
+			return l, nil, err
 		}
-		if err := read(); err != nil {
-			return l, err
+		l.Checkpoint, target = cmp.Or(l.Checkpoint, &api.AuditCheckpoint{}), cmp.Or(target, l.Size, 1)
+		if l.Checkpoint.Size >= target || waited >= signWait {
+			break
+		}
+		if cli.Pause(s.Cmd.Context(), poll) != nil {
+			return l, nil, s.Cmd.Context().Err()
 		}
 	}
 	if l.Checkpoint.Size == 0 {
-		return l, fault.New(fault.Unavailable, "no-checkpoint", "the controllers have not yet signed a checkpoint").
+		return l, nil, fault.New(fault.Unavailable, "no-checkpoint", "the controllers have not yet signed a checkpoint").
 			Do("try again; if it stays so, see `csm status` and the controllers' logs")
 	}
 	if l.Checkpoint.Size < target {
 		s.Say("warning: the newest signed checkpoint lacks the last %d events; see `csm status`", target-l.Checkpoint.Size)
 	}
-	return l, nil
+	return l, raw, nil
 }
 
 func checkpointCommand(a *cli.App) *cobra.Command {
@@ -74,11 +58,11 @@ func checkpointCommand(a *cli.App) *cobra.Command {
 			"With it, `csm audit prove` and `csm audit verify` detect any later change of these events.",
 		Example: "  csm audit checkpoint > 2027-01.checkpoint"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		l, err := currentLog(s)
+		l, raw, err := currentLog(s)
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: l.raw, Text: l.Checkpoint.Note})
+		return s.Print(ui.View{Object: raw, Text: l.Checkpoint.Note})
 	})
 }
 
@@ -88,10 +72,10 @@ func keysCommand(a *cli.App) *cobra.Command {
 			"for the flag --keys of `csm audit verify`. Save them again after a controller has joined.",
 		Example: "  csm audit keys > audit.keys"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		l, err := currentLog(s)
+		l, raw, err := currentLog(s)
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: l.raw, Text: strings.Join(l.keys(), "\n") + "\n"})
+		return s.Print(ui.View{Object: raw, Text: strings.Join(keysOf(l), "\n") + "\n"})
 	})
 }

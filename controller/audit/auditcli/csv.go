@@ -3,12 +3,13 @@ package auditcli
 import (
 	"encoding/csv"
 	"encoding/json"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -17,10 +18,10 @@ var csvHeader = []string{"seq", "time", "actor", "source", "action", "tenant", "
 	"severity",
 	"reason", "count", "correlationId", "details", "before", "after"}
 
-func printCSV(s *cli.Session, query url.Values, limit int) error {
+func printCSV(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit int) error {
 	w := csv.NewWriter(s.Out)
 	header := [][]string{csvHeader}
-	return cli.EachPage(s, entriesOf(s, namedTenant(s)), query, limit, func(entries []entry) error {
+	return cli.Pages(s, r, limit, func(entries []api.AuditEntry) error {
 		rows := header
 		for _, e := range entries {
 			rows = append(rows, csvRow(e))
@@ -30,8 +31,8 @@ func printCSV(s *cli.Session, query url.Values, limit int) error {
 	})
 }
 
-func csvRow(e entry) []string {
-	row := []string{e.seq(), e.Time.UTC().Format(time.RFC3339Nano), e.Actor, e.Source, e.Action, e.Tenant, e.Resource,
+func csvRow(e api.AuditEntry) []string {
+	row := []string{seqCell(e), e.Time.UTC().Format(time.RFC3339Nano), e.Actor, e.Source, e.Action, e.Tenant, e.Resource,
 		e.Result,
 		e.RefusedReason, e.Message, e.Severity, e.Reason, strconv.Itoa(max(e.Count, 1)), e.CorrelationID,
 		jsonCell(e.Details), jsonCell(e.Before), jsonCell(e.After)}

@@ -2,27 +2,18 @@ package auditcli
 
 import (
 	"cmp"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type custody struct {
-	Name         string
-	Certificates []struct {
-		Name, Subject, Serial, Issuer, KeySHA256, State string
-		NotAfter                                        time.Time
-	}
-	Entries   []entry
-	Truncated bool
-}
 
 func custodyCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "custody NAME", Short: "Show the chain of custody of a key or certificate",
@@ -38,10 +29,10 @@ func custodyCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		v, raw, err := cli.Read[custody](s, entriesPath+":custody", url.Values{"name": {name}})
+		v, raw, err := cli.Get(s, op.GetCustody(op.GetCustodyQuery{Name: name}))
 		if fault.HasReason(err, "resident-elsewhere") {
-			own := resource.Tenant(resource.Segment(name, "tenants")) + "/auditEntries:custody"
-			v, raw, err = cli.Read[custody](s, own, url.Values{"name": {name}})
+			tenant := resource.Tenant(resource.Segment(name, "tenants"))
+			v, raw, err = cli.Get(s, op.GetTenantCustody(tenant, op.GetTenantCustodyQuery{Name: name}))
 		}
 		if err != nil {
 			return err
@@ -49,7 +40,7 @@ func custodyCommand(a *cli.App) *cobra.Command {
 		if format := s.Format(); format != "table" && format != "wide" {
 			return s.Print(ui.View{Object: raw})
 		}
-		return v.print(s)
+		return printCustody(s, v)
 	})
 }
 
@@ -63,7 +54,7 @@ func custodyName(s *cli.Session, arg string) (string, error) {
 	return fullName(s, arg)
 }
 
-func (v custody) print(s *cli.Session) error {
+func printCustody(s *cli.Session, v api.AuditCustody) error {
 	var p ui.Pairs
 	p.Add("custody of", "%s", v.Name)
 	for _, c := range v.Certificates {
@@ -84,8 +75,8 @@ func (v custody) print(s *cli.Session) error {
 		{Name: "ACTION"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "NOTE"}, {Name: "RESOURCE", Wide: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range v.Entries {
-		t.Add(e.seq(), e.Time.UTC().Format(time.DateTime), cli.ActorName(e.Actor), e.Source, e.Action, e.result(), e.note(),
-			e.resource(), e.changes())
+		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), cli.ActorName(e.Actor), e.Source, e.Action, resultCell(e), noteCell(e),
+			resourceCell(e), changesCell(e))
 	}
 	view := ui.View{Table: t}
 	if v.Truncated {
@@ -97,8 +88,8 @@ func (v custody) print(s *cli.Session) error {
 	return s.Print(view)
 }
 
-// note picks what matters most about a step in the life of a certificate.
-func (e entry) note() string {
+// noteCell picks what matters most about a step in the life of a certificate.
+func noteCell(e api.AuditEntry) string {
 	var parts []string
 	for _, part := range []string{e.Details["template"], e.Details["operation"], e.Details["token"], e.Details["store"],
 		e.Details["outcome"], e.Details["kind"], e.Details["address"], e.After["proof.verdict"], e.After["request.state"],

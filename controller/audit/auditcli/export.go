@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"net/url"
 	"os"
 	"path/filepath"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -54,32 +53,27 @@ func exportCommand(a *cli.App) *cobra.Command {
 }
 
 func export(s *cli.Session, to io.Writer) error {
-	l, err := currentLog(s)
+	l, _, err := currentLog(s)
 	if err != nil {
 		return err
 	}
 	size := l.Checkpoint.Size
-	query := url.Values{"to": {strconv.FormatUint(size, 10)}}
-	if tenant := namedTenant(s); tenant != "" {
-		query.Set("tenant", tenant)
-	}
 	progress := s.Progress()
 	defer progress.Done()
-	header := auditfile.NewHeader(l.Checkpoint.Note, l.keys()).Line()
-	for next := uint64(0); next < size; header = nil {
-		query.Set("from", strconv.FormatUint(next, 10))
-		a, err := s.Get(entriesPath+":export", query)
+	header := auditfile.NewHeader(l.Checkpoint.Note, keysOf(l)).Line()
+	for next := 0; next < size; header = nil {
+		lines, _, err := cli.Get(s, op.ExportAuditEntries(op.ExportAuditEntriesQuery{From: next, To: size, Tenant: namedTenant(s)}))
 		if err != nil {
 			return err
 		}
-		if !bytes.HasSuffix(a.Body, []byte("\n")) {
+		if !bytes.HasSuffix(lines, []byte("\n")) {
 			return fault.New(fault.Internal, "answer", "the controller's answer from event %d on is incomplete", next).
 				Do("export again")
 		}
-		if _, err := to.Write(append(header, a.Body...)); err != nil {
+		if _, err := to.Write(append(header, lines...)); err != nil {
 			return err
 		}
-		if next += uint64(bytes.Count(a.Body, []byte("\n"))); next < size {
+		if next += bytes.Count(lines, []byte("\n")); next < size {
 			progress.Show("%d of %d events", next, size)
 		}
 	}

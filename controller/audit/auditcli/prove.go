@@ -2,7 +2,6 @@ package auditcli
 
 import (
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -11,14 +10,23 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/cassandra-security-manager/csm/controller/audit/auditfile"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type proof struct {
-	Hashes []tlog.Hash
-	Record string
+// getProof returns the hashes of a proof, and the record that it is about, if any.
+func getProof(s *cli.Session, r op.Request[api.AuditProof]) (hashes []tlog.Hash, record string, err error) {
+	p, _, err := cli.Get(s, r)
+	hashes = make([]tlog.Hash, len(p.Hashes))
+	for i, text := range p.Hashes {
+		if hashes[i], err = tlog.ParseHash(text); err != nil {
+			return nil, "", fault.Wrap(err, fault.Internal, "answer", "the proof cannot be read")
+		}
+	}
+	return hashes, p.Record, err
 }
 
 func proveCommand(a *cli.App) *cobra.Command {
@@ -65,9 +73,9 @@ func proveCommand(a *cli.App) *cobra.Command {
 }
 
 func openCurrent(s *cli.Session, trust auditfile.Trust) (auditfile.Signed, error) {
-	l, err := currentLog(s)
+	l, _, err := currentLog(s)
 	if err == nil && len(trust.Keys) == 0 {
-		trust.Keys, err = auditfile.ParseKeys(strings.Join(l.keys(), "\n"))
+		trust.Keys, err = auditfile.ParseKeys(strings.Join(keysOf(l), "\n"))
 	}
 	if err != nil {
 		return auditfile.Signed{}, err
@@ -75,15 +83,12 @@ func openCurrent(s *cli.Session, trust auditfile.Trust) (auditfile.Signed, error
 	return trust.Open(l.Checkpoint.Note)
 }
 
-func number(n uint64) []string { return []string{strconv.FormatUint(n, 10)} }
-
 func proveConsistency(s *cli.Session, earlier, now auditfile.Checkpoint) error {
 	if err := auditfile.CheckComparable(earlier, now); err != nil {
 		return err
 	}
-	p, _, err := cli.Read[proof](s, checkpointsPath+":proveConsistency",
-		url.Values{"from": number(earlier.Size), "to": number(now.Size)})
-	if err == nil && tlog.CheckTree(p.Hashes, int64(now.Size), now.Root, int64(earlier.Size), earlier.Root) != nil {
+	hashes, _, err := getProof(s, op.ProveAuditConsistency(op.ProveAuditConsistencyQuery{From: int(earlier.Size), To: int(now.Size)}))
+	if err == nil && tlog.CheckTree(hashes, int64(now.Size), now.Root, int64(earlier.Size), earlier.Root) != nil {
 		return auditfile.Forked(earlier)
 	}
 	return err
@@ -96,13 +101,12 @@ func proveInclusion(s *cli.Session, seq uint64, now auditfile.Checkpoint) (strin
 			now.Size-1, seq).
 			Do("take the number from the column SEQ of `csm audit search`")
 	}
-	p, _, err := cli.Read[proof](s, checkpointsPath+":proveInclusion",
-		url.Values{"seq": number(seq), "size": number(now.Size)})
+	hashes, record, err := getProof(s, op.ProveAuditInclusion(op.ProveAuditInclusionQuery{Seq: int(seq), Size: int(now.Size)}))
 	if err != nil {
 		return "", err
 	}
-	r, err := auditfile.ParseRecord([]byte(p.Record))
-	if err != nil || r.Seq != seq || tlog.CheckRecord(p.Hashes, int64(now.Size), now.Root, int64(seq), r.Hash) != nil {
+	r, err := auditfile.ParseRecord([]byte(record))
+	if err != nil || r.Seq != seq || tlog.CheckRecord(hashes, int64(now.Size), now.Root, int64(seq), r.Hash) != nil {
 		return "", &auditfile.Finding{Reason: "audit-damaged",
 			Message: fmt.Sprintf("event %d is not the one that the controllers signed", seq)}
 	}

@@ -4,44 +4,30 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// entry is an audit entry as the API gives it.
-type entry struct {
-	Seq                                  *uint64
-	Revision                             uint64
-	Time                                 time.Time
-	Action, Severity, Result, Message    string
-	Actor, Source, Reason, CorrelationID string
-	Command, Tenant, Resource            string
-	Refused, RefusedReason               string
-	Count                                int
-	Touched                              []struct{ Type, Name string }
-	Details, Before, After               map[string]string
-}
-
-func (e entry) seq() string {
+func seqCell(e api.AuditEntry) string {
 	if e.Seq == nil {
 		return ""
 	}
-	return strconv.FormatUint(*e.Seq, 10)
+	return strconv.Itoa(*e.Seq)
 }
 
-// command is the name of the raft command without its package.
-func (e entry) command() string { return e.Command[strings.LastIndexByte(e.Command, '.')+1:] }
+// commandCell is the name of the raft command without its package.
+func commandCell(e api.AuditEntry) string { return e.Command[strings.LastIndexByte(e.Command, '.')+1:] }
 
-func (e entry) resource() string {
+func resourceCell(e api.AuditEntry) string {
 	name := e.Resource
 	if name == "" && len(e.Touched) > 0 { // a controller of an earlier release answered
 		name = e.Touched[0].Name
@@ -52,7 +38,7 @@ func (e entry) resource() string {
 	return name
 }
 
-func (e entry) result() string {
+func resultCell(e api.AuditEntry) string {
 	result := cmp.Or(e.Result, "ok")
 	if e.Refused != "" {
 		result = cmp.Or(e.Result, "refused") + ": " + e.Refused
@@ -63,8 +49,8 @@ func (e entry) result() string {
 	return result
 }
 
-// changes lists the values before and after in one line.
-func (e entry) changes() string {
+// changesCell lists the values before and after in one line.
+func changesCell(e api.AuditEntry) string {
 	names := slices.Concat(slices.Collect(maps.Keys(e.Before)), slices.Collect(maps.Keys(e.After)))
 	slices.Sort(names)
 	var parts []string
@@ -108,20 +94,20 @@ func searchCommand(a *cli.App) *cobra.Command {
 	f.BoolVar(&x.csv, "csv", false, "print CSV for a spreadsheet, newest first")
 	f.IntVar(&x.limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		query, err := x.query(s)
+		filter, err := x.asFilter(s)
 		switch {
 		case err != nil:
 			return err
 		case x.csv && s.Cmd.Flags().Changed("output"):
 			return fault.New(fault.Invalid, "usage", "--csv and --output are two formats").Do("use one of them")
 		case x.csv:
-			return printCSV(s, query, x.limit)
+			return printCSV(s, entriesOf(s, namedTenant(s)).Filter(filter), x.limit)
 		}
-		return printEntries(s, entriesOf(s, namedTenant(s)), query, x.limit)
+		return printEntries(s, entriesOf(s, namedTenant(s)).Filter(filter), x.limit)
 	})
 }
 
-func (x searchFlags) query(s *cli.Session) (url.Values, error) {
+func (x searchFlags) asFilter(s *cli.Session) (string, error) {
 	var terms []string
 	add := func(condition, value string) {
 		if value = strings.TrimSpace(value); value != "" {
@@ -130,7 +116,7 @@ func (x searchFlags) query(s *cli.Session) (url.Values, error) {
 	}
 	name, err := fullName(s, x.resource)
 	if err != nil {
-		return nil, err
+		return "", err
 	}
 	add("actor=", x.actor)
 	add("resource=", name)
@@ -146,10 +132,7 @@ func (x searchFlags) query(s *cli.Session) (url.Values, error) {
 	if x.filter != "" {
 		terms = append(terms, x.filter)
 	}
-	if len(terms) == 0 {
-		return nil, nil
-	}
-	return url.Values{"filter": {strings.Join(terms, " AND ")}}, checkAction(s, strings.ToLower(strings.TrimSpace(x.action)))
+	return strings.Join(terms, " AND "), checkAction(s, strings.ToLower(strings.TrimSpace(x.action)))
 }
 
 // namedTenant returns the tenant of --tenant. The context's tenant does not narrow the log, which would hide events.
@@ -186,37 +169,34 @@ func checkAction(s *cli.Session, name string) error {
 	if name == "" {
 		return nil
 	}
-	all, _, _, err := cli.List[action](s, "system/auditActions", nil, 0)
-	if err == nil && !slices.ContainsFunc(all, func(x action) bool {
-		return x.Name == name ||
-			strings.HasPrefix(x.Name, name+".")
-	}) {
+	all, _, _, err := cli.ListAll(s, op.ListAuditActions(), 0)
+	if err == nil && !slices.ContainsFunc(all, func(x api.AuditAction) bool { return strings.HasPrefix(x.Name+".", name+".") }) {
 		s.Say("warning: `csm audit actions` does not list %q", ui.OneLine(name))
 	}
 	return err
 }
 
-func printEntries(s *cli.Session, path string, query url.Values, limit int) error {
+func printEntries(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit int) error {
 	if s.Streams() {
-		return s.Stream(path, query, limit)
+		return cli.Stream(s, r, limit)
 	}
-	items, raws, doc, err := cli.List[entry](s, path, query, limit)
-	if err != nil {
-		return err
-	}
+	return cli.PrintItems(s, r, limit, entriesView)
+}
+
+func entriesView(s *cli.Session, items []api.AuditEntry) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "SEQ", Right: true}, {Name: "WHEN"}, {Name: "WHO"}, {Name: "ACTION"},
 		{Name: "RESOURCE"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "REASON"}, {Name: "FROM", Wide: true}, {Name: "SEVERITY", Wide: true},
 		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range slices.Backward(items) { // the newest last, as in a log
-		t.Add(e.seq(), s.Ago(e.Time), cli.ActorName(e.Actor), cmp.Or(e.Action, e.command()), e.resource(), e.result(),
-			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, e.command(), fmt.Sprint(e.Revision), e.changes())
+		t.Add(seqCell(e), s.Ago(e.Time), cli.ActorName(e.Actor), cmp.Or(e.Action, commandCell(e)), resourceCell(e), resultCell(e),
+			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, commandCell(e), fmt.Sprint(e.Revision), changesCell(e))
 	}
-	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	return ui.View{Table: t}
 }
 
 // okMessage returns the message of an entry, unless the result already shows it.
-func okMessage(e entry) string {
+func okMessage(e api.AuditEntry) string {
 	if e.Refused != "" {
 		return ""
 	}

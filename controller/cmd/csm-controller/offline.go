@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuancecli"
 	"github.com/cassandra-security-manager/csm/controller/pki/offline/offlinecli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	admin "github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/recovery"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -112,7 +113,7 @@ func writeOffline(g *cli.Global, res recovery.OfflineResult, out, entry string) 
 		g.Say("signed with the state of %s", res.AsOf.UTC().Format(time.RFC3339))
 	}
 	for _, c := range res.Changes {
-		g.Say("changed: %s", issuancecli.Change(c))
+		g.Say("changed: %s", issuancecli.DescribeChange(api.Change{Field: c.Field, Asked: c.Asked, Issued: c.Issued, Reason: c.Reason}))
 	}
 	for _, r := range res.Revocation {
 		g.Say("REVOCATION: %s", r)

@@ -30,11 +30,5 @@ func (a *App) RunOn(collection, what string, c *cobra.Command, do func(s *Sessio
 	if c.Args == nil {
 		c.Args = cobra.ExactArgs(1)
 	}
-	return a.Run(c, func(s *Session, args []string) error {
-		name, err := s.CheckedNameIn(collection, what, args[0])
-		if err != nil {
-			return err
-		}
-		return do(s, name)
-	})
+	return a.On(c, func(s *Session, arg string) (string, error) { return s.CheckedNameIn(collection, what, arg) }, do)
 }

@@ -94,3 +94,10 @@ func (s *Session) PrintRaw(raw json.RawMessage, v ui.View) error {
 	v.Object = raw
 	return s.Print(v)
 }
+
+// Warn shows the warnings of a response.
+func (s *Session) Warn(warnings []string) {
+	for _, w := range warnings {
+		s.Say("warning: %s", w)
+	}
+}

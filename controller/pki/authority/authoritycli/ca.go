@@ -2,15 +2,16 @@
 package authoritycli
 
 import (
+	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -26,46 +27,56 @@ func caList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List authorities", Args: cobra.NoArgs, Example: "  csm ca list\n  csm ca list --system"}
 	c.Flags().BoolVar(&system, "system", false, "the CA for identities of controllers, agents and administrators")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		path := s.TenantName() + "/authorities"
 		if system {
-			path = "system/authorities"
+			return cli.PrintItems(s, op.ListSystemAuthorities(), 0, authoritiesView)
 		}
-		items, raws, doc, err := cli.List[view.Authority](s, path, nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"},
-			{Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true},
-			{Name: "CREATED"}}}
-		for _, i := range items {
-			var regions []string
-			var root view.Issuer
-			for _, is := range i.Issuers {
-				if is.Kind == "root" {
-					root = is
-				} else if is.Kind == "issuing" && is.State == "active" && !slices.Contains(regions, is.Region) {
-					regions = append(regions, is.Region)
-				}
-			}
-			if i.Shredded() {
-				i.State = "shredded"
-			}
-			t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","),
-				s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintItems(s, op.ListAuthorities(s.TenantName()), 0, authoritiesView)
 	})
 }
 
+func authoritiesView(s *cli.Session, items []api.Authority) ui.View {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CA"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "ALGORITHM"},
+		{Name: "KEYS"}, {Name: "REGIONS"}, {Name: "ROOT EXPIRES", Style: cli.Expiry}, {Name: "ROOT SHA256", Wide: true},
+		{Name: "CREATED"}}}
+	for _, i := range items {
+		var regions []string
+		var root api.Issuer
+		for _, is := range i.Issuers {
+			if is.Kind == "root" {
+				root = is
+			} else if is.Kind == "issuing" && is.State == "active" && !slices.Contains(regions, is.Region) {
+				regions = append(regions, is.Region)
+			}
+		}
+		if isShredded(i) {
+			i.State = "shredded"
+		}
+		t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","),
+			s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
+	}
+	return ui.View{Table: t}
+}
+
+// isShredded reports whether keys of the authority were destroyed, and none is left.
+func isShredded(a api.Authority) (shredded bool) {
+	for _, i := range a.Issuers {
+		if len(i.Keys) > 0 && !i.Keys[0].Shredded {
+			return false
+		}
+		shredded = shredded || len(i.Keys) > 0
+	}
+	return shredded
+}
+
 // signing says with what an authority signs.
-func signing(a view.Authority) string {
+func signing(a api.Authority) string {
 	if a.Signatures == "hybrid" {
 		return a.Algorithm + " hybrid"
 	}
 	return a.Algorithm
 }
 
-func issuerTable(s *cli.Session, is []view.Issuer) *ui.Table {
+func issuerTable(s *cli.Session, is []api.Issuer) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "ISSUER"}, {Name: "KIND"}, {Name: "REGION"},
 		{Name: "STATE", Style: cli.StateStyle}, {Name: "SUBJECT"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEYS"}, {Name: "SHA256"},
 		{Name: "SHARDS", Wide: true, Right: true}, {Name: "URL ID", Wide: true}}}
@@ -77,7 +88,7 @@ func issuerTable(s *cli.Session, is []view.Issuer) *ui.Table {
 }
 
 // keysOf says with which keys an issuer signs, and where they are: "P-384 (hsm), ML-DSA-65 (sealed-by-hsm)".
-func keysOf(i view.Issuer) string {
+func keysOf(i api.Issuer) string {
 	var out []string
 	for _, k := range i.Keys {
 		if k.Shredded {
@@ -92,105 +103,69 @@ func caGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		v, raw, err := cli.Read[view.Authority](s, s.AuthorityName(args[0]), nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Table: issuerTable(s, v.Issuers)})
+		return cli.PrintGet(s, op.GetAuthority(s.AuthorityName(args[0])), func(s *cli.Session, v api.Authority) ui.View {
+			return ui.View{Table: issuerTable(s, v.Issuers)}
+		})
 	})
 }
 
 func caCreate(a *cli.App) *cobra.Command {
-	var display, algorithm, key, parent, signatures, secondKey string
+	var body api.CreateAuthority
 	var validity cli.Span
-	var levels int
-	var regions []string
 	c := &cobra.Command{Use: "create CA", Short: "Create an authority: its root, and an issuing CA for each region",
 		Args: cobra.ExactArgs(1), Long: keyHelp,
 		Example: "  csm ca create main --region eu-west,us-east,ap-south\n  csm ca create prod --region eu-west --key-protection hsm\n" +
 			"  csm ca create corp --levels 2\n  csm ca create prod --region eu-west --parent ca:corp"}
 	f := c.Flags()
-	f.StringVar(&display, "display-name", "", "display name")
-	f.StringVar(&algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
-	keyProtectionFlag(a, c, &key)
-	f.StringVar(&signatures, "signatures", "", signaturesHelp)
-	f.StringVar(&secondKey, "second-key", "", "post-quantum key of the root: ML-DSA-65 (default) or ML-DSA-87")
-	f.StringVar(&parent, "parent", "",
+	f.StringVar(&body.DisplayName, "display-name", "", "display name")
+	f.StringVar(&body.Algorithm, "algorithm", "P-384", "P-384, P-521 or RSA-4096")
+	keyProtectionFlag(a, c, &body.KeyProtection)
+	f.StringVar(&body.Signatures, "signatures", "", signaturesHelp)
+	f.StringVar(&body.SecondKey, "second-key", "", "post-quantum key of the root: ML-DSA-65 (default) or ML-DSA-87")
+	f.StringVar(&body.Parent, "parent", "",
 		"who signs the issuing CAs: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default a root made here)")
-	f.IntVar(&levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
+	f.IntVar(&body.Levels, "levels", 0, "levels of CAs that may stand below the root (default 1: its issuing CAs)")
 	f.Var(&validity, "validity", "lifetime of the root certificate, like 3650d (default 15 years)")
-	f.StringSliceVar(&regions, "region", nil, "create an issuing CA for each of these regions")
+	f.StringSliceVar(&body.Regions, "region", nil, "create an issuing CA for each of these regions")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := map[string]any{"id": args[0], "displayName": display, "algorithm": algorithm, "regions": regions}
-		if key != "" {
-			body["keyProtection"] = key
-		}
-		if parent != "" {
-			body["parent"] = parent
-		}
-		if signatures != "" {
-			body["signatures"] = signatures
-		}
-		if secondKey != "" {
-			body["secondKey"] = secondKey
-		}
-		if levels != 0 {
-			body["levels"] = levels
-		}
-		if validity > 0 {
-			body["validity"] = validity.String()
-		}
-		ans, err := s.Post(s.TenantName()+"/authorities", body)
-		if err != nil {
-			return err
-		}
-		var v view.Authority
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		sayWarnings(s, ans)
-		return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)})
+		body.ID, body.Validity = args[0], validity.String()
+		return cli.PrintOutcome(s, op.CreateAuthority(s.TenantName(), body), func(s *cli.Session, v api.Authority) ui.View {
+			s.Warn(v.Warnings)
+			return ui.View{Table: issuerTable(s, v.Issuers), Note: "authority " + resource.Last(v.Name)}
+		})
 	})
 }
 
 const signaturesHelp = "hybrid (a post-quantum key signs beside the classical one) or classical (default hybrid where possible)"
 
 func caIssuer(a *cli.App) *cobra.Command {
-	var region, parent string
+	var body api.CreateIssuerRequest
 	c := &cobra.Command{Use: "create-issuer CA", Short: "Create an issuing CA for a region", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca create-issuer main --region us-east"}
-	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
-	c.Flags().StringVar(&parent, "parent", "",
+	c.Flags().StringVar(&body.Region, "region", "", "region of the issuing CA")
+	c.Flags().StringVar(&body.Parent, "parent", "",
 		"who signs it: ca:CA, another authority, or vault:MOUNT[/issuer/NAME], a PKI engine of Vault (default the root of the authority, or the engine that signed last)")
 	_ = c.MarkFlagRequired("region")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := map[string]any{"region": region}
-		if parent != "" {
-			body["parent"] = parent
-		}
-		ans, err := s.Post(s.AuthorityName(args[0])+"/issuers", body)
+		v, raw, err := cli.Send(s, op.CreateIssuer(s.AuthorityName(args[0]), body))
 		if err != nil {
 			return err
 		}
-		return printIssuer(s, ans)
+		return printIssuer(s, v, raw)
 	})
 }
 
-func printIssuer(s *cli.Session, ans *cli.Answer) error {
-	var v view.Issuer
-	if err := cli.Decode(ans.Body, &v); err != nil {
-		return err
-	}
-	sayWarnings(s, ans)
-	all, _, err := cli.Read[view.Authority](s, resource.Parent(v.Name), nil)
+func printIssuer(s *cli.Session, v api.Issuer, raw json.RawMessage) error {
+	s.Warn(v.Warnings)
+	all, _, err := cli.Get(s, op.GetAuthority(resource.Parent(v.Name)))
 	if err != nil {
 		return err
 	}
-	return s.Print(ui.View{Object: ans.Body, Table: issuerTable(s, []view.Issuer{v}), Note: succession(v, all.Issuers)})
+	return s.Print(ui.View{Object: raw, Table: issuerTable(s, []api.Issuer{v}), Note: succession(v, all.Issuers)})
 }
 
 // succession describes which issuer a new one replaces, and how to undo that. It is empty for a region's first issuer.
-func succession(young view.Issuer, all []view.Issuer) string {
+func succession(young api.Issuer, all []api.Issuer) string {
 	var before []string
 	for _, i := range all {
 		if i.Name != young.Name && i.Kind == "issuing" && i.State == "active" && i.Region == young.Region {
@@ -216,27 +191,26 @@ func caChain(a *cli.App) *cobra.Command {
 	c.Flags().BoolVar(&cross, "cross", false,
 		"only the cross-certificates that other CAs signed for this one: servers send them after the issuing CA")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		if cross {
-			pem, err := crossChains(s, s.AuthorityName(args[0]))
-			if err != nil {
-				return err
-			}
-			return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": pem}, Text: pem})
+		name := s.AuthorityName(args[0])
+		var pem op.File
+		var err error
+		switch {
+		case cross:
+			pem, err = crossChains(s, name)
+		case anchors:
+			pem, _, err = cli.Get(s, op.GetAnchors(name))
+		default:
+			pem, _, err = cli.Get(s, op.GetChain(name, op.GetChainQuery{Region: region}))
 		}
-		q := url.Values{}
-		path := s.AuthorityName(args[0]) + ":chain"
-		if anchors {
-			path = s.AuthorityName(args[0]) + ":anchors"
-		} else if region != "" {
-			q.Set("region", region)
-		}
-		ans, err := s.Get(path, q)
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)},
-			Text: string(ans.Body)})
+		return printNamedPEM(s, name, pem)
 	})
+}
+
+func printNamedPEM(s *cli.Session, name string, pem []byte) error {
+	return s.Print(ui.View{Object: map[string]string{"name": name, "pem": string(pem)}, Text: string(pem)})
 }
 
 func caRetire(a *cli.App) *cobra.Command {
@@ -247,10 +221,10 @@ func caRetire(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		ans, err := s.PostConfirmed(name+":retire", map[string]any{"reason": s.Reason})
+		v, raw, err := cli.SendConfirmed(s, op.RetireIssuer(name, api.ReasonBody{Reason: s.Reason}))
 		if err != nil {
 			return err
 		}
-		return printIssuer(s, ans)
+		return printIssuer(s, v, raw)
 	})
 }

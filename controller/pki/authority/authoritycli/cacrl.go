@@ -4,27 +4,18 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// crl is a revocation list as REST tells it.
-type crl struct {
-	Name, Kind, Number, BaseNumber string
-	Entries, Size                  int
-	ThisUpdate, NextUpdate         time.Time
-	URLs                           []string
-}
 
 func caCRL(a *cli.App) *cobra.Command {
 	var asPEM, deltas, build bool
@@ -43,7 +34,7 @@ func caCRL(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		var all []crl
+		var all []api.CRL
 		raws := []any{}
 		for _, name := range issuers {
 			lists, items, err := crlsOf(s, name, build, asPEM && !deltas)
@@ -84,54 +75,47 @@ func listing(s *cli.Session, arg string) (names []string, err error) {
 	if one != "" {
 		return []string{resource.Issuer(name, one)}, nil
 	}
-	v, _, err := cli.Read[view.Authority](s, name, nil)
+	v, _, err := cli.Get(s, op.GetAuthority(name))
 	for _, i := range v.Issuers {
 		names = append(names, i.Name)
 	}
 	return names, err
 }
 
-func crlsOf(s *cli.Session, issuer string, build, completeOnly bool) (lists []crl, raws []any, err error) {
-	path := issuer + "/crls"
-	ask := func() (*cli.Answer, error) { return s.Get(path, nil) }
+func crlsOf(s *cli.Session, issuer string, build, completeOnly bool) (lists []api.CRL, raws []any, err error) {
+	send, r := cli.Get[api.CRLs], op.ListCRLs(issuer, op.ListCRLsQuery{})
 	if build {
-		ask = func() (*cli.Answer, error) { return s.Post(path+":build", nil) }
+		send, r = cli.Send, op.BuildCRLs(issuer)
 	}
-	ans, err := ask()
+	all, raw, err := send(s, r)
 	if fault.Is(err, fault.Unavailable) && completeOnly && !build {
 		// Perhaps only a delta list is missing. This is the second try because older controllers refuse the parameter.
-		if complete, again := s.Get(path, url.Values{"completeOnly": {"true"}}); again == nil {
-			ans, err = complete, nil
+		if complete, body, again := cli.Get(s, op.ListCRLs(issuer, op.ListCRLsQuery{CompleteOnly: true})); again == nil {
+			all, raw, err = complete, body, nil
 		}
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	var all struct{ Items []json.RawMessage }
-	if err := cli.Decode(ans.Body, &all); err != nil {
-		return nil, nil, err
+	var verbatim op.Page[json.RawMessage]
+	err = cli.Decode(raw, &verbatim)
+	for _, item := range verbatim.Items {
+		raws = append(raws, item)
 	}
-	for _, raw := range all.Items {
-		var l crl
-		if err := cli.Decode(raw, &l); err != nil {
-			return nil, nil, err
-		}
-		lists, raws = append(lists, l), append(raws, raw)
-	}
-	return lists, raws, nil
+	return all.Items, raws, err
 }
 
-func printPEM(s *cli.Session, lists []crl, deltas bool) error {
+func printPEM(s *cli.Session, lists []api.CRL, deltas bool) error {
 	if !deltas {
-		lists = slices.DeleteFunc(lists, func(l crl) bool { return l.Kind == "delta" })
+		lists = slices.DeleteFunc(lists, func(l api.CRL) bool { return l.Kind == "delta" })
 	}
 	var text strings.Builder
 	for _, l := range lists {
-		ans, err := s.Get(l.Name+":download", nil)
+		der, _, err := cli.Get(s, op.DownloadCRL(l.Name))
 		if err != nil {
 			return err
 		}
-		if err := pem.Encode(&text, &pem.Block{Type: "X509 CRL", Bytes: ans.Body}); err != nil {
+		if err := pem.Encode(&text, &pem.Block{Type: "X509 CRL", Bytes: der}); err != nil {
 			return err
 		}
 	}

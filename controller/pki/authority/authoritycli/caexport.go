@@ -3,6 +3,8 @@ package authoritycli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -20,7 +22,7 @@ func caExport(a *cli.App) *cobra.Command {
 		if err := file.Prepare(s, false); err != nil {
 			return err
 		}
-		pem, err := s.Export(s.AuthorityName(args[0]), map[string]any{})
+		pem, _, err := cli.Get(s, op.ExportAuthority(s.AuthorityName(args[0]), api.ExportBody{}))
 		if err != nil {
 			return err
 		}

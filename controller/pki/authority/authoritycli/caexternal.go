@@ -3,37 +3,31 @@ package authoritycli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
 func caCSR(a *cli.App) *cobra.Command {
-	var region, algorithm, key, signatures string
+	var body api.RequestIssuerRequest
 	c := &cobra.Command{Use: "csr CA", Short: "Create a key for an issuing CA, and a request (CSR) for your own CA to sign",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
 		Long:    "The key is not sent to you. Sign the request with CA:TRUE, pathlen:0, keyCertSign and cRLSign, then run `csm ca install`.\n" + keyHelp,
 		Example: "  csm ca csr root --region eu-west > issuer.csr"}
-	c.Flags().StringVar(&region, "region", "", "region of the issuing CA")
-	c.Flags().StringVar(&algorithm, "algorithm", "", "P-384 (default), P-521 or RSA-4096")
-	c.Flags().StringVar(&signatures, "signatures", "",
+	c.Flags().StringVar(&body.Region, "region", "", "region of the issuing CA")
+	c.Flags().StringVar(&body.Algorithm, "algorithm", "", "P-384 (default), P-521 or RSA-4096")
+	c.Flags().StringVar(&body.Signatures, "signatures", "",
 		"hybrid when your CA is, and copies the extension 2.5.29.72; else classical (default that of the root)")
 	_ = c.MarkFlagRequired("region")
-	keyProtectionFlag(a, c, &key)
+	keyProtectionFlag(a, c, &body.KeyProtection)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := map[string]any{"region": region, "algorithm": algorithm}
-		if key != "" {
-			body["keyProtection"] = key
-		}
-		if signatures != "" {
-			body["signatures"] = signatures
-		}
-		ans, err := s.Post(s.AuthorityName(args[0])+":csr", body)
+		name := s.AuthorityName(args[0])
+		pem, _, err := cli.Send(s, op.RequestIssuer(name, body))
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: map[string]string{"name": s.AuthorityName(args[0]), "pem": string(ans.Body)},
-			Text: string(ans.Body)})
+		return printNamedPEM(s, name, pem)
 	})
 }
 
@@ -75,10 +69,10 @@ func caInstall(a *cli.App) *cobra.Command {
 		if cross {
 			return installCross(s, s.AuthorityName(args[0]), pem)
 		}
-		ans, err := s.Post(s.AuthorityName(args[0])+":install", map[string]any{"chain": pem})
+		v, raw, err := cli.Send(s, op.InstallIssuer(s.AuthorityName(args[0]), api.InstallIssuerRequest{Chain: pem}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return printIssuer(s, ans)
+		return printIssuer(s, v, raw)
 	})
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/keyuri"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -49,23 +51,19 @@ func caImport(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := map[string]any{"chain": text, "region": region, "reason": s.Reason}
-		if uri != "" {
-			body["keyUri"] = uri
-		} else {
-			der, err := keyAmong(s, text, key, password)
-			if err != nil {
+		body := api.ImportAuthority{Chain: text, Region: region, Reason: s.Reason, KeyURI: uri}
+		if uri == "" {
+			if body.Key, err = keyAmong(s, text, key, password); err != nil {
 				return err
 			}
-			defer clear(der)
-			body["key"] = der
+			defer clear(body.Key)
 		}
 		if crl != "" {
-			if body["crl"], err = readCRL(s, crl); err != nil {
+			if body.CRL, err = readCRL(s, crl); err != nil {
 				return err
 			}
 		}
-		ans, err := s.Post(s.AuthorityName(args[0])+":import", body)
+		v, raw, err := cli.Send(s, op.ImportAuthority(s.AuthorityName(args[0]), body))
 		if err != nil {
 			return err
 		}
@@ -75,7 +73,7 @@ func caImport(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return nil
 		}
-		return printIssuer(s, ans)
+		return printIssuer(s, v, raw)
 	})
 }
 

@@ -5,24 +5,27 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func caRenew(a *cli.App) *cobra.Command {
-	return replacing(a, "renew", &cobra.Command{Use: "renew CA/ISSUER", Short: "Renew the certificate of an issuing CA, with the same key",
+	return replacing(a, op.RenewIssuer, &cobra.Command{Use: "renew CA/ISSUER",
+		Short: "Renew the certificate of an issuing CA, with the same key",
 		Long: "The root of the authority, or the Vault that signed it, signs the key again, for another 3 years. Nodes and clients change nothing.\n" +
 			"CSM replaces issuing CAs by itself before they cut the lifetime of certificates short; this command is for doing it now.",
 		Example: "  csm ca renew main/eu-west-1 --reason audit --dry-run"})
 }
 
 func caRekey(a *cli.App) *cobra.Command {
-	return replacing(a, "rekey", &cobra.Command{Use: "rekey CA/ISSUER", Short: "Replace an issuing CA by one with a new key",
+	return replacing(a, op.RekeyIssuer, &cobra.Command{Use: "rekey CA/ISSUER", Short: "Replace an issuing CA by one with a new key",
 		Long:    "If the old key was stolen, revoke the old issuing CA too: see docs/runbooks/ca-compromised.md.",
 		Example: "  csm ca rekey main/eu-west-1 --reason 'yearly key change' --dry-run"})
 }
 
-func replacing(a *cli.App, verb string, c *cobra.Command) *cobra.Command {
+func replacing(a *cli.App, request func(string, api.RenewIssuer) op.Request[api.Issuer], c *cobra.Command) *cobra.Command {
 	c.Args = cobra.ExactArgs(1)
 	var parent string
 	c.Flags().StringVar(&parent, "parent", "", "vault:MOUNT[/issuer/NAME], the PKI engine that signs (default the one that signed it last)")
@@ -31,25 +34,12 @@ func replacing(a *cli.App, verb string, c *cobra.Command) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		body := map[string]any{"reason": s.Reason}
-		if parent != "" {
-			body["parent"] = parent
-		}
-		ans, err := s.PostConfirmed(name+":"+verb, body)
+		v, raw, err := cli.SendConfirmed(s, request(name, api.RenewIssuer{Parent: parent, Reason: s.Reason}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		return printIssuer(s, ans)
+		return printIssuer(s, v, raw)
 	})
-}
-
-// sayWarnings shows the warnings of an answer that created issuing CAs.
-func sayWarnings(s *cli.Session, ans *cli.Answer) {
-	var v struct{ Warnings []string }
-	_ = cli.Decode(ans.Body, &v) // the caller has decoded the same answer
-	for _, w := range v.Warnings {
-		s.Say("warning: %s", w)
-	}
 }
 
 // issuerName reads CA/ISSUER, or a full name.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -35,21 +37,10 @@ func (v *certifyFlags) add(c *cobra.Command) {
 	f.StringSliceVar(&v.policies, "policy", nil, "OIDs of certificate policies")
 }
 
-func (v *certifyFlags) body(c *cobra.Command) map[string]any {
-	body := map[string]any{"issuer": v.issuer}
-	for name, list := range map[string][]string{"permitted": v.permitted, "excluded": v.excluded, "usages": v.usages,
-		"policies": v.policies} {
-		if len(list) > 0 {
-			body[name] = list
-		}
-	}
-	if v.validity > 0 {
-		body["validity"] = v.validity.String()
-	}
-	if c.Flags().Changed(pathLengthFlag) {
-		body["pathLength"] = v.pathLength
-	}
-	return body
+// body returns the request without its CSR.
+func (v *certifyFlags) body(s *cli.Session) api.SignCARequest {
+	return api.SignCARequest{Issuer: v.issuer, Validity: v.validity.String(), PathLength: cli.Given(s, pathLengthFlag, &v.pathLength, nil),
+		Permitted: v.permitted, Excluded: v.excluded, Usages: v.usages, Policies: v.policies}
 }
 
 const constraintsHelp = "The certificate is recorded, names the signer's revocation lists, and is revoked with `csm certificate revoke`.\n" +
@@ -76,9 +67,9 @@ func caSign(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := flags.body(c)
-		body["csr"] = string(certificate.EncodeRequest(der))
-		return certify(s, s.AuthorityName(args[0])+":sign", body)
+		body := flags.body(s)
+		body.CSR = string(certificate.EncodeRequest(der))
+		return cli.PrintOutcome(s, op.SignCA(s.AuthorityName(args[0]), body), certifiedView)
 	})
 }
 
@@ -98,32 +89,19 @@ func caCrossSign(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		body := flags.body(c)
-		body["certificate"] = pem
-		return certify(s, s.AuthorityName(args[0])+":crossSign", body)
+		b := flags.body(s)
+		body := api.CrossSignCARequest{Certificate: pem, Issuer: b.Issuer, Validity: b.Validity, PathLength: b.PathLength,
+			Permitted: b.Permitted, Excluded: b.Excluded, Usages: b.Usages, Policies: b.Policies}
+		return cli.PrintOutcome(s, op.CrossSignCA(s.AuthorityName(args[0]), body), certifiedView)
 	})
 }
 
-func certify(s *cli.Session, path string, body map[string]any) error {
-	ans, err := s.Post(path, body)
-	if err != nil {
-		return err
-	}
-	var v struct {
-		Name, Issuer, Subject, Algorithm, Signatures, Chain string
-		NotBefore, NotAfter                                 time.Time
-		PathLength                                          *int
-		Permitted, Excluded, Usages, Policies, CRL          []string
-		Warnings                                            []string
-	}
-	if err := cli.Decode(ans.Body, &v); err != nil {
-		return err
-	}
+func certifiedView(s *cli.Session, v api.CertifiedCA) ui.View {
 	for _, w := range v.Warnings {
 		s.Say("WARNING: %s", w)
 	}
 	if !s.DryRun {
-		return s.Print(ui.View{Object: ans.Body, Text: v.Chain, Note: "recorded as " + v.Name})
+		return ui.View{Text: v.Chain, Note: "recorded as " + v.Name}
 	}
 	length := "any"
 	if v.PathLength != nil {
@@ -141,5 +119,5 @@ func certify(s *cli.Session, path string, body map[string]any) error {
 	p.Add("Usages", "%s", strings.Join(v.Usages, ", "))
 	p.Add("Policies", "%s", strings.Join(v.Policies, ", "))
 	p.Add("CRL", "%s", strings.Join(v.CRL, ", "))
-	return s.Print(ui.View{Object: ans.Body, Pairs: p})
+	return ui.View{Pairs: p}
 }

@@ -3,14 +3,14 @@ package issuancecli
 
 import (
 	"fmt"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/verifycli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -23,7 +23,7 @@ func Command(a *cli.App) *cobra.Command {
 		certificateSearch(a), certificateImport(a), verifycli.Command())
 }
 
-func certificateTable(s *cli.Session, cs []view.Certificate) *ui.Table {
+func certificateTable(s *cli.Session, cs ...api.Certificate) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "FOR"},
 		{Name: "NAMES"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "ISSUED"},
 		{Name: "ISSUER"}, {Name: "TEMPLATE", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SERIAL", Wide: true},
@@ -60,50 +60,41 @@ func certificateList(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&order, "order-by", "", "createTime, notAfter, each with ' desc'")
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		q := url.Values{}
 		if s.Target.Cluster != "" && !system {
 			filter = strings.TrimSuffix("cluster="+s.Target.Cluster+" AND "+filter, " AND ")
 		}
-		if filter != "" {
-			q.Set("filter", filter)
-		}
-		if order != "" {
-			q.Set("orderBy", order)
-		}
 		if found {
-			return listFound(s, q, limit)
+			return listFound(s, op.ListFoundCertificates(s.TenantName()).Filter(filter).OrderBy(order), limit)
 		}
-		path := s.TenantName() + "/certificates"
+		r := op.ListCertificates(s.TenantName())
 		if system {
-			path = "system/certificates"
+			r = op.ListSystemCertificates()
 		}
-		return listCertificates(s, path, q, limit)
+		return listCertificates(s, r.Filter(filter).OrderBy(order), limit)
 	})
 }
 
-func listCertificates(s *cli.Session, path string, q url.Values, limit int) error {
+func listCertificates(s *cli.Session, r op.Request[op.Page[api.Certificate]], limit int) error {
 	if s.Streams() {
-		return s.Stream(path, q, limit)
+		return cli.Stream(s, r, limit)
 	}
-	items, raws, doc, err := cli.List[view.Certificate](s, path, q, limit)
-	if err != nil {
-		return err
-	}
-	v := ui.View{Object: doc, Items: raws, Table: certificateTable(s, items)}
-	if limit > 0 && len(items) == limit {
-		v.Note = fmt.Sprintf("the first %d; --limit 0 shows all", limit)
-	}
-	return s.Print(v)
+	return cli.PrintItems(s, r, limit, func(s *cli.Session, items []api.Certificate) ui.View {
+		v := ui.View{Table: certificateTable(s, items...)}
+		if limit > 0 && len(items) == limit {
+			v.Note = fmt.Sprintf("the first %d; --limit 0 shows all", limit)
+		}
+		return v
+	})
 }
 
-func listFound(s *cli.Session, q url.Values, limit int) error {
+func listFound(s *cli.Session, r op.Request[op.Page[api.FoundCertificate]], limit int) error {
 	if s.Streams() {
-		return s.Stream(s.TenantName()+"/foundCertificates", q, limit)
+		return cli.Stream(s, r, limit)
 	}
-	items, raws, doc, err := cli.List[view.Found](s, s.TenantName()+"/foundCertificates", q, limit)
-	if err != nil {
-		return err
-	}
+	return cli.PrintItems(s, r, limit, foundView)
+}
+
+func foundView(s *cli.Session, items []api.FoundCertificate) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "NODE"}, {Name: "PATH"}, {Name: "FORMAT"}, {Name: "SUBJECT"},
 		{Name: "EXPIRES", Style: cli.Expiry}, {Name: "KEY"}, {Name: "BY CSM"}, {Name: "MODE"},
 		{Name: "ENTRY", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "ALGORITHM", Wide: true}, {Name: "SHA256", Wide: true}}}
@@ -115,7 +106,7 @@ func listFound(s *cli.Session, q url.Values, limit int) error {
 		t.Add(place, f.Path, f.Format, f.Subject, s.Ago(f.NotAfter), cli.YesNo(f.HasPrivateKey), cli.YesNo(f.Known != ""),
 			f.Mode, f.Entry, f.Issuer, f.Algorithm, f.SHA256)
 	}
-	return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+	return ui.View{Table: t}
 }
 
 func certificateGet(a *cli.App) *cobra.Command {
@@ -127,15 +118,11 @@ func certificateGet(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		v, raw, err := cli.Read[view.Certificate](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Pairs: certificatePairs(s, v)})
+		return cli.PrintGet(s, op.GetCertificate(name), certificateView)
 	})
 }
 
-func certificatePairs(s *cli.Session, v view.Certificate) ui.Pairs {
+func certificateView(s *cli.Session, v api.Certificate) ui.View {
 	var p ui.Pairs
 	p.Add("certificate", "%s", v.Name)
 	p.Add("state", "%s", v.State)
@@ -164,7 +151,7 @@ func certificatePairs(s *cli.Session, v view.Certificate) ui.Pairs {
 	p.Add("valid until", "%s", s.At(v.NotAfter))
 	p.Add("renews", "%s", s.At(v.RenewTime))
 	p.Add("asked for by", "%s", cli.ActorName(v.Actor))
-	return p
+	return ui.View{Pairs: p}
 }
 
 func certificateSearch(a *cli.App) *cobra.Command {
@@ -173,6 +160,6 @@ func certificateSearch(a *cli.App) *cobra.Command {
 		Example: "  csm certificate search n7.example\n  csm certificate search 10.0.0.7 -o name"}
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return listCertificates(s, s.TenantName()+"/certificates:search", url.Values{"query": {args[0]}}, limit)
+		return listCertificates(s, op.SearchCertificates(s.TenantName(), op.SearchCertificatesQuery{Query: args[0]}), limit)
 	})
 }

@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -32,7 +33,7 @@ type batchIssue struct {
 
 	// results has every result. issued has the certificates that were written, and items has them as JSON.
 	results []json.RawMessage
-	issued  []view.Certificate
+	issued  []api.Certificate
 	items   []any
 	// firstFailure is the error of the first request that was refused.
 	firstFailure error
@@ -120,25 +121,25 @@ func batchLength(files []batchFile) (n int) {
 
 // send makes one call and writes its certificates. An error ends the command.
 func (b *batchIssue) send(files []batchFile) error {
-	var requests []map[string]string
+	var body api.BatchIssueBody
 	for _, f := range files {
-		requests = append(requests, map[string]string{"csr": f.csr, "authority": b.AuthorityName(b.authority), "region": b.region,
-			"template": b.template, "validity": b.validity.String()})
+		body.Requests = append(body.Requests, api.BatchIssueRequest{CSR: f.csr, Authority: b.AuthorityName(b.authority), Region: b.region,
+			Template: b.template, Validity: b.validity.String()})
 	}
-	ans, err := b.Post(b.TenantName()+"/certificates:batchIssue", map[string]any{"requests": requests})
+	answer, raw, err := cli.Send(b.Session, op.BatchIssueCertificates(b.TenantName(), body))
 	if err != nil {
 		return err
 	}
-	var answer struct{ Results []json.RawMessage }
-	if err := cli.Decode(ans.Body, &answer); err != nil {
+	var verbatim struct{ Results []json.RawMessage } // for -o json
+	if err := cli.Decode(raw, &verbatim); err != nil {
 		return err
 	}
 	if len(answer.Results) != len(files) {
 		return fault.New(fault.Internal, "bad-answer", "the controller sent %d results for %d requests", len(answer.Results), len(files))
 	}
-	b.results = append(b.results, answer.Results...)
-	for i, raw := range answer.Results {
-		if err := b.take(files[i], raw); err != nil {
+	b.results = append(b.results, verbatim.Results...)
+	for i, r := range answer.Results {
+		if err := b.take(files[i], r, verbatim.Results[i]); err != nil {
 			return err
 		}
 	}
@@ -146,24 +147,19 @@ func (b *batchIssue) send(files []batchFile) error {
 }
 
 // take writes the certificate of one result, or shows its error. A file that cannot be written does not stop the others.
-func (b *batchIssue) take(f batchFile, raw json.RawMessage) error {
-	var r struct {
-		Certificate json.RawMessage
-		Error       *struct{ Code, Reason, Detail, Remedy string }
-	}
-	if err := cli.Decode(raw, &r); err != nil {
-		return err
-	}
+func (b *batchIssue) take(f batchFile, r api.BatchIssueResult, raw json.RawMessage) error {
 	if p := r.Error; p != nil {
 		b.fail(f, fault.New(fault.ParseCode(p.Code), p.Reason, "%s", p.Detail).Do("%s", p.Remedy))
 		return nil
 	}
-	var v issuedView
-	if err := cli.Decode(r.Certificate, &v); err != nil {
+	var verbatim struct{ Certificate json.RawMessage }
+	var row api.Certificate
+	if err := cmp.Or(cli.Decode(raw, &verbatim), cli.Decode(verbatim.Certificate, &row)); err != nil {
 		return err
 	}
+	v := r.Certificate
 	for _, c := range v.Changes {
-		b.Say("%s: changed: %s", f.in, c)
+		b.Say("%s: changed: %s", f.in, DescribeChange(c))
 	}
 	for _, w := range v.Warnings {
 		b.Say("%s: warning: %s", f.in, w)
@@ -176,7 +172,7 @@ func (b *batchIssue) take(f batchFile, raw json.RawMessage) error {
 			return nil
 		}
 	}
-	b.issued, b.items = append(b.issued, v.Certificate), append(b.items, r.Certificate)
+	b.issued, b.items = append(b.issued, row), append(b.items, verbatim.Certificate)
 	return nil
 }
 
@@ -192,7 +188,7 @@ func (b *batchIssue) report(requests int, stopped error) error {
 	if len(b.results) > 0 || stopped == nil {
 		v := ui.View{Object: map[string]any{"results": append([]json.RawMessage{}, b.results...)}, Items: append([]any{}, b.items...)}
 		if !b.DryRun {
-			v.Table = certificateTable(b.Session, b.issued)
+			v.Table = certificateTable(b.Session, b.issued...)
 		} else {
 			v.Pairs.Add("would issue", "%d of %d certificates", len(b.issued), requests)
 		}

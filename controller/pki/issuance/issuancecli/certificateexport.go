@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -70,19 +72,19 @@ func certificateExport(a *cli.App) *cobra.Command {
 
 // exported returns the chain of a certificate, leaf first, or the anchors of its CA.
 func exported(s *cli.Session, name string, root, anchors bool) ([]*x509.Certificate, error) {
-	body := map[string]any{"root": root}
+	r := op.ExportCertificate(name, api.ExportBody{Root: root})
 	if anchors {
-		v, _, err := cli.Read[struct{ Issuer string }](s, name, nil)
+		v, _, err := cli.Get(s, op.GetCertificate(name))
 		if err != nil {
 			return nil, err
 		}
-		name, body = resource.Parent(v.Issuer), map[string]any{}
+		r = op.ExportAuthority(resource.Parent(v.Issuer), api.ExportBody{})
 	}
-	ans, err := s.Export(name, body)
+	pem, _, err := cli.Get(s, r)
 	if err != nil {
 		return nil, err
 	}
-	return certificate.DecodePEM(ans)
+	return certificate.DecodePEM(pem)
 }
 
 // keyOf finds the private key of a certificate in a file, which may hold others too.

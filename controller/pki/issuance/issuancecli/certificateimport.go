@@ -8,8 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/offline"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -66,13 +67,6 @@ func importEntry(s *cli.Session, e offline.Entry) error {
 		s.Client.Reason = fmt.Sprintf("signed offline on %s at %s for %s: %s", e.Host, e.Time.Format(time.RFC3339),
 			cli.Pick(e.Node, "an application"), e.Reason)
 	}
-	ans, err := s.Post(resource.Tenant(e.Tenant)+"/certificates:import", map[string]any{"record": e.Record})
-	if err != nil {
-		return err
-	}
-	var v view.Certificate
-	if err := cli.Decode(ans.Body, &v); err != nil || s.DryRun {
-		return err
-	}
-	return s.Print(ui.View{Object: ans.Body, Text: "recorded: " + v.Name + "\n"})
+	r := op.ImportCertificate(resource.Tenant(e.Tenant), api.ImportCertificateRequest{Record: e.Record})
+	return cli.PrintSend(s, r, func(_ *cli.Session, v api.Certificate) ui.View { return ui.View{Text: "recorded: " + v.Name + "\n"} })
 }

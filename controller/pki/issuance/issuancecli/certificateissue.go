@@ -1,27 +1,26 @@
 package issuancecli
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Change is a difference between the request and the certificate.
-type Change struct{ Field, Asked, Issued, Reason string }
-
-// String tells the difference in one line.
-func (c Change) String() string {
+// DescribeChange tells in one line how a certificate differs from its request.
+func DescribeChange(c api.Change) string {
 	text := fmt.Sprintf("%s: asked for %s, issued %s (%s)", c.Field, c.Asked, c.Issued, c.Reason)
 	if c.Issued == "" {
 		text = fmt.Sprintf("%s: %s was left out (%s)", c.Field, c.Asked, c.Reason)
@@ -55,84 +54,69 @@ func certificateIssue(a *cli.App) *cobra.Command {
 
 // issueCommand completes issue, which has no argument, or renew, whose argument is the certificate to replace.
 func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
-	var csr, serverKey, region, profile, renews, storeAs, app string
-	var w wanted
+	var csr, app string
+	var body api.IssueBody
 	var to keyTaking
 	var own ownKey
 	var validity cli.Span
 	f := c.Flags()
 	f.StringVar(&csr, "csr", "", "file with the request, PEM or DER; - for stdin")
-	f.StringVar(&serverKey, "server-key", "", "instead of --csr: CSM makes the private key, P-384, P-521 or RSA-4096")
+	f.StringVar(&body.ServerKey, "server-key", "", "instead of --csr: CSM makes the private key, P-384, P-521 or RSA-4096")
 	f.StringVar(&own.file, "key-file", "", "instead of --csr: file with a private key of ML-KEM, which stays here")
 	f.StringVar(&own.passwordFile, "key-password-file", "", "file with the password of --key-file")
-	f.StringVar(&w.authority, "ca", "", "authority that signs")
-	f.StringVar(&region, "region", "", "prefer the issuing CA of this region")
-	f.StringSliceVar(&w.dns, "dns", nil, "DNS names")
-	f.StringSliceVar(&w.ips, "ip", nil, "addresses")
-	f.StringArrayVar(&w.uris, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
-	f.StringVar(&w.subject, "subject", "", "common name")
-	f.StringVar(&profile, "profile", "",
+	f.StringVar(&body.Authority, "ca", "", "authority that signs")
+	f.StringVar(&body.Region, "region", "", "prefer the issuing CA of this region")
+	f.StringSliceVar(&body.DNS, "dns", nil, "DNS names")
+	f.StringSliceVar(&body.IPs, "ip", nil, "addresses")
+	f.StringArrayVar(&body.URIs, "uri", nil, "URI, like a SPIFFE identity for Cassandra's MutualTlsAuthenticator")
+	f.StringVar(&body.Subject, "subject", "", "common name")
+	f.StringVar(&body.Profile, "profile", "",
 		"application (client certificate) or server (server and client certificate); default from the request")
-	f.StringVar(&w.template, "template", "", "template of the tenant (see 'csm template list'), in place of --profile")
+	f.StringVar(&body.Template, "template", "", "template of the tenant (see 'csm template list'), in place of --profile")
 	f.Var(&validity, "validity", "lifetime, like 30d or 720h (default from the profile)")
 	if c.Name() == "issue" {
-		f.StringVar(&renews, "renews", "", "certificate that this one replaces; requests are served by its expiry when the signer is busy")
+		f.StringVar(&body.Renews, "renews", "",
+			"certificate that this one replaces; requests are served by its expiry when the signer is busy")
 		f.StringVar(&app, "app", "", "application whose names, CA and template are the defaults (see csm app list)")
 	}
 	to.flags(c)
-	f.StringVar(&storeAs, "store-as", "", "also store the certificate in Vault under this name")
-	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && serverKey == "" && !a.KeyMatchesCert() })
+	f.StringVar(&body.StoreAs, "store-as", "", "also store the certificate in Vault under this name")
+	a.KeyAlias(c, "key-file", func(string, []string) bool { return csr == "" && body.ServerKey == "" && !a.KeyMatchesCert() })
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		if err := to.fits(s, csr, serverKey, own.file); err != nil {
+		if err := to.fits(s, csr, body.ServerKey, own.file); err != nil {
 			return err
 		}
 		var der []byte
-		var defaults wanted
+		var defaults api.IssueBody
 		var err error
 		if csr != "" {
 			der, err = RequestFile(s, csr)
+			body.CSR = string(certificate.EncodeRequest(der))
 		}
-		if renews = cli.Pick(renews, cli.First(args)); err == nil && renews != "" {
-			renews, err = s.CertificateName(renews)
+		if body.Renews = cli.Pick(body.Renews, cli.First(args)); err == nil && body.Renews != "" {
+			body.Renews, err = s.CertificateName(body.Renews)
 		}
 		if err == nil && app != "" {
 			defaults, err = ofApplication(s, app)
 		} else if err == nil && len(args) > 0 {
-			defaults, err = ofCertificate(s, renews)
+			defaults, err = ofCertificate(s, body.Renews)
 		}
-		if w.complete(defaults, der, profile != ""); err == nil && app != "" && w.authority == "" {
-			w.authority, err = onlyAuthority(s)
+		if fillDefaults(&body, defaults, der); err == nil && app != "" && body.Authority == "" {
+			body.Authority, err = onlyAuthority(s)
+		}
+		if err == nil && own.file != "" {
+			err = own.addProof(s, &body)
 		}
 		if err != nil {
 			return err
 		}
-		body := map[string]any{"authority": s.AuthorityName(w.authority), "region": region,
-			"dns": w.dns, "ips": w.ips, "uris": w.uris, "subject": w.subject, "validity": validity.String(), "renews": renews}
-		for field, v := range map[string]string{"profile": profile, "template": w.template, "storeAs": storeAs, "serverKey": serverKey} {
-			if v != "" { // the previous release does not know these fields
-				body[field] = v
-			}
-		}
-		if csr != "" {
-			body["csr"] = string(certificate.EncodeRequest(der))
-		}
-		if own.file != "" {
-			proof, err := own.prove(s)
-			if err != nil {
-				return err
-			}
-			maps.Copy(body, proof)
-		}
-		ans, err := s.Post(s.TenantName()+"/certificates:issue", body)
+		body.Authority, body.Validity = s.AuthorityName(body.Authority), validity.String()
+		v, raw, err := cli.Send(s, op.IssueCertificate(s.TenantName(), body))
 		if err != nil {
 			return err
 		}
-		var v issuedView
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		v.tell(s)
-		if err := to.output(s, v, ans, serverKey != ""); err != nil || v.Problem == "" {
+		sayRemarks(s, v)
+		if err := to.output(s, v, raw, body.ServerKey != ""); err != nil || v.Problem == "" {
 			return err
 		}
 		return fault.New(fault.Partial, "not-stored", "the certificate %s was issued, but not stored in Vault", resource.Last(v.Name)).
@@ -141,15 +125,15 @@ func issueCommand(a *cli.App, c *cobra.Command) *cobra.Command {
 }
 
 // output prints or writes a new certificate, with its key if CSM made that.
-func (t *keyTaking) output(s *cli.Session, v issuedView, ans *cli.Answer, hasKey bool) error {
+func (t *keyTaking) output(s *cli.Session, v api.IssuedCertificate, raw json.RawMessage, hasKey bool) error {
 	if s.DryRun {
-		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+		return s.Print(ui.View{Object: raw, Text: v.Chain})
 	}
 	if hasKey {
-		return t.deliver(s, v, ans)
+		return t.deliver(s, v, raw)
 	}
 	if t.file.Out == "" && t.file.Format == "" {
-		return s.Print(ui.View{Object: ans.Body, Text: v.Chain})
+		return s.Print(ui.View{Object: raw, Text: v.Chain})
 	}
 	certs, err := certificate.DecodePEM([]byte(v.Chain))
 	if err == nil {
@@ -162,21 +146,21 @@ func (t *keyTaking) output(s *cli.Session, v issuedView, ans *cli.Answer, hasKey
 	if t.file.Out == "" {
 		return nil
 	}
-	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
+	return printIssued(s, raw)
 }
 
-// issuedView is the answer to a request.
-type issuedView struct {
-	view.Certificate
-	Changes         []Change
-	Warnings        []string
-	Stored, Problem string
-	Key             view.CertificateKey
+// printIssued shows a new certificate as a row of the list.
+func printIssued(s *cli.Session, raw json.RawMessage) error {
+	var c api.Certificate
+	if err := cli.Decode(raw, &c); err != nil {
+		return err
+	}
+	return s.Print(ui.View{Object: raw, Table: certificateTable(s, c)})
 }
 
-func (v issuedView) tell(s *cli.Session) {
+func sayRemarks(s *cli.Session, v api.IssuedCertificate) {
 	for _, c := range v.Changes {
-		s.Say("changed: %s", c)
+		s.Say("changed: %s", DescribeChange(c))
 	}
 	for _, w := range v.Warnings {
 		s.Say("warning: %s", w)
@@ -208,13 +192,14 @@ func (t *keyTaking) fits(s *cli.Session, csr, serverKey, own string) error {
 }
 
 // deliver takes the key of a new certificate, or says how to.
-func (t *keyTaking) deliver(s *cli.Session, v issuedView, ans *cli.Answer) error {
+func (t *keyTaking) deliver(s *cli.Session, v api.IssuedCertificate, raw json.RawMessage) error {
 	finger := cli.Finger(resource.Last(v.Name))
 	if !t.takes() {
-		s.Say("the private key waits until %s: csm certificate take-key %s --out FILE", s.At(v.Key.ExpireTime), finger)
+		until := cmp.Or(v.Key, &api.CertificateKey{}).ExpireTime
+		s.Say("the private key waits until %s: csm certificate take-key %s --out FILE", s.At(until), finger)
 	} else if err := t.take(s, v.Name); err != nil {
 		s.Say("the certificate %s is issued", finger)
 		return err
 	}
-	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{v.Certificate})})
+	return printIssued(s, raw)
 }

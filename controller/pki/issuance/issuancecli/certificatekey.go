@@ -3,8 +3,9 @@ package issuancecli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -60,15 +61,11 @@ func (t *keyTaking) take(s *cli.Session, name string) error {
 	if err != nil {
 		return err
 	}
-	ans, err := s.Post(name+":takeKey", map[string]any{"recipient": t.recipient})
+	v, raw, err := cli.Send(s, op.TakeCertificateKey(name, api.TakeKeyBody{Recipient: t.recipient}))
 	if err != nil || s.DryRun {
 		return err
 	}
-	defer clear(ans.Body)
-	var v struct{ PrivateKey, EncryptedKey string }
-	if err := cli.Decode(ans.Body, &v); err != nil {
-		return err
-	}
+	defer clear(raw)
 	key, err := []byte(cli.Pick(v.EncryptedKey, v.PrivateKey)), error(nil)
 	defer clear(key)
 	if t.keyOut != "" {
@@ -87,7 +84,7 @@ func (t *keyTaking) take(s *cli.Session, name string) error {
 		return fault.Wrap(err, fault.Partial, "not-written", "the private key was taken, but not written").
 			Do("take it again within ten minutes: csm certificate take-key %s --out FILE", cli.Finger(resource.Last(name)))
 	}
-	if _, err := s.Post(name+":discardKey", nil); err != nil {
+	if _, _, err := cli.Send(s, op.DiscardCertificateKey(name)); err != nil {
 		s.Say("warning: the controllers keep their copy of the key for up to ten minutes: %v", err)
 	}
 	return nil
@@ -121,7 +118,7 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 		if !discard {
 			return to.take(s, name)
 		}
-		_, err = s.PostConfirmed(name+":discardKey", nil)
+		_, _, err = cli.SendConfirmed(s, op.DiscardCertificateKey(name))
 		return err
 	})
 }
@@ -129,17 +126,12 @@ func certificateTakeKey(a *cli.App) *cobra.Command {
 func certificateKeys(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list-keys", Short: "List private keys that CSM made and that wait to be taken",
 		Args: cobra.NoArgs, Example: "  csm certificate list-keys"}
+	columns := []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[view.CertificateKey](s, s.TenantName()+"/certificateKeys", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "STATE", Style: cli.StateStyle},
-			{Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}}
-		for _, k := range items {
-			t.Add(cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, cli.ActorName(k.Actor),
-				s.Ago(k.CreateTime), s.Ago(k.ExpireTime))
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListCertificateKeys(s.TenantName()), columns, func(k api.CertificateKey) []string {
+			return []string{cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, cli.ActorName(k.Actor),
+				s.Ago(k.CreateTime), s.Ago(k.ExpireTime)}
+		})
 	})
 }

@@ -2,8 +2,9 @@ package issuancecli
 
 import (
 	"encoding/pem"
-	"net/http"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -15,32 +16,25 @@ import (
 // ownKey is a private key that cannot sign a request. It stays here: only its public half and a proof are sent.
 type ownKey struct{ file, passwordFile string }
 
-// prove asks for a challenge and answers it. It gives the fields of a request for a certificate.
-func (k ownKey) prove(s *cli.Session) (map[string]any, error) {
+// addProof asks for a challenge, and puts the public key and the answer into a request for a certificate.
+func (k ownKey) addProof(s *cli.Session, body *api.IssueBody) error {
 	key, err := k.read(s)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	spki, err := certificate.EncodePublicKey(key.Public())
 	if err != nil {
-		return nil, err
+		return err
 	}
-	public := string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
+	body.PublicKey = string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: spki}))
 	// Also for a dry run: the answer is checked there too.
-	ans, err := s.Client.Do(ctx,
-		cli.Call{Method: http.MethodPost, Path: "/v1/" + s.TenantName() + "/certificates:challengeKey",
-			Body: map[string]any{"publicKey": public}})
+	c, _, err := cli.Get(s, op.ChallengeKey(s.TenantName(), api.ChallengeKeyRequest{PublicKey: body.PublicKey}))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var c struct{ Ciphertext, Challenge []byte }
-	if err := cli.Decode(ans.Body, &c); err != nil {
-		return nil, err
-	}
-	answer, err := possession.Answer(key, c.Ciphertext, c.Challenge)
-	return map[string]any{"publicKey": public, "challenge": c.Challenge, "answer": answer}, err
+	body.Challenge = c.Challenge
+	body.Answer, err = possession.Answer(key, c.Ciphertext, c.Challenge)
+	return err
 }
 
 func (k ownKey) read(s *cli.Session) (*algorithm.PrivateKey, error) {

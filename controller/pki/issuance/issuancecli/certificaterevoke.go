@@ -3,8 +3,9 @@ package issuancecli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -52,17 +53,9 @@ func revokeOne(s *cli.Session, arg, why string) error {
 	if err != nil {
 		return err
 	}
-	ans, err := s.PostConfirmed(name+":revoke", map[string]any{"reason": why})
+	r, raw, err := cli.SendConfirmed(s, op.RevokeCertificate(name, api.RevokeBody{Reason: why}))
 	if err != nil {
 		return err
 	}
-	var r struct {
-		Certificate view.Certificate
-		Notice      string
-	}
-	if err := cli.Decode(ans.Body, &r); err != nil {
-		return err
-	}
-	return s.Print(ui.View{Object: ans.Body, Table: certificateTable(s, []view.Certificate{r.Certificate}), Note: r.Notice,
-		Name: func(any) string { return name }})
+	return s.Print(ui.View{Object: raw, Table: certificateTable(s, r.Certificate), Note: r.Notice, Name: func(any) string { return name }})
 }

@@ -4,10 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/pem"
-	"net/http"
-	"net/url"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -15,19 +15,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// revokedView is the answer to one batch.
-type revokedView struct {
-	Matching, Revoked, Regraded int
-	Notice                      string
-	More                        bool
-}
-
 func revokeKey(s *cli.Session, key, why string) error {
 	sum, err := keyHash(s, key)
 	if err != nil {
 		return err
 	}
-	return revokeMany(s, "key "+sum, map[string]any{"keySha256": sum, "reason": why})
+	return revokeMany(s, "key "+sum, api.RevokeManyBody{KeySHA256: sum, Reason: why})
 }
 
 func revokeIssuer(s *cli.Session, issuer, why string) error {
@@ -35,42 +28,31 @@ func revokeIssuer(s *cli.Session, issuer, why string) error {
 		ca, id, _ := strings.Cut(issuer, "/")
 		issuer = resource.Issuer(s.AuthorityName(ca), id)
 	}
-	return revokeMany(s, issuer, map[string]any{"issuer": issuer, "reason": why})
+	return revokeMany(s, issuer, api.RevokeManyBody{Issuer: issuer, Reason: why})
 }
 
 // revokeMany shows how many certificates are chosen, then revokes them batch by batch: a controller answers each within its limits.
-func revokeMany(s *cli.Session, what string, body map[string]any) error {
-	var plan revokedView
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	path := s.TenantName() + "/certificates:revoke"
-	ans, err := s.Client.Do(ctx,
-		cli.Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body, Query: url.Values{"validateOnly": {"true"}}})
+func revokeMany(s *cli.Session, what string, body api.RevokeManyBody) error {
+	request := op.RevokeCertificates(s.TenantName(), body)
+	plan, _, err := cli.Get(s, request.ValidateOnly())
 	if err != nil {
-		return err
-	}
-	if err := cli.Decode(ans.Body, &plan); err != nil {
 		return err
 	}
 	if plan.Matching == 0 {
 		return fault.New(fault.NotFound, "nothing-to-revoke", "%s has no certificate that can be revoked for this reason", what).
 			Do("`csm certificate list` shows what there is, and what is revoked already")
 	}
-	if err := s.ConfirmPost(path, body); err != nil {
+	if err := cli.ConfirmRequest(s, request); err != nil {
 		return err
 	}
 	if s.DryRun {
 		return printRevoked(s, plan)
 	}
-	total := revokedView{Matching: plan.Matching, Notice: plan.Notice}
+	total := api.RevokedMany{Matching: plan.Matching, Notice: plan.Notice}
 	for more := true; more; {
-		ans, err := s.Post(path, body)
+		r, _, err := cli.Send(s, request)
 		if err != nil {
 			s.Say("%d certificates are revoked; run the command again for the rest", total.Revoked+total.Regraded)
-			return err
-		}
-		var r revokedView
-		if err := cli.Decode(ans.Body, &r); err != nil {
 			return err
 		}
 		total.Revoked, total.Regraded, more = total.Revoked+r.Revoked, total.Regraded+r.Regraded, r.More
@@ -79,7 +61,7 @@ func revokeMany(s *cli.Session, what string, body map[string]any) error {
 	return printRevoked(s, total)
 }
 
-func printRevoked(s *cli.Session, r revokedView) error {
+func printRevoked(s *cli.Session, r api.RevokedMany) error {
 	var p ui.Pairs
 	if s.DryRun {
 		p.Add("would revoke", "%d certificates", r.Matching)

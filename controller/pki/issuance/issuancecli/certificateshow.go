@@ -7,8 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -34,11 +35,7 @@ func certificateShow(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		v, raw, err := cli.Read[view.Certificate](s, name, nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Text: v.PEM})
+		return cli.PrintGet(s, op.GetCertificate(name), func(_ *cli.Session, v api.Certificate) ui.View { return ui.View{Text: v.PEM} })
 	}).RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if !namesFile(args[0]) {

@@ -7,72 +7,64 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// wanted is what a request asks for apart from its key.
-type wanted struct {
-	authority, subject, template string
-	dns, ips, uris               []string
-}
-
-// complete fills in from defaults what neither the flags nor the CSR name. csr may be nil.
-func (w *wanted) complete(defaults wanted, csr []byte, hasProfile bool) {
+// fillDefaults fills in what neither the flags nor the CSR name. csr may be nil.
+func fillDefaults(w *api.IssueBody, defaults api.IssueBody, csr []byte) {
 	request, err := x509.ParseCertificateRequest(csr)
 	if err != nil { // there is no CSR, or the controller reports what is wrong with it
 		request = &x509.CertificateRequest{}
 	}
-	if len(w.dns)+len(w.ips)+len(w.uris)+len(request.DNSNames)+len(request.IPAddresses)+len(request.URIs) == 0 {
-		w.dns, w.ips, w.uris = defaults.dns, defaults.ips, defaults.uris
+	if len(w.DNS)+len(w.IPs)+len(w.URIs)+len(request.DNSNames)+len(request.IPAddresses)+len(request.URIs) == 0 {
+		w.DNS, w.IPs, w.URIs = defaults.DNS, defaults.IPs, defaults.URIs
 	}
-	if w.subject == "" && request.Subject.CommonName == "" {
-		w.subject = defaults.subject
+	if w.Subject == "" && request.Subject.CommonName == "" {
+		w.Subject = defaults.Subject
 	}
-	if w.template == "" && !hasProfile {
-		w.template = defaults.template
+	if w.Template == "" && w.Profile == "" {
+		w.Template = defaults.Template
 	}
-	w.authority = cli.Pick(w.authority, defaults.authority)
+	w.Authority = cli.Pick(w.Authority, defaults.Authority)
 }
 
 // ofApplication returns the defaults of an application: all its names except patterns.
-func ofApplication(s *cli.Session, arg string) (wanted, error) {
-	app, _, err := cli.Read[view.Application](s, view.ApplicationName(s.Target.Tenant, arg), nil)
+func ofApplication(s *cli.Session, arg string) (api.IssueBody, error) {
+	app, _, err := cli.Get(s, op.GetApplication(s.NameIn("applications", arg)))
 	hosts := slices.DeleteFunc(app.DNS, func(name string) bool { return strings.HasPrefix(name, "*.") })
-	w := wanted{authority: app.Authority, subject: resource.Last(app.Name), dns: hosts, ips: app.IPs, uris: app.URIs}
+	w := api.IssueBody{Authority: app.Authority, Subject: resource.Last(app.Name), DNS: hosts, IPs: app.IPs, URIs: app.URIs}
 	if len(app.Templates) == 1 {
-		w.template = app.Templates[0]
+		w.Template = app.Templates[0]
 	}
 	return w, err
 }
 
 // ofCertificate returns the defaults for the renewal of a certificate.
-func ofCertificate(s *cli.Session, name string) (wanted, error) {
-	c, _, err := cli.Read[struct {
-		Node, Issuer, Template, PEM string
-		DNS, IPs, URIs              []string
-	}](s, name, nil)
+func ofCertificate(s *cli.Session, name string) (api.IssueBody, error) {
+	c, _, err := cli.Get(s, op.GetCertificate(name))
 	if err != nil {
-		return wanted{}, err
+		return api.IssueBody{}, err
 	}
 	if c.Node != "" {
-		return wanted{}, fault.New(fault.Refused, "not-an-application", "this is a certificate of the node %s", cli.Short(c.Node)).
+		return api.IssueBody{}, fault.New(fault.Refused, "not-an-application", "this is a certificate of the node %s", cli.Short(c.Node)).
 			Do("use `csm node renew %s`", cli.Short(c.Node))
 	}
 	leaf, err := certificate.DecodePEM([]byte(c.PEM))
 	if err != nil {
-		return wanted{}, err
+		return api.IssueBody{}, err
 	}
-	return wanted{authority: resource.Parent(c.Issuer), subject: leaf[0].Subject.CommonName, template: c.Template,
-		dns: c.DNS, ips: c.IPs, uris: c.URIs}, nil
+	return api.IssueBody{Authority: resource.Parent(c.Issuer), Subject: leaf[0].Subject.CommonName, Template: c.Template,
+		DNS: c.DNS, IPs: c.IPs, URIs: c.URIs}, nil
 }
 
 // onlyAuthority returns the tenant's authority if it has exactly one.
 func onlyAuthority(s *cli.Session) (string, error) {
-	all, _, _, err := cli.List[struct{ Name string }](s, s.TenantName()+"/authorities", nil, 0)
+	all, _, _, err := cli.ListAll(s, op.ListAuthorities(s.TenantName()), 0)
 	if err != nil {
 		return "", err
 	}

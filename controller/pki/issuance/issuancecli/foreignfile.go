@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -19,15 +21,6 @@ import (
 
 // foreignFile is a file with certificates of other CAs.
 type foreignFile struct{ source, passwordFile string }
-
-// foreign is one certificate of it, as REST takes it.
-type foreign struct {
-	DER           []byte `json:"der"`
-	Path          string `json:"path"`
-	Entry         string `json:"entry"`
-	Format        string `json:"format"`
-	HasPrivateKey bool   `json:"hasPrivateKey"`
-}
 
 func (f foreignFile) add(s *cli.Session, path string, data []byte) error {
 	password, err := s.Password(f.passwordFile)
@@ -53,16 +46,16 @@ func sourceOf(path string) string {
 }
 
 // readForeign reads the certificates of a file in any format.
-func readForeign(data, password []byte) ([]foreign, error) {
+func readForeign(data, password []byte) ([]api.ImportedCertificate, error) {
 	format := keystore.Sniff(data)
 	if format != keystore.PKCS12 && format != keystore.JKS {
 		certs, err := certificate.ReadCertificates(data)
 		if format == "" {
 			format = "DER"
 		}
-		var out []foreign
+		var out []api.ImportedCertificate
 		for i, c := range certs {
-			out = append(out, foreign{DER: c.Raw, Entry: strconv.Itoa(i), Format: string(format)})
+			out = append(out, api.ImportedCertificate{Der: c.Raw, Entry: strconv.Itoa(i), Format: string(format)})
 		}
 		return out, err
 	}
@@ -77,7 +70,7 @@ func readForeign(data, password []byte) ([]foreign, error) {
 	if err != nil {
 		return nil, err
 	}
-	var out []foreign
+	var out []api.ImportedCertificate
 	for _, e := range entries {
 		out = append(out, entryOf(e, format)...)
 	}
@@ -88,13 +81,14 @@ func readForeign(data, password []byte) ([]foreign, error) {
 	return out, nil
 }
 
-func entryOf(e keystore.Entry, format keystore.Format) (out []foreign) {
+func entryOf(e keystore.Entry, format keystore.Format) (out []api.ImportedCertificate) {
 	for i, c := range e.Chain {
 		name := e.Alias
 		if e.PrivateKey {
 			name = fmt.Sprintf("%s/%d", e.Alias, i)
 		}
-		out = append(out, foreign{DER: c.Raw, Entry: name, Format: string(format), HasPrivateKey: e.PrivateKey && i == 0})
+		out = append(out, api.ImportedCertificate{Der: c.Raw, Entry: name, Format: string(format),
+			HasPrivateKey: e.PrivateKey && i == 0})
 	}
 	return out
 }
@@ -108,8 +102,8 @@ const (
 
 // split packs certificates into requests, each certificate once. It returns one empty part for no certificates, and how many
 // are too large for any request.
-func split(all []foreign) (parts [][]foreign, batch string, tooLarge int) {
-	parts = [][]foreign{nil}
+func split(all []api.ImportedCertificate) (parts [][]api.ImportedCertificate, batch string, tooLarge int) {
+	parts = [][]api.ImportedCertificate{nil}
 	size, seen, whole := 0, map[[sha256.Size]byte]bool{}, sha256.New()
 	for _, c := range all {
 		encoded, _ := json.Marshal(c) // bytes, strings and a bool cannot fail
@@ -118,7 +112,7 @@ func split(all []foreign) (parts [][]foreign, batch string, tooLarge int) {
 			continue
 		}
 		seen[sum] = true
-		if len(c.DER) > maxForeign {
+		if len(c.Der) > maxForeign {
 			tooLarge++
 			continue
 		}
@@ -131,26 +125,19 @@ func split(all []foreign) (parts [][]foreign, batch string, tooLarge int) {
 	return parts, hex.EncodeToString(whole.Sum(nil)), tooLarge
 }
 
-// imported is the answer to an import.
-type imported struct {
-	Name         string `json:"name"`
-	Certificates int    `json:"certificates"`
-	LeftOut      int    `json:"leftOut,omitempty"`
-}
-
 // importForeign puts certificates into the inventory under a name; none removes what is there.
-func importForeign(s *cli.Session, source string, all []foreign) error {
+func importForeign(s *cli.Session, source string, all []api.ImportedCertificate) error {
 	parts, batch, tooLarge := split(all)
 	if tooLarge > 0 && len(parts[0]) == 0 {
 		return fault.New(fault.Invalid, "too-large", "each certificate of the file is larger than %d KiB", maxForeign>>10)
 	}
-	total := imported{LeftOut: tooLarge}
+	total := api.ImportedFound{LeftOut: tooLarge}
 	for i, certificates := range parts {
-		body := map[string]any{"source": source, "certificates": certificates}
+		body := api.ImportFoundBody{Source: source, Certificates: certificates}
 		if len(parts) > 1 {
-			body["part"] = map[string]any{"batch": batch, "before": total.Certificates, "last": i == len(parts)-1}
+			body.Part = &api.ImportPart{Batch: batch, Before: total.Certificates, Last: i == len(parts)-1}
 		}
-		ans, err := s.Post(s.TenantName()+"/foundCertificates:import", body)
+		v, _, err := cli.Send(s, op.ImportFoundCertificates(s.TenantName(), body))
 		if err != nil && i > 0 {
 			return fault.Wrap(err, fault.Partial, "import-incomplete", "the import stopped after %d of %d certificates",
 				total.Certificates, len(all)).Do("run the same command again")
@@ -158,11 +145,7 @@ func importForeign(s *cli.Session, source string, all []foreign) error {
 		if err != nil || s.DryRun {
 			return err
 		}
-		var v imported
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		total = imported{v.Name, total.Certificates + v.Certificates, total.LeftOut + v.LeftOut}
+		total = api.ImportedFound{Name: v.Name, Certificates: total.Certificates + v.Certificates, LeftOut: total.LeftOut + v.LeftOut}
 	}
 	text := fmt.Sprintf("imported %d certificates as %s\n", total.Certificates, source)
 	if len(all) == 0 {

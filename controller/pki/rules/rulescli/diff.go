@@ -6,6 +6,7 @@ import (
 	"github.com/aymanbagabas/go-udiff"
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,24 +23,24 @@ func (k kind) diff(a *cli.App) *cobra.Command {
 	c.Flags().Uint32Var(&from, "from", 0, "older version (default the one before)")
 	c.Flags().Uint32Var(&to, "to", 0, "newer version (default the newest)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		newer, _, err := cli.Read[ruleView](s, fmt.Sprintf("%s/versions/%d", k.path(s, args[0]), to), nil)
+		newer, _, err := cli.Get(s, k.getVersion(k.versionName(s, args[0], to)))
 		if err != nil {
 			return err
 		}
-		older, newName := ruleView{}, fmt.Sprintf("%s version %d", args[0], newer.Version)
+		older, newName := api.RuleVersion{}, fmt.Sprintf("%s version %d", args[0], newer.Version)
 		switch {
 		case file != "":
 			text, err := k.readText(s, file)
 			if err != nil {
 				return err
 			}
-			older, newer, newName = newer, ruleView{Text: text}, file
+			older, newer, newName = newer, api.RuleVersion{Text: text}, file
 		case from == 0 && newer.Version == 1: // the first differs from nothing
 		default:
 			if from == 0 {
-				from = newer.Version - 1
+				from = uint32(newer.Version - 1)
 			}
-			if older, _, err = cli.Read[ruleView](s, fmt.Sprintf("%s/versions/%d", k.path(s, args[0]), from), nil); err != nil {
+			if older, _, err = cli.Get(s, k.getVersion(k.versionName(s, args[0], from))); err != nil {
 				return err
 			}
 		}

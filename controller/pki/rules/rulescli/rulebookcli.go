@@ -5,36 +5,46 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// kind is one of the two nouns.
-type kind struct{ noun, collection, sample, about string }
+// kind is one of the two nouns, with its operations.
+type kind struct {
+	noun, collection, sample, about string
 
-type ruleView struct {
-	Name, Text, Actor, Reason, Warning string
-	Version                            uint32
-	CreateTime                         time.Time
+	listAll               func(tenant string) op.Request[op.Page[api.RuleVersion]]
+	getNewest, getVersion func(name string) op.Request[api.RuleVersion]
+	addVersion            func(name string, body api.SetBody) op.Request[api.RuleVersion]
+	testText              func(name string, body api.TestBody) op.Request[api.Tested]
+	testVersion           func(name string, limit int) op.Request[api.Tested]
 }
 
 // Template is the noun template.
 func Template(a *cli.App) *cobra.Command {
-	return kind{"template", "templates", "billing",
-		"What certificates contain: subject, names, keys, validity, usages, extensions. The built-in templates are node, application and server."}.command(a,
-		"Templates of certificates")
+	return kind{noun: "template", collection: "templates", sample: "billing",
+		about: "What certificates contain: subject, names, keys, validity, usages, extensions. " +
+			"The built-in templates are node, application and server.",
+		listAll: op.ListTemplates, getNewest: op.GetTemplate, getVersion: op.GetTemplateVersion, addVersion: op.SetTemplate,
+		testText: op.TestTemplate, testVersion: func(name string, limit int) op.Request[api.Tested] {
+			return op.TestTemplateVersion(name, api.TestTemplateVersionRequest{Limit: limit})
+		}}.command(a, "Templates of certificates")
 }
 
 // Policy is the noun policy.
 func Policy(a *cli.App) *cobra.Command {
-	return kind{"policy", "policies", "names", "Rules in CEL that say which certificates may be issued."}.command(a,
-		"Rules that decide which certificates may be issued")
+	return kind{noun: "policy", collection: "policies", sample: "names", about: "Rules in CEL that say which certificates may be issued.",
+		listAll: op.ListPolicies, getNewest: op.GetPolicy, getVersion: op.GetPolicyVersion, addVersion: op.SetPolicy,
+		testText: op.TestPolicy, testVersion: func(name string, limit int) op.Request[api.Tested] {
+			return op.TestPolicyVersion(name, api.TestPolicyVersionRequest{Limit: limit})
+		}}.command(a, "Rules that decide which certificates may be issued")
 }
 
 func (k kind) command(a *cli.App, short string) *cobra.Command {
@@ -47,27 +57,23 @@ func (k kind) path(s *cli.Session, name string) string {
 	return s.TenantName() + "/" + k.collection + "/" + url.PathEscape(name)
 }
 
-func (k kind) named(a *cli.App) cobra.CompletionFunc {
-	return a.CompleteWith(func(c *cobra.Command) []string {
-		return a.Offered(c, func(s *cli.Session) string { return s.TenantName() + "/" + k.collection }, resource.Last)
-	})
+// versionName names a version, or the newest for 0.
+func (k kind) versionName(s *cli.Session, name string, version uint32) string {
+	return fmt.Sprintf("%s/versions/%d", k.path(s, name), version)
 }
+
+func (k kind) named(a *cli.App) cobra.CompletionFunc { return cli.Complete(a, cli.InTenant(k.listAll)) }
 
 func (k kind) list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the " + k.collection + " with their newest version", Args: cobra.NoArgs,
 		Example: "  csm " + k.noun + " list"}
+	columns := []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"},
+		{Name: "BY"}, {Name: "REASON", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[ruleView](s, s.TenantName()+"/"+k.collection, nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: strings.ToUpper(k.noun)}, {Name: "VERSION", Right: true}, {Name: "SET"},
-			{Name: "BY"}, {Name: "REASON", Wide: true}}}
-		for _, r := range items {
-			t.Add(resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), cli.ActorName(r.Actor), r.Reason)
+		return cli.PrintList(s, k.listAll(s.TenantName()), columns, func(r api.RuleVersion) []string {
 			k.warn(s, r)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+			return []string{resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), cli.ActorName(r.Actor), r.Reason}
+		})
 	})
 }
 
@@ -77,16 +83,14 @@ func (k kind) get(a *cli.App) *cobra.Command {
 		Example: fmt.Sprintf("  csm %[1]s get %[2]s > %[2]s.yaml\n  csm %[1]s get %[2]s --version 3", k.noun, k.sample)}
 	c.Flags().Uint32Var(&version, "version", 0, "a version (default the newest)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		v, raw, err := cli.Read[ruleView](s, fmt.Sprintf("%s/versions/%d", k.path(s, args[0]), version), nil)
-		if err != nil {
-			return err
-		}
-		k.warn(s, v)
-		return s.Print(ui.View{Object: raw, Text: v.Text})
+		return cli.PrintGet(s, k.getVersion(k.versionName(s, args[0], version)), func(s *cli.Session, v api.RuleVersion) ui.View {
+			k.warn(s, v)
+			return ui.View{Text: v.Text}
+		})
 	})
 }
 
-func (k kind) warn(s *cli.Session, v ruleView) {
+func (k kind) warn(s *cli.Session, v api.RuleVersion) {
 	if v.Warning != "" {
 		s.Say("warning: %s %s may not do what its text says; correct it and set it again:\n%s", k.noun, resource.Last(v.Name), v.Warning)
 	}
@@ -108,17 +112,13 @@ func (k kind) set(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		now, err := k.newest(s, args[0])
-		if err != nil {
+		now, _, err := cli.Get(s, k.getNewest(k.path(s, args[0])))
+		if err != nil && !fault.HasReason(err, "no-"+k.noun) {
 			return err
 		}
-		ans, err := s.Post(k.path(s, args[0])+"/versions", map[string]any{"text": text, "after": now.Version, "force": force})
+		v, raw, err := cli.Send(s, k.addVersion(k.path(s, args[0]), api.SetBody{Text: text, After: now.Version, Force: force}))
 		if err != nil {
 			return k.inFile(err, args[0], file)
-		}
-		var v ruleView
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
 		}
 		note := fmt.Sprintf("version %d of %s %s applies from now on", v.Version, k.noun, args[0])
 		if s.DryRun {
@@ -126,17 +126,8 @@ func (k kind) set(a *cli.App) *cobra.Command {
 		} else if v.Version == now.Version {
 			note = fmt.Sprintf("%s %s is unchanged, version %d", k.noun, args[0], v.Version)
 		}
-		return s.Print(ui.View{Object: ans.Body, Note: note})
+		return s.Print(ui.View{Object: raw, Note: note})
 	})
-}
-
-// newest returns the version that applies; the zero value when there is none.
-func (k kind) newest(s *cli.Session, name string) (ruleView, error) {
-	v, _, err := cli.Read[ruleView](s, k.path(s, name), nil)
-	if fault.HasReason(err, "no-"+k.noun) {
-		return ruleView{}, nil
-	}
-	return v, err
 }
 
 func (k kind) test(a *cli.App) *cobra.Command {
@@ -151,23 +142,19 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	c.Flags().Uint32Var(&version, "version", 0, "test a version (default the newest)")
 	c.Flags().IntVar(&limit, "limit", 100, "newest certificates to look at")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		path, body := fmt.Sprintf("%s/versions/%d:test", k.path(s, args[0]), version), map[string]any{"limit": limit}
+		r := k.testVersion(k.versionName(s, args[0], version), limit)
 		if file != "" {
 			text, err := k.readText(s, file)
 			if err != nil {
 				return err
 			}
-			path, body["text"] = k.path(s, args[0])+":test", text
+			r = k.testText(k.path(s, args[0]), api.TestBody{Text: text, Limit: limit})
 		}
-		ans, err := s.Post(path, body)
+		v, raw, err := cli.Send(s, r)
 		if err != nil {
 			return k.inFile(err, args[0], file)
 		}
-		var v tested
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		if err := s.Print(ui.View{Object: ans.Body, Table: v.table(),
+		if err := s.Print(ui.View{Object: raw, Table: decisionTable(v),
 			Note: fmt.Sprintf("%d allowed, %d refused", v.Allowed, v.Refused)}); err != nil || v.Refused == 0 {
 			return err
 		}
@@ -175,15 +162,7 @@ func (k kind) test(a *cli.App) *cobra.Command {
 	})
 }
 
-type tested struct {
-	Allowed, Refused int
-	Items            []struct {
-		Certificate, Subject, Node, Template, Policy, Rule, Message string
-		Allowed                                                     bool
-	}
-}
-
-func (v tested) table() *ui.Table {
+func decisionTable(v api.Tested) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CERTIFICATE"}, {Name: "FOR"}, {Name: "TEMPLATE"}, {Name: "DECISION"},
 		{Name: "RULE"}, {Name: "MESSAGE"}}}
 	for _, d := range v.Items {
