@@ -53,9 +53,7 @@ func getApp(a *cli.App) *cobra.Command {
 }
 
 func appView(s *cli.Session, app api.Application) ui.View {
-	for _, w := range app.Warnings {
-		s.Say("warning: %s", w)
-	}
+	s.Warn(app.Warnings)
 	var p ui.Pairs
 	p.Add("application", "%s", app.Name)
 	p.Add("description", "%s", app.Description)

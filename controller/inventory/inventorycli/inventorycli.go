@@ -4,46 +4,32 @@ package inventorycli
 import (
 	"cmp"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type item struct {
-	Name, SHA256, Subject, Issuer, KeyAlgorithm, Status, Cluster, Application string
-	DNS, IPs, URIs, Owners                                                    []string
-	NotAfter, Since                                                           time.Time
-	Revoked                                                                   bool
-	UseCount                                                                  int
-	Uses                                                                      []use
-}
-
-type use struct {
-	Source, Resource, Location string
-	Since                      time.Time
-}
-
-func (u use) String() string {
+func placeOf(u api.InventoryUse) string {
 	if u.Source == "network" {
 		return u.Location
 	}
 	return cli.Short(u.Resource) + ":" + u.Location
 }
 
-func (i item) owner() string {
+func ownerOf(i api.InventoryItem) string {
 	return cmp.Or(strings.Join(i.Owners, ", "), cli.Short(cmp.Or(i.Application, i.Cluster)), "-")
 }
 
-func (i item) status() string {
+func statusOf(i api.InventoryItem) string {
 	if i.Revoked {
 		return i.Status + ", revoked"
 	}
@@ -83,7 +69,7 @@ func list(a *cli.App) *cobra.Command {
 		for _, word := range args {
 			filter = append(filter, strconv.Quote(word))
 		}
-		all, raws, doc, err := cli.List[item](s, s.TenantName()+"/inventory", url.Values{"filter": {strings.Join(filter, " ")}}, *limit)
+		all, raws, doc, err := cli.ListAll(s, op.ListInventory(s.TenantName()).Filter(strings.Join(filter, " ")), *limit)
 		if err != nil {
 			return err
 		}
@@ -95,18 +81,18 @@ func list(a *cli.App) *cobra.Command {
 	})
 }
 
-func table(s *cli.Session, all []item) *ui.Table {
+func table(s *cli.Session, all []api.InventoryItem) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "SHA256"}, {Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "STATUS"}, {Name: "OWNER"},
 		{Name: "USED AT"}, {Name: "SINCE"}, {Name: "ISSUER", Wide: true}}}
 	for _, i := range all {
 		where := "-"
 		if len(i.Uses) > 0 {
-			where = i.Uses[0].String()
+			where = placeOf(i.Uses[0])
 		}
 		if i.UseCount > 1 {
 			where += fmt.Sprintf(" and %d more", i.UseCount-1)
 		}
-		t.Add(cli.Finger(i.SHA256), cmp.Or(i.Subject, cli.NamesCell(i.DNS, i.IPs, i.URIs)), s.Ago(i.NotAfter), i.status(), i.owner(),
+		t.Add(cli.Finger(i.SHA256), cmp.Or(i.Subject, cli.NamesCell(i.DNS, i.IPs, i.URIs)), s.Ago(i.NotAfter), statusOf(i), ownerOf(i),
 			where, s.Ago(i.Since), i.Issuer)
 	}
 	return t
@@ -120,18 +106,18 @@ func get(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		i, raw, err := cli.Read[item](s, name, nil)
+		i, raw, err := cli.Get(s, op.GetInventoryItem(name))
 		if err != nil {
 			return err
 		}
 		var p ui.Pairs
 		for _, pair := range [][2]string{{"sha256", i.SHA256}, {"subject", i.Subject}, {"issuer", i.Issuer}, {"key", i.KeyAlgorithm},
 			{"names", strings.Join(slices.Concat(i.DNS, i.IPs, i.URIs), ", ")}, {"expires", s.At(i.NotAfter)},
-			{"status", i.status()}, {"owner", i.owner()}} {
+			{"status", statusOf(i)}, {"owner", ownerOf(i)}} {
 			p.Add(pair[0], "%s", pair[1])
 		}
 		for _, u := range i.Uses {
-			p.Add(u.Source, "%s since %s", u, s.At(u.Since))
+			p.Add(u.Source, "%s since %s", placeOf(u), s.At(u.Since))
 		}
 		return s.Print(ui.View{Object: raw, Pairs: p})
 	})
@@ -142,12 +128,12 @@ func find(s *cli.Session, arg string) (string, error) {
 	if strings.HasPrefix(arg, "tenants/") {
 		return arg, nil
 	}
-	prefix, collection := strings.ToLower(strings.ReplaceAll(arg, ":", "")), s.TenantName()+"/inventory"
+	prefix := strings.ToLower(strings.ReplaceAll(arg, ":", ""))
 	if len(prefix) == 64 {
-		return collection + "/" + prefix, nil
+		return s.NameIn("inventory", prefix), nil
 	}
-	all, _, _, err := cli.List[item](s, collection, url.Values{"filter": {strconv.Quote(prefix)}}, 0)
-	all = slices.DeleteFunc(all, func(i item) bool { return !strings.HasPrefix(resource.Last(i.Name), prefix) })
+	all, _, _, err := cli.ListAll(s, op.ListInventory(s.TenantName()).Filter(strconv.Quote(prefix)), 0)
+	all = slices.DeleteFunc(all, func(i api.InventoryItem) bool { return !strings.HasPrefix(resource.Last(i.Name), prefix) })
 	switch {
 	case err != nil:
 		return "", err

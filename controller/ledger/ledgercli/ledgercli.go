@@ -3,17 +3,16 @@ package ledgercli
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-const path = "system/ledger"
 
 // Command returns the `csm ledger` command.
 func Command(a *cli.App) *cobra.Command {
@@ -21,54 +20,38 @@ func Command(a *cli.App) *cobra.Command {
 		status(a), migrate(a), verify(a), schema(a))
 }
 
-type ledger struct {
-	Phase, Keyspace, Problem, Job string
-	Outbox                        struct {
-		Certificates, Limit int64
-		OldestTime          time.Time
-	}
-	Controllers []struct{ Controller, Problem string }
-	Conditions  []struct{ Severity, Message, Remedy string }
-}
-
 func status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show the kind of the ledger, its outbox, and which controllers reach Cassandra",
 		Args: cobra.NoArgs, Example: "  csm ledger status"}
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Get(path, nil)
-		if err != nil {
-			return err
+	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintGet(s, op.GetLedger(), ledgerView) })
+}
+
+func ledgerView(s *cli.Session, l api.Ledger) ui.View {
+	var p ui.Pairs
+	p.Add("kind", "%s", l.Phase)
+	if l.Job != "" {
+		p.Add("job", "%s", l.Job)
+	}
+	if l.Keyspace != "" {
+		p.Add("keyspace", "%s", l.Keyspace)
+	}
+	if !l.Outbox.OldestTime.IsZero() {
+		p.Add("outbox", "%d of %d certificates, the oldest from %s", l.Outbox.Certificates, l.Outbox.Limit, s.Ago(l.Outbox.OldestTime))
+	} else if l.Phase == "cassandra" {
+		p.Add("outbox", "empty; it can hold %d certificates", l.Outbox.Limit)
+	}
+	if l.Keyspace != "" || l.Phase != "embedded" {
+		for _, c := range l.Controllers {
+			p.Add("controller "+c.Controller, "%s", cmp.Or(c.Problem, "connected"))
 		}
-		var l ledger
-		if err := cli.Decode(ans.Body, &l); err != nil {
-			return err
-		}
-		var p ui.Pairs
-		p.Add("kind", "%s", l.Phase)
-		if l.Job != "" {
-			p.Add("job", "%s", l.Job)
-		}
-		if l.Keyspace != "" {
-			p.Add("keyspace", "%s", l.Keyspace)
-		}
-		if !l.Outbox.OldestTime.IsZero() {
-			p.Add("outbox", "%d of %d certificates, the oldest from %s", l.Outbox.Certificates, l.Outbox.Limit, s.Ago(l.Outbox.OldestTime))
-		} else if l.Phase == "cassandra" {
-			p.Add("outbox", "empty; it can hold %d certificates", l.Outbox.Limit)
-		}
-		if l.Keyspace != "" || l.Phase != "embedded" {
-			for _, c := range l.Controllers {
-				p.Add("controller "+c.Controller, "%s", cmp.Or(c.Problem, "connected"))
-			}
-		}
-		if l.Problem != "" {
-			p.Add("connection", "%s", l.Problem)
-		}
-		for _, c := range l.Conditions {
-			p.Add(c.Severity, "%s: %s", c.Message, c.Remedy)
-		}
-		return s.Print(ui.View{Object: ans.Body, Pairs: p})
-	})
+	}
+	if l.Problem != "" {
+		p.Add("connection", "%s", l.Problem)
+	}
+	for _, c := range l.Conditions {
+		p.Add(c.Severity, "%s: %s", c.Message, c.Remedy)
+	}
+	return ui.View{Pairs: p}
 }
 
 func migrate(a *cli.App) *cobra.Command {
@@ -82,11 +65,11 @@ func migrate(a *cli.App) *cobra.Command {
 		if *to != "cassandra" && *to != "embedded" {
 			return fault.New(fault.Invalid, "usage", "--to must be cassandra or embedded").Do("run `csm ledger migrate --to cassandra`")
 		}
-		body := map[string]any{"to": *to, "abandonMissing": *abandon, "reason": s.Reason}
-		if err := s.ConfirmPost(path+":migrate", body); err != nil {
+		r := op.MigrateLedger(api.LedgerMigration{To: *to, AbandonMissing: *abandon, Reason: s.Reason})
+		if err := cli.ConfirmRequest(s, r); err != nil {
 			return err
 		}
-		return jobscli.Start(s, path+":migrate", body)
+		return jobscli.Submit(s, r)
 	})
 }
 
@@ -95,5 +78,5 @@ func verify(a *cli.App) *cobra.Command {
 		Long: "The command starts a job that reads, decrypts and hashes each certificate. It writes again what the state still has,\n" +
 			"and fails if any other certificate is missing or damaged.",
 		Example: "  csm ledger verify --wait"}
-	return a.Run(c, func(s *cli.Session, _ []string) error { return jobscli.Start(s, path+":verify", nil) })
+	return a.Run(c, func(s *cli.Session, _ []string) error { return jobscli.Submit(s, op.VerifyLedger()) })
 }

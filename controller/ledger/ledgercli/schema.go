@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -16,10 +18,8 @@ func schema(a *cli.App) *cobra.Command {
 			"A superuser runs them, and can repeat them. They set no password.",
 		Example: "  csm ledger schema > ledger.cql\n  cqlsh -f ledger.cql"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		v, raw, err := cli.Read[struct{ Keyspace, Role []string }](s, path+"/schema", nil)
-		if err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: raw, Text: strings.Join(slices.Concat(v.Keyspace, v.Role), ";\n") + ";\n"})
+		return cli.PrintGet(s, op.GetLedgerSchema(), func(_ *cli.Session, v api.LedgerSchema) ui.View {
+			return ui.View{Text: strings.Join(slices.Concat(v.Keyspace, v.Role), ";\n") + ";\n"}
+		})
 	})
 }

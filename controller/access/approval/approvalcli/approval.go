@@ -87,29 +87,24 @@ func get(a *cli.App) *cobra.Command {
 
 func approvalView(s *cli.Session, v api.Approval) ui.View {
 	var p ui.Pairs
-	add := func(label, text string) {
-		if text != "" {
-			p.Add(label, "%s", text)
-		}
-	}
-	add("approval", v.Name)
-	add("state", v.State)
-	add("requested", s.At(v.CreateTime)+" by "+v.Requester)
-	add("reason", v.Reason)
-	add("request", v.Plan.Verb+" "+v.Plan.Name)
+	p.Add("approval", "%s", v.Name)
+	p.Add("state", "%s", v.State)
+	p.Add("requested", "%s", s.At(v.CreateTime)+" by "+v.Requester)
+	p.Add("reason", "%s", v.Reason)
+	p.Add("request", "%s", v.Plan.Verb+" "+v.Plan.Name)
 	lines := make([]string, len(v.Plan.Effects))
 	for i, effect := range v.Plan.Effects {
 		lines[i] = ui.OneLine(effect) // a requester's text must not pass for another line of the plan
 	}
-	add("effects", strings.Join(lines, "\n"))
+	p.Add("effects", "%s", strings.Join(lines, "\n"))
 	if v.Decider != "" {
-		add("decided", s.At(v.DecideTime)+" by "+v.Decider)
+		p.Add("decided", "%s", s.At(v.DecideTime)+" by "+v.Decider)
 	}
-	add("comment", v.DecisionReason)
+	p.Add("comment", "%s", v.DecisionReason)
 	if isOpen(v) {
-		add("expires", s.At(v.ExpireTime))
+		p.Add("expires", "%s", s.At(v.ExpireTime))
 	}
-	add("result", v.Result)
+	p.Add("result", "%s", v.Result)
 	return ui.View{Pairs: p}
 }
 

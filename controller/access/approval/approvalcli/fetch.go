@@ -72,9 +72,7 @@ func writeCertificate(s *cli.Session, raw json.RawMessage, file *cli.StoreFile) 
 		return err
 	}
 	finger := cli.Finger(resource.Last(issued.Name))
-	for _, w := range issued.Warnings {
-		s.Say("warning: %s", w)
-	}
+	s.Warn(issued.Warnings)
 	if issued.Problem != "" {
 		s.Say("warning: not stored in Vault: %s", issued.Problem)
 	}

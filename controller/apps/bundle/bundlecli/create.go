@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -33,39 +35,29 @@ func (d *delivery) addFlags(c *cobra.Command) {
 
 func create(a *cli.App) *cobra.Command {
 	var d delivery
-	var roles []string
-	fields := map[string]*string{}
+	var body api.NewBundleBody
 	c := &cobra.Command{Use: "create APP", Short: "Create a bundle with which an application reaches a cluster", Args: cobra.ExactArgs(1),
 		Long: "The bundle gets the database role that is named after the application, unless --role names others.\n" + keyHelp,
 		Example: "  csm bundle create orders -c prod-eu --out orders.zip\n" +
 			"  csm bundle create reports -c prod-eu --role orders_reader --owner user:bob --link"}
-	c.Flags().StringArrayVar(&roles, "role", nil, "database role; repeat for more (needs the permission bundle:grant)")
-	for name, help := range map[string]string{
-		"id":         "ID of the bundle (default APP-CLUSTER)",
-		"owner":      "who answers for it, such as user:bob or group:orders (default you)",
-		"keyspace":   "default keyspace of cqlsh and of direct connections",
-		"datacenter": "the application's local data centre (default the gateway's)",
-		"gateway":    "ID of the cluster's gateway (default the first that fits)",
-		"validity":   "lifetime of each version, such as 90d (default the template's, 30d)",
-	} {
-		fields[name] = c.Flags().String(name, "", help)
-	}
+	f := c.Flags()
+	f.StringArrayVar(&body.Roles, "role", nil, "database role; repeat for more (needs the permission bundle:grant)")
+	f.StringVar(&body.ID, "id", "", "ID of the bundle (default APP-CLUSTER)")
+	f.StringVar(&body.Owner, "owner", "", "who answers for it, such as user:bob or group:orders (default you)")
+	f.StringVar(&body.Keyspace, "keyspace", "", "default keyspace of cqlsh and of direct connections")
+	f.StringVar(&body.Datacenter, "datacenter", "", "the application's local data centre (default the gateway's)")
+	f.StringVar(&body.Gateway, "gateway", "", "ID of the cluster's gateway (default the first that fits)")
+	f.StringVar(&body.Validity, "validity", "", "lifetime of each version, such as 90d (default the template's, 30d)")
 	d.addFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		cluster, err := s.ClusterName("")
 		if err != nil {
 			return err
 		}
-		body := map[string]any{"application": args[0], "cluster": cluster}
-		if len(roles) > 0 {
-			body["roles"] = roles
-		}
-		for name, value := range fields {
-			if *value != "" {
-				body[name] = *value
-			}
-		}
-		return d.order(s, collection(s), cli.Pick(*fields["id"], resource.Last(args[0])+"-"+resource.Last(cluster)), body)
+		return d.order(s, cli.Pick(body.ID, resource.Last(args[0])+"-"+resource.Last(cluster)), func(csr string) op.Request[api.Bundle] {
+			body.Application, body.Cluster, body.CSR, body.AllowUnrevocable = args[0], cluster, csr, d.allowUnrevocable
+			return op.CreateBundle(s.TenantName(), body)
+		})
 	})
 }
 
@@ -77,52 +69,48 @@ func renew(a *cli.App) *cobra.Command {
 	overlap := c.Flags().String("overlap", "7d", "how long older versions go on working")
 	d.addFlags(c)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return d.order(s, nameOf(s, args[0])+":renew", resource.Last(args[0]), map[string]any{"overlap": *overlap})
+		return d.order(s, resource.Last(args[0]), func(csr string) op.Request[api.Bundle] {
+			body := api.RenewBundleBody{Overlap: *overlap, CSR: csr, AllowUnrevocable: d.allowUnrevocable}
+			return op.RenewBundle(nameOf(s, args[0]), body)
+		})
 	})
 }
 
 // order requests a version of the bundle with this ID, and delivers it.
-func (d *delivery) order(s *cli.Session, path, id string, body map[string]any) error {
+func (d *delivery) order(s *cli.Session, id string, request func(csr string) op.Request[api.Bundle]) error {
 	if !d.link {
 		if err := d.prepare(id); err != nil {
 			return err
 		}
 	}
-	key, err := d.addRequest(s, body)
+	csr, key, err := d.certificateRequest(s)
 	if err != nil {
 		return err
 	}
-	body["allowUnrevocable"] = d.allowUnrevocable
 	s.Wait = s.Wait || key != nil // the key lives only in this process, so it must outlast an approval
-	answer, err := s.Post(path, body)
-	if err != nil {
-		return err
-	}
-	var b bundleView
-	if err := cli.Decode(answer.Body, &b); err != nil {
-		return err
-	}
+	b, raw, err := cli.Send(s, request(csr))
 	switch {
+	case err != nil:
+		return err
 	case s.DryRun:
-		return b.print(s, answer.Body)
+		return s.PrintRaw(raw, bundleView(s, b))
 	case d.link:
-		b.warn(s)
+		s.Warn(b.Warnings)
 		return printLink(s, b.Name, "")
 	}
 	if err := d.download(s, b.Name, b.Version, key); err != nil {
 		s.Say("version %d of %s was made, but not saved; get another with `csm bundle renew %[2]s`", b.Version, id)
 		return err
 	}
-	now, raw, err := cli.Read[bundleView](s, b.Name, nil)
-	if err != nil { // the file is saved, so the command has not failed
-		return b.print(s, answer.Body)
+	if now, body, err := cli.Get(s, op.GetBundle(b.Name)); err == nil { // the file is saved, so an error does not fail the command
+		now.Warnings = b.Warnings
+		b, raw = now, body
 	}
-	now.Warnings = b.Warnings
-	return now.print(s, raw)
+	return s.PrintRaw(raw, bundleView(s, b))
 }
 
-// addRequest puts the certificate request into a body, and returns its key if csm made that.
-func (d *delivery) addRequest(s *cli.Session, body map[string]any) (key crypto.Signer, err error) {
+// certificateRequest returns the CSR, and its key if csm made that. Both are empty if a controller makes the key.
+func (d *delivery) certificateRequest(s *cli.Session) (csr string, key crypto.Signer, err error) {
 	var der []byte
 	switch {
 	case d.csr != "":
@@ -130,12 +118,11 @@ func (d *delivery) addRequest(s *cli.Session, body map[string]any) (key crypto.S
 			der, err = certificate.FindRequest(der)
 		}
 	case d.link:
-		return nil, nil
+		return "", nil, nil
 	default:
 		if key, err = algorithm.Generate(algorithm.Default, rand.Reader); err == nil {
 			der, err = certificate.NewRequest(key, certificate.Names{})
 		}
 	}
-	body["csr"] = string(certificate.EncodeRequest(der))
-	return key, err
+	return string(certificate.EncodeRequest(der)), key, err
 }

@@ -5,11 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -43,13 +44,9 @@ func (o *output) prepare(id string) error {
 }
 
 // download saves a version, or the newest one if version is 0. key is added to the file unless it is nil.
-func (o *output) download(s *cli.Session, name string, version uint32, key crypto.Signer) error {
-	answer, err := s.Post(name+":download", map[string]any{"version": version})
+func (o *output) download(s *cli.Session, name string, version int, key crypto.Signer) error {
+	file, _, err := cli.Send(s, op.DownloadBundle(name, api.DownloadBundleBody{Version: version}))
 	if err != nil || s.DryRun {
-		return err
-	}
-	var file struct{ Archive []byte }
-	if err := cli.Decode(answer.Body, &file); err != nil {
 		return err
 	}
 	if key != nil {
@@ -95,21 +92,12 @@ func link(a *cli.App) *cobra.Command {
 }
 
 func printLink(s *cli.Session, name, lifetime string) error {
-	answer, err := s.Post(name+":link", map[string]any{"lifetime": lifetime})
-	if err != nil || s.DryRun {
-		return err
-	}
-	var l struct {
-		Path       string
-		ExpireTime time.Time
-	}
-	if err := cli.Decode(answer.Body, &l); err != nil {
-		return err
-	}
-	server := strings.TrimSuffix(s.Target.Servers[0], "/")
-	if !strings.Contains(server, "://") {
-		server = "https://" + server
-	}
-	s.Say("this link downloads the bundle %s once, until %s", resource.Last(name), s.At(l.ExpireTime))
-	return s.Print(ui.View{Object: answer.Body, Text: server + l.Path + "\n"})
+	return cli.PrintSend(s, op.LinkBundle(name, api.LinkBundleBody{Lifetime: lifetime}), func(s *cli.Session, l api.BundleLink) ui.View {
+		server := strings.TrimSuffix(s.Target.Servers[0], "/")
+		if !strings.Contains(server, "://") {
+			server = "https://" + server
+		}
+		s.Say("this link downloads the bundle %s once, until %s", resource.Last(name), s.At(l.ExpireTime))
+		return ui.View{Text: server + l.Path + "\n"}
+	})
 }

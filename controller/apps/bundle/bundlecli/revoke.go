@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,31 +22,26 @@ func revoke(a *cli.App) *cobra.Command {
 		if c.Flags().Changed("version") && *version == 0 {
 			return fault.New(fault.Invalid, "bad-version", "versions start at 1").Do("leave --version out to revoke all versions")
 		}
-		answer, err := s.PostConfirmed(nameOf(s, args[0])+":revoke", map[string]any{"version": *version})
+		b, raw, err := cli.SendConfirmed(s, op.RevokeBundle(nameOf(s, args[0]), api.RevokeBundleBody{Version: int(*version)}))
 		if err != nil || s.DryRun {
 			return err
 		}
-		var b bundleView
-		if err := cli.Decode(answer.Body, &b); err != nil {
-			return err
-		}
-		raw := answer.Body
 		ctx, cancel := s.Global.Context(s.Cmd.Context())
 		defer cancel()
-		for i := b.ending(); s.Wait && i >= 0; i = b.ending() {
+		for i := endingVersion(b); s.Wait && i >= 0; i = endingVersion(b) {
 			if cli.Pause(ctx, 250*time.Millisecond) != nil {
 				return fault.New(fault.Running, "bundle-ending", "the end of version %d is not proved yet: %s", b.Versions[i].Number,
 					cli.Pick(b.Versions[i].Detail, "the nodes are being asked")).Do("CSM keeps trying; see `csm bundle get %s`", resource.Last(b.Name))
 			}
-			if b, raw, err = cli.Read[bundleView](s, b.Name, nil); err != nil {
+			if b, raw, err = cli.Get(s, op.GetBundle(b.Name)); err != nil {
 				return err
 			}
 		}
-		return b.print(s, raw)
+		return s.PrintRaw(raw, bundleView(s, b))
 	})
 }
 
-// ending returns the index of a version whose end is not proved yet, or -1.
-func (b bundleView) ending() int {
-	return slices.IndexFunc(b.Versions, func(v versionView) bool { return v.State == "ending" })
+// endingVersion returns the index of a version whose end is not proved yet, or -1.
+func endingVersion(b api.Bundle) int {
+	return slices.IndexFunc(b.Versions, func(v api.BundleVersion) bool { return v.State == "ending" })
 }

@@ -6,15 +6,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type accessRequest struct {
-	progress
-	Name, Requester, Role, Reason, Approval, Bundle, LoginRole string
-}
 
 func access(a *cli.App) *cobra.Command {
 	return cli.Group("access", "Request and end temporary access to a ring", requestAccess(a), listAccess(a), getAccess(a), revokeAccess(a))
@@ -36,17 +33,13 @@ func requestAccess(a *cli.App) *cobra.Command {
 		if err := cli.Unused(*out); *out != "" && err != nil { // before the time starts
 			return err
 		}
-		path, body := cluster+"/accessRequests", map[string]any{"role": *role, "duration": *duration, "reason": s.Reason}
+		request := op.CreateAccessRequest(cluster, api.NewAccessRequest{Role: *role, Duration: *duration, Reason: s.Reason})
 		if s.DryRun {
-			_, err := s.PostConfirmed(path, body)
+			_, _, err := cli.SendConfirmed(s, request)
 			return err
 		}
-		answer, err := s.Post(path, body)
+		r, _, err := cli.Send(s, request)
 		if err != nil {
-			return err
-		}
-		var r accessRequest
-		if err := cli.Decode(answer.Body, &r); err != nil {
 			return err
 		}
 		s.Say("request %s is granted until %s", resource.Last(r.Name), s.At(r.ExpireTime))
@@ -54,11 +47,7 @@ func requestAccess(a *cli.App) *cobra.Command {
 	})
 }
 
-func printAccess(s *cli.Session, answer *cli.Answer) error {
-	var r accessRequest
-	if err := cli.Decode(answer.Body, &r); err != nil {
-		return err
-	}
+func accessView(s *cli.Session, r api.AccessRequest) ui.View {
 	var p ui.Pairs
 	p.Add("Request", "%s", resource.Last(r.Name))
 	p.Add("Requester", "%s", r.Requester)
@@ -66,19 +55,20 @@ func printAccess(s *cli.Session, answer *cli.Answer) error {
 	p.Add("Reason", "%s", r.Reason)
 	p.Add("Bundle", "%s", resource.Last(r.Bundle))
 	p.Add("Login role", "%s", r.LoginRole)
-	r.addTo(s, &p)
-	return s.Print(ui.View{Object: answer.Body, Pairs: p})
+	addProgress(s, &p, api.DatabaseRole{State: r.State, Problem: r.Problem, Drift: r.Drift, EndReason: r.EndReason, Proofs: r.Proofs,
+		CreateTime: r.CreateTime, LastUseTime: r.LastUseTime, ExpireTime: r.ExpireTime, EndTime: r.EndTime})
+	return ui.View{Pairs: p}
 }
 
 func listAccess(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the temporary access of the last 90 days", Args: cobra.NoArgs,
 		Long: "Requests that wait for approval are in `csm approval list`.", Example: "  csm db access list -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		all, raws, doc, err := cli.List[accessRequest](s, cluster+"/accessRequests", nil, 0)
+		all, raws, doc, err := cli.ListAll(s, op.ListAccessRequests(cluster), 0)
 		if err != nil {
 			return err
 		}
-		slices.SortFunc(all, func(a, b accessRequest) int { return b.CreateTime.Compare(a.CreateTime) })
+		slices.SortFunc(all, func(a, b api.AccessRequest) int { return b.CreateTime.Compare(a.CreateTime) })
 		t := &ui.Table{Columns: []ui.Column{{Name: "ID"}, {Name: "REQUESTER"}, {Name: "ROLE"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "EXPIRES"}, {Name: "LAST USE"}, {Name: "REASON"}}}
 		for _, r := range all {
@@ -92,11 +82,7 @@ func getAccess(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get ID", Short: "Show temporary access with the proofs of its end", Args: cobra.ExactArgs(1),
 		Long: "A request has the ID of its approval.", Example: "  csm db access get k3m7q2xw4d -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
-		answer, err := s.Get(cluster+"/accessRequests/"+resource.Last(args[0]), nil)
-		if err != nil {
-			return err
-		}
-		return printAccess(s, answer)
+		return cli.PrintGet(s, op.GetAccessRequest(cluster+"/accessRequests/"+resource.Last(args[0])), accessView)
 	})
 }
 
@@ -104,10 +90,6 @@ func revokeAccess(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "revoke ID", Short: "End temporary access early", Args: cobra.ExactArgs(1),
 		Long: "`csm db access get` shows the state ended once every node has proved it.", Example: "  csm db access revoke k3m7q2xw4d -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
-		answer, err := s.PostConfirmed(cluster+"/accessRequests/"+resource.Last(args[0])+":revoke", nil)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return printAccess(s, answer)
+		return cli.PrintConfirmed(s, op.RevokeAccessRequest(cluster+"/accessRequests/"+resource.Last(args[0])), accessView)
 	})
 }

@@ -7,8 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -31,14 +32,6 @@ func inCluster(a *cli.App, c *cobra.Command, do func(s *cli.Session, cluster str
 	})
 }
 
-type database struct {
-	Name, Role, State, Login string
-	Setup                    []string
-	EndsWithinSeconds        float64
-	Roles                    struct{ Pending, Active, Ending, Drifted int }
-	Conditions               []view.Condition
-}
-
 func connect(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "connect", Short: "Create CSM's login to a ring, and print the CQL that it needs", Args: cobra.NoArgs,
 		Long: "A superuser of the ring runs the printed statements once. They create a role that is no superuser. " +
@@ -48,21 +41,15 @@ func connect(a *cli.App) *cobra.Command {
 	authority := c.Flags().String("ca", "", "authority that signs their client certificate (default: the cluster's)")
 	newPassword := c.Flags().Bool("new-password", false, "replace the password; CSM cannot log in until the new statements have run")
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		answer, err := s.Post(cluster+"/database:connect",
-			map[string]any{"role": *role, "authority": resource.Last(*authority), "newPassword": *newPassword})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var d database
-		if err := cli.Decode(answer.Body, &d); err != nil {
-			return err
-		}
-		if len(d.Setup) == 0 {
-			s.Say("the ring runs with AllowAllAuthenticator, so it has no roles to manage")
-			return s.Print(ui.View{Object: answer.Body, Text: "\n"})
-		}
-		s.Say("run these statements as a superuser, then `csm db check -c %s`", resource.Last(cluster))
-		return s.Print(ui.View{Object: answer.Body, Text: strings.Join(d.Setup, ";\n") + ";\n"})
+		body := api.DatabaseLogin{Role: *role, Authority: resource.Last(*authority), NewPassword: *newPassword}
+		return cli.PrintSend(s, op.ConnectDatabase(cluster, body), func(s *cli.Session, d api.Database) ui.View {
+			if len(d.Setup) == 0 {
+				s.Say("the ring runs with AllowAllAuthenticator, so it has no roles to manage")
+				return ui.View{Text: "\n"}
+			}
+			s.Say("run these statements as a superuser, then `csm db check -c %s`", resource.Last(cluster))
+			return ui.View{Text: strings.Join(d.Setup, ";\n") + ";\n"}
+		})
 	})
 }
 
@@ -70,12 +57,7 @@ func status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show what the latest survey found on a ring", Args: cobra.NoArgs,
 		Long: "The leader surveys each connected ring every 30 seconds.", Example: "  csm db status -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		answer, err := s.Get(cluster+"/database", nil)
-		if err != nil {
-			return err
-		}
-		_, err = printDatabase(s, answer)
-		return err
+		return cli.PrintGet(s, op.GetDatabase(cluster), databaseView)
 	})
 }
 
@@ -83,22 +65,18 @@ func check(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "check", Short: "Survey a ring and read its directory groups now", Args: cobra.NoArgs,
 		Long: "Exits with 10 if it finds drift or another problem.", Example: "  csm db check -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		answer, err := s.Post(cluster+"/database:check", nil)
+		d, raw, err := cli.Send(s, op.CheckDatabase(cluster))
 		if err != nil || s.DryRun {
 			return err
 		}
-		d, err := printDatabase(s, answer)
-		if err == nil && len(d.Conditions) > 0 {
-			return errDiffers
+		if err := s.PrintRaw(raw, databaseView(s, d)); err != nil || len(d.Conditions) == 0 {
+			return err
 		}
-		return err
+		return errDiffers
 	})
 }
 
-func printDatabase(s *cli.Session, answer *cli.Answer) (d database, err error) {
-	if err := cli.Decode(answer.Body, &d); err != nil {
-		return d, err
-	}
+func databaseView(_ *cli.Session, d api.Database) ui.View {
 	var p ui.Pairs
 	p.Add("State", "%s", d.State)
 	p.Add("CSM's role", "%s", d.Role)
@@ -110,7 +88,7 @@ func printDatabase(s *cli.Session, answer *cli.Answer) (d database, err error) {
 	for _, c := range d.Conditions {
 		p.Add(c.Type, "%s", strings.TrimSuffix(c.Message+"; "+c.Remedy, "; "))
 	}
-	return d, s.Print(ui.View{Object: answer.Body, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 func disconnect(a *cli.App) *cobra.Command {
@@ -118,11 +96,7 @@ func disconnect(a *cli.App) *cobra.Command {
 		Long:    "The roles stay on the ring and keep their access. CSM can then no longer end any of them.",
 		Example: "  csm db disconnect -c prod-eu --dry-run"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		_, err := s.PostConfirmed(cluster+"/database:disconnect", nil)
-		if err == nil && !s.DryRun {
-			s.Say("disconnected; a superuser can now drop CSM's role")
-		}
-		return err
+		return cli.SayConfirmed(s, op.DisconnectDatabase(cluster), "disconnected; a superuser can now drop CSM's role")
 	})
 }
 

@@ -1,8 +1,8 @@
 package databasecli
 
 import (
+	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,16 +21,10 @@ import (
 // maxFile leaves room for JSON's escapes within the API's limit on a request.
 const maxFile = 220 << 10
 
-type difference struct {
-	Statements                                      []struct{ Role, Statement string }
-	Problems                                        []struct{ Role, Message string }
-	Records, Drifted, Needs, MassRemovals, Warnings []string
-}
+func isEmpty(d api.DatabasePlan) bool { return len(d.Statements)+len(d.Records)+len(d.Problems) == 0 }
 
-func (d difference) empty() bool { return len(d.Statements)+len(d.Records)+len(d.Problems) == 0 }
-
-// text is valid CQL: all but the statements are comments.
-func (d difference) text() string {
+// asCQL returns valid CQL: all but the statements are comments.
+func asCQL(d api.DatabasePlan) string {
 	var b strings.Builder
 	comments := func(label string, lines ...string) {
 		for _, line := range lines {
@@ -45,7 +41,7 @@ func (d difference) text() string {
 	for _, p := range d.Problems {
 		comments("problem: ", p.Role+": "+p.Message)
 	}
-	if d.empty() {
+	if isEmpty(d) {
 		comments("", "no changes")
 	}
 	return b.String()
@@ -55,15 +51,15 @@ func fileFlag(c *cobra.Command) *string {
 	return c.Flags().StringP("file", "f", "", "roles file, or - for stdin (default: the file that was last applied)")
 }
 
-func bodyOf(s *cli.Session, path string) (map[string]any, error) {
+func bodyOf(s *cli.Session, path string) (api.RolesFile, error) {
 	if !s.Cmd.Flags().Changed("file") {
-		return map[string]any{}, nil
+		return api.RolesFile{}, nil
 	}
 	text, err := cli.ReadFile(s.In, path, maxFile)
 	if err == nil && !utf8.Valid(text) { // JSON would replace the bytes in silence
 		err = fault.New(fault.Invalid, "bad-config", "%s is not UTF-8", path).Do("save it as UTF-8")
 	}
-	return map[string]any{"file": string(text), "fileName": fmt.Sprintf("%.200s", path)}, err
+	return api.RolesFile{File: new(string(text)), FileName: fmt.Sprintf("%.200s", path)}, err
 }
 
 func plan(a *cli.App) *cobra.Command {
@@ -76,24 +72,20 @@ func plan(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		answer, err := s.Post(cluster+"/database:plan", body)
+		d, raw, err := cli.Send(s, op.PlanDatabase(cluster, body))
 		if err != nil {
 			return err
 		}
-		d, err := printDifference(s, answer)
-		if err == nil && !d.empty() {
-			return errDiffers
+		if err := printDifference(s, d, raw); err != nil || isEmpty(d) {
+			return err
 		}
-		return err
+		return errDiffers
 	})
 }
 
-func printDifference(s *cli.Session, answer *cli.Answer) (d difference, err error) {
-	if err := cli.Decode(answer.Body, &d); err != nil {
-		return d, err
-	}
-	if err := s.Print(ui.View{Object: answer.Body, Text: d.text()}); err != nil {
-		return d, err
+func printDifference(s *cli.Session, d api.DatabasePlan, raw json.RawMessage) error {
+	if err := s.Print(ui.View{Object: raw, Text: asCQL(d)}); err != nil {
+		return err
 	}
 	if len(d.Needs) > 0 {
 		s.Say("CSM needs these grants from a superuser:")
@@ -101,7 +93,7 @@ func printDifference(s *cli.Session, answer *cli.Answer) (d difference, err erro
 	for _, grant := range d.Needs {
 		s.Say("  %s;", grant)
 	}
-	return d, nil
+	return nil
 }
 
 func apply(a *cli.App) *cobra.Command {
@@ -115,35 +107,34 @@ func apply(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		answer, err := s.PostConfirmed(cluster+"/database:apply", body)
+		d, raw, err := cli.SendConfirmed(s, op.ApplyDatabase(cluster, body))
 		if err != nil || s.DryRun {
 			return err
 		}
-		d, err := printDifference(s, answer)
-		if err != nil {
+		if err := printDifference(s, d, raw); err != nil {
 			return err
 		}
 		changed := map[string]bool{}
 		for _, statement := range d.Statements {
 			changed[statement.Role] = true
 		}
-		return awaitRoles(s, cluster, func(r role) bool { return changed[r.Role] })
+		return awaitRoles(s, cluster, func(r api.DatabaseRole) bool { return changed[r.Role] })
 	})
 }
 
 const pollEvery = 250 * time.Millisecond
 
 // awaitRoles returns when none of the selected roles is pending or ending.
-func awaitRoles(s *cli.Session, cluster string, selected func(role) bool) error {
+func awaitRoles(s *cli.Session, cluster string, selected func(api.DatabaseRole) bool) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
 	for _, state := range []string{"pending", "ending"} {
 		for {
-			all, _, _, err := cli.List[role](s, cluster+"/databaseRoles", url.Values{"state": {state}, "consistency": {"linearizable"}}, 0)
+			all, _, _, err := cli.ListAll(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{State: state}).Linearizable(), 0)
 			if err != nil {
 				return err
 			}
-			if all = slices.DeleteFunc(all, func(r role) bool { return !selected(r) }); len(all) == 0 {
+			if all = slices.DeleteFunc(all, func(r api.DatabaseRole) bool { return !selected(r) }); len(all) == 0 {
 				break
 			}
 			if cli.Pause(ctx, pollEvery) != nil {

@@ -3,28 +3,17 @@ package gatewaycli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type gateway struct {
-	Name, Host, Datacenter, State, Problem, Remedy string
-	MetadataPort, CQLPort                          int
-	Nodes                                          []node
-}
-
-type node struct {
-	Node, HostID, Address, Datacenter, Excluded string
-	Running, HasName                            bool
-}
 
 // Command returns the `csm gateway` command.
 func Command(a *cli.App) *cobra.Command {
@@ -65,32 +54,22 @@ func create(a *cli.App) *cobra.Command {
 	datacenter := f.String("datacenter", "", "data centre that drivers treat as local (required if the ring has several)")
 	_ = c.MarkFlagRequired("host")
 	return withGateway(a, c, func(s *cli.Session, name string) error {
-		answer, err := s.Post(resource.Parent(name)+"/gateways", map[string]any{"id": resource.Last(name), "host": *host,
-			"metadataPort": *metadataPort, "cqlPort": *cqlPort, "datacenter": *datacenter})
-		if err != nil || s.DryRun {
+		if err := s.RefuseZero("metadata-port", "cql-port"); err != nil {
 			return err
 		}
-		return show(s, answer.Body)
+		body := api.NewGateway{ID: resource.Last(name), Host: *host, MetadataPort: int(*metadataPort), CQLPort: int(*cqlPort),
+			Datacenter: *datacenter}
+		return cli.PrintSend(s, op.CreateGateway(resource.Parent(name), body), gatewayView)
 	})
 }
 
 func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NAME", Short: "Show a gateway and its route to each node", Example: "  csm gateway get prod-eu/main",
 		Long: "Shows which nodes lack the gateway's name in their certificate, and why a node has no route."}
-	return withGateway(a, c, func(s *cli.Session, name string) error {
-		answer, err := s.Get(name, nil)
-		if err != nil {
-			return err
-		}
-		return show(s, answer.Body)
-	})
+	return withGateway(a, c, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetGateway(name), gatewayView) })
 }
 
-func show(s *cli.Session, raw json.RawMessage) error {
-	var g gateway
-	if err := cli.Decode(raw, &g); err != nil {
-		return err
-	}
+func gatewayView(_ *cli.Session, g api.Gateway) ui.View {
 	var p ui.Pairs
 	p.Add("gateway", "%s", g.Name)
 	p.Add("metadata", "https://%s:%d/metadata", g.Host, g.MetadataPort)
@@ -102,12 +81,12 @@ func show(s *cli.Session, raw json.RawMessage) error {
 		p.Add("next", "%s", g.Remedy)
 	}
 	for _, n := range g.Nodes {
-		p.Add("node "+resource.Last(n.Node), "%s", n.text())
+		p.Add("node "+resource.Last(n.Node), "%s", describeRoute(n))
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
-func (n node) text() string {
+func describeRoute(n api.GatewayNode) string {
 	if n.Excluded != "" {
 		return "no route: " + n.Excluded
 	}
@@ -124,20 +103,11 @@ func (n node) text() string {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List gateways", Args: cobra.NoArgs, Example: "  csm gateway list",
 		Long: "Lists the gateways of the tenant's clusters, or with --cluster those of one."}
+	columns := []ui.Column{{Name: "GATEWAY"}, {Name: "HOST"}, {Name: "PORTS"}, {Name: "DC"}, {Name: "STATE"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		cluster, err := s.ClusterName(cmp.Or(s.Target.Cluster, "-"))
-		if err != nil {
-			return err
-		}
-		all, raws, doc, err := cli.List[gateway](s, cluster+"/gateways", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "GATEWAY"}, {Name: "HOST"}, {Name: "PORTS"}, {Name: "DC"}, {Name: "STATE"}}}
-		for _, g := range all {
-			t.Add(shortName(g.Name), g.Host, fmt.Sprintf("%d, %d", g.MetadataPort, g.CQLPort), g.Datacenter, g.State)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListGateways(s.ClusterOrAll()), columns, func(g api.Gateway) []string {
+			return []string{shortName(g.Name), g.Host, fmt.Sprintf("%d, %d", g.MetadataPort, g.CQLPort), g.Datacenter, g.State}
+		})
 	})
 }
 
@@ -145,10 +115,6 @@ func remove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete NAME", Short: "Delete a gateway", Example: "  csm gateway delete prod-eu/main",
 		Long: "Its processes close their connections and refuse new ones. The nodes lose its name at their next renewal."}
 	return withGateway(a, c, func(s *cli.Session, name string) error {
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + name})
-		if err == nil && !s.DryRun {
-			s.Say("deleted the gateway %s", shortName(name))
-		}
-		return err
+		return cli.SayConfirmed(s, op.DeleteGateway(name), "deleted the gateway %s", shortName(name))
 	})
 }

@@ -3,11 +3,11 @@ package gatewaycli
 import (
 	"context"
 	"log/slog"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -23,27 +23,26 @@ type restSource struct {
 // Routes reads linearizably, so that a controller that is cut off cannot undo newer routes. Only a process without any routes
 // takes old ones.
 func (r *restSource) Routes(ctx context.Context) (t proxy.RoutingTable, err error) {
-	read := func(consistency string) error {
-		return r.call(ctx, cli.Call{Method: http.MethodGet, Path: "/v1/" + r.name + "/routes", Query: url.Values{"consistency": {consistency}}}, &t)
-	}
-	if err = read("linearizable"); fault.Is(err, fault.Unavailable) && !r.answered {
-		err = read("stale")
+	request := op.GetGatewayRoutes(r.name)
+	if err = fetchInto(ctx, r.session, request.Linearizable(), &t); fault.Is(err, fault.Unavailable) && !r.answered {
+		err = fetchInto(ctx, r.session, request, &t)
 	}
 	r.answered = r.answered || err == nil
 	return t, err
 }
 
 func (r *restSource) Certify(ctx context.Context, csr []byte) (c proxy.MetadataCertificate, err error) {
-	err = r.call(ctx, cli.Call{Method: http.MethodPost, Path: "/v1/" + r.name + ":certify", Body: map[string]any{"csr": csr}}, &c)
+	err = fetchInto(ctx, r.session, op.CertifyGateway(r.name, api.GatewayKey{CSR: csr}), &c)
 	return c, err
 }
 
-func (r *restSource) call(ctx context.Context, q cli.Call, into any) error {
-	answer, err := r.session.Client.Do(ctx, q)
+// fetchInto decodes a response into the proxy's own type, from which the API's is generated.
+func fetchInto[R any](ctx context.Context, s *cli.Session, r op.Request[R], into any) error {
+	_, raw, err := cli.Do(ctx, s, r)
 	if err != nil {
 		return err
 	}
-	return cli.Decode(answer.Body, into)
+	return cli.Decode(raw, into)
 }
 
 // awaitRoutes waits until a controller answers. Any other failure, such as a wrong name or key, ends the command.

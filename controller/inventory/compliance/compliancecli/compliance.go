@@ -3,49 +3,21 @@ package compliancecli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type tally struct{ Met, NotMet, Unknown int }
-
-type assessment struct {
-	Time       time.Time
-	Disclaimer string
-	Profiles   []profileResult
-	Rules      []ruleResult
-}
-
-type profileResult struct {
-	ID, Title, Note, Result string
-	Enforced                bool
-	Tally                   tally
-	Controls                []control
-}
-
-type control struct {
-	ID, Title, Result, Manual string
-	Rules                     []string
-}
-
-type ruleResult struct {
-	ID, Title, Result  string
-	Tally              tally
-	Excepted, Unlisted int
-	Evidence           []struct{ Label, Result, Detail string }
-}
 
 // Command returns the `csm compliance` command.
 func Command(a *cli.App) *cobra.Command {
@@ -57,12 +29,8 @@ func assess(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "assess", Short: "Assess the tenant now and show the results", Args: cobra.NoArgs,
 		Long: "The controllers also assess every tenant every five minutes.", Example: "  csm compliance assess"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		answer, err := s.Post(s.TenantName()+"/assessment:run", nil)
+		job, _, err := cli.Send(s, op.RunAssessment(s.TenantName()))
 		if err != nil || s.DryRun {
-			return err
-		}
-		var job struct{ Name string }
-		if err := cli.Decode(answer.Body, &job); err != nil {
 			return err
 		}
 		if err := jobscli.Await(s, job.Name); err != nil {
@@ -80,7 +48,7 @@ func status(a *cli.App) *cobra.Command {
 }
 
 func showStatus(s *cli.Session, args []string) error {
-	v, raw, err := cli.Read[assessment](s, s.TenantName()+"/assessment", nil)
+	v, raw, err := cli.Get(s, op.GetAssessment(s.TenantName()))
 	if err != nil {
 		return err
 	}
@@ -91,13 +59,13 @@ func showStatus(s *cli.Session, args []string) error {
 	if len(args) == 0 {
 		return s.Print(view)
 	}
-	p, err := pick("profile", args[0], v.Profiles, func(p profileResult) string { return p.ID })
+	p, err := pick("profile", args[0], v.Profiles, func(p api.ProfileResult) string { return p.ID })
 	if err != nil {
 		return err
 	}
 	view.Table, view.Note = controlTable(p.Controls), strings.TrimSpace(p.Note+"\n"+view.Note)
 	if len(args) == 2 {
-		c, err := pick("control", args[1], p.Controls, func(c control) string { return c.ID })
+		c, err := pick("control", args[1], p.Controls, func(c api.ControlResult) string { return c.ID })
 		if err != nil {
 			return err
 		}
@@ -118,7 +86,7 @@ func pick[T any](what, id string, all []T, idOf func(T) string) (none T, err err
 		Do("use %s", strings.Join(ids, ", "))
 }
 
-func profileTable(all []profileResult) *ui.Table {
+func profileTable(all []api.ProfileResult) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "RESULT"}, {Name: "MET", Right: true},
 		{Name: "NOT MET", Right: true}, {Name: "UNKNOWN", Right: true}, {Name: "ENFORCED"}}}
 	for _, p := range all {
@@ -128,7 +96,7 @@ func profileTable(all []profileResult) *ui.Table {
 	return t
 }
 
-func controlTable(all []control) *ui.Table {
+func controlTable(all []api.ControlResult) *ui.Table {
 	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}}}
 	for _, c := range all {
 		t.Add(c.ID, c.Result, c.Title)
@@ -136,7 +104,7 @@ func controlTable(all []control) *ui.Table {
 	return t
 }
 
-func evidence(c control, rules []ruleResult) (p ui.Pairs) {
+func evidence(c api.ControlResult, rules []api.RuleResult) (p ui.Pairs) {
 	p.Add("control", "%s: %s", c.ID, c.Title)
 	p.Add("result", "%s", c.Result)
 	if c.Manual != "" {
@@ -147,7 +115,7 @@ func evidence(c control, rules []ruleResult) (p ui.Pairs) {
 			continue
 		}
 		p.Add("rule", "%s: %s", r.ID, r.Title)
-		if r.Tally == (tally{}) {
+		if r.Tally == (api.Tally{}) {
 			p.Add("  subjects", "none to assess")
 			continue
 		}
@@ -160,14 +128,8 @@ func evidence(c control, rules []ruleResult) (p ui.Pairs) {
 	return p
 }
 
-type choices struct {
-	Enforced  []string `json:"enforced"`
-	Automatic []string `json:"automatic"`
-	Budget    int      `json:"budget"`
-}
-
 func configure(a *cli.App) *cobra.Command {
-	var given choices
+	var given api.ComplianceChoices
 	c := &cobra.Command{Use: "configure", Short: "Show or change the enforced profiles and the automatic remedies", Args: cobra.NoArgs,
 		Long: "Without flags, it shows the settings. A list replaces the previous one, and none empties it.",
 		Example: "  csm compliance configure --enforce baseline,pci-dss --yes\n" +
@@ -177,29 +139,18 @@ func configure(a *cli.App) *cobra.Command {
 	f.StringSliceVar(&given.Automatic, "automatic", nil, "remedies that run without a person: renew, rollout, revoke (at first none)")
 	f.IntVar(&given.Budget, "budget", 0, "automatic remediations in 24 hours, 1 to 100 (at first 5)")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		name := s.TenantName() + "/complianceSettings"
-		v, raw, err := cli.Read[choices](s, name, nil)
+		old, raw, err := cli.Get(s, op.GetComplianceSettings(s.TenantName()))
 		if err != nil {
 			return err
 		}
 		if !f.Changed("enforce") && !f.Changed("automatic") && !f.Changed("budget") {
-			return printSettings(s, raw)
+			return s.PrintRaw(raw, settingsView(s, old))
 		}
 		isNone := func(word string) bool { return word == "none" }
-		if f.Changed("enforce") {
-			v.Enforced = slices.DeleteFunc(given.Enforced, isNone)
-		}
-		if f.Changed("automatic") {
-			v.Automatic = slices.DeleteFunc(given.Automatic, isNone)
-		}
-		if f.Changed("budget") {
-			v.Budget = given.Budget
-		}
-		answer, err := s.PostConfirmed(name+":set", v)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return printSettings(s, answer.Body)
+		return cli.PrintConfirmed(s, op.SetComplianceSettings(s.TenantName(), api.ComplianceChoices{
+			Enforced:  cli.Given(s, "enforce", slices.DeleteFunc(given.Enforced, isNone), old.Enforced),
+			Automatic: cli.Given(s, "automatic", slices.DeleteFunc(given.Automatic, isNone), old.Automatic),
+			Budget:    cli.Given(s, "budget", given.Budget, old.Budget)}), settingsView)
 	})
 }
 
@@ -207,23 +158,11 @@ func resume(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "resume", Short: "Resume automatic remediation after a failure", Args: cobra.NoArgs,
 		Example: "  csm compliance resume"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		answer, err := s.Post(s.TenantName()+"/complianceSettings:resume", nil)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return printSettings(s, answer.Body)
+		return cli.PrintSend(s, op.ResumeRemediation(s.TenantName()), settingsView)
 	})
 }
 
-func printSettings(s *cli.Session, raw json.RawMessage) error {
-	var v struct {
-		choices
-		StoppedBy     string
-		NeedsApproval bool
-	}
-	if err := cli.Decode(raw, &v); err != nil {
-		return err
-	}
+func settingsView(_ *cli.Session, v api.ComplianceSettings) ui.View {
 	var p ui.Pairs
 	p.Add("enforced", "%s", cmp.Or(strings.Join(v.Enforced, ", "), "none"))
 	p.Add("automatic", "%s", cmp.Or(strings.Join(v.Automatic, ", "), "none"))
@@ -234,5 +173,5 @@ func printSettings(s *cli.Session, raw json.RawMessage) error {
 	if v.StoppedBy != "" {
 		p.Add("stopped", "%s failed; continue with `csm compliance resume`", resource.Last(v.StoppedBy))
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }

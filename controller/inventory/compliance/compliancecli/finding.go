@@ -2,65 +2,41 @@ package compliancecli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type finding struct {
-	Name, Rule, Title, Resource, Label, Evidence, Level, Owner, Advice, State string
-
-	Risk    int
-	Reasons []struct {
-		Points int
-		Reason string
-	}
-	Remedy    struct{ Action, Target string }
-	Exception *struct {
-		Actor, Reason string
-		ExpireTime    time.Time
-	}
-	CreateTime time.Time
-}
 
 // FindingCommand returns the `csm finding` command.
 func FindingCommand(a *cli.App) *cobra.Command {
 	get := a.Run(&cobra.Command{Use: "get FINDING", Short: "Show a finding, the reasons for its risk and its remedy",
 		Args: cobra.ExactArgs(1), Example: "  csm finding get 5f0c9a7e41d2b386"},
 		func(s *cli.Session, args []string) error {
-			answer, err := s.Get(findingName(s, args[0]), nil)
-			if err != nil {
-				return err
-			}
-			return printFinding(s, answer.Body)
+			return cli.PrintGet(s, op.GetFinding(findingName(s, args[0])), findingView)
 		})
 	assign := a.Run(&cobra.Command{Use: "assign FINDING OWNER", Short: "Set the owner of a finding", Args: cobra.ExactArgs(2),
 		Long: "An empty owner restores the default.", Example: "  csm finding assign 5f0c9a7e41d2b386 payments-team"},
 		func(s *cli.Session, args []string) error {
-			return changeFinding(s, args[0], "assign", map[string]string{"owner": args[1]})
+			return cli.PrintSend(s, op.AssignFinding(findingName(s, args[0]), api.FindingOwner{Owner: args[1]}), findingView)
 		})
 	reopen := a.Run(&cobra.Command{Use: "reopen FINDING", Short: "Withdraw the exception of a finding", Args: cobra.ExactArgs(1),
 		Example: "  csm finding reopen 5f0c9a7e41d2b386"},
-		func(s *cli.Session, args []string) error { return changeFinding(s, args[0], "reopen", nil) })
+		func(s *cli.Session, args []string) error {
+			return cli.PrintSend(s, op.ReopenFinding(findingName(s, args[0])), findingView)
+		})
 	return cli.Group("finding", "List, assign, accept and remedy what does not meet the enforced rules",
 		listFindings(a), get, assign, accept(a), reopen, remediate(a), listRemediations(a))
 }
 
-func findingName(s *cli.Session, arg string) string {
-	if strings.HasPrefix(arg, "tenants/") {
-		return arg
-	}
-	return s.TenantName() + "/findings/" + arg
-}
+func findingName(s *cli.Session, arg string) string { return s.NameIn("findings", arg) }
 
 func listFindings(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List findings, the highest risk first", Args: cobra.NoArgs,
@@ -77,22 +53,23 @@ func listFindings(a *cli.App) *cobra.Command {
 				terms = append(terms, f[0]+"="+strconv.Quote(v))
 			}
 		}
-		all, items, raw, err := cli.List[finding](s, s.TenantName()+"/findings", url.Values{"filter": {strings.Join(terms, " AND ")}}, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "FINDING"}, {Name: "RISK", Right: true}, {Name: "RULE"}, {Name: "SUBJECT"},
-			{Name: "OWNER"}, {Name: "STATE"}, {Name: "REMEDY"}}}
-		for _, f := range all {
-			t.Add(resource.Last(f.Name), strconv.Itoa(f.Risk), f.Rule, f.Label, cmp.Or(f.Owner, "-"), f.State, cmp.Or(f.Remedy.Action, "-"))
-		}
-		return s.Print(ui.View{Object: raw, Items: items, Name: nameOf, Table: t, Note: listNote(s)})
+		return cli.PrintItems(s, op.ListFindings(s.TenantName()).Filter(strings.Join(terms, " AND ")), 0, findingsView)
 	})
+}
+
+func findingsView(s *cli.Session, all []api.RiskFinding) ui.View {
+	t := &ui.Table{Columns: []ui.Column{{Name: "FINDING"}, {Name: "RISK", Right: true}, {Name: "RULE"}, {Name: "SUBJECT"},
+		{Name: "OWNER"}, {Name: "STATE"}, {Name: "REMEDY"}}}
+	for _, f := range all {
+		remedy := cmp.Or(f.Remedy, &api.ProposedStep{Action: "-"})
+		t.Add(resource.Last(f.Name), strconv.Itoa(f.Risk), f.Rule, f.Label, cmp.Or(f.Owner, "-"), f.State, remedy.Action)
+	}
+	return ui.View{Table: t, Note: listNote(s)}
 }
 
 // listNote says what the list lacks. It is empty if the assessment cannot be read, as for all tenants at once.
 func listNote(s *cli.Session) string {
-	v, _, err := cli.Read[assessment](s, s.TenantName()+"/assessment", nil)
+	v, _, err := cli.Get(s, op.GetAssessment(s.TenantName()))
 	if err != nil {
 		return ""
 	}
@@ -119,23 +96,12 @@ func accept(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		return changeFinding(s, args[0], "accept", map[string]string{"duration": span.String(), "reason": s.Reason})
+		body := api.FindingAcceptance{Duration: span.String(), Reason: s.Reason}
+		return cli.PrintSend(s, op.AcceptFinding(findingName(s, args[0]), body), findingView)
 	})
 }
 
-func changeFinding(s *cli.Session, arg, verb string, body any) error {
-	answer, err := s.Post(findingName(s, arg)+":"+verb, body)
-	if err != nil || s.DryRun {
-		return err
-	}
-	return printFinding(s, answer.Body)
-}
-
-func printFinding(s *cli.Session, raw json.RawMessage) error {
-	var f finding
-	if err := cli.Decode(raw, &f); err != nil {
-		return err
-	}
+func findingView(s *cli.Session, f api.RiskFinding) ui.View {
 	var p ui.Pairs
 	p.Add("finding", "%s, %s, since %s", resource.Last(f.Name), f.State, s.At(f.CreateTime))
 	p.Add("rule", "%s: %s", f.Rule, f.Title)
@@ -153,8 +119,8 @@ func printFinding(s *cli.Session, raw json.RawMessage) error {
 	if f.Advice != "" {
 		p.Add("advice", "%s", f.Advice)
 	}
-	if f.Remedy.Action != "" {
+	if f.Remedy != nil {
 		p.Add("remedy", "%s, with `csm finding remediate %s`", f.Remedy.Action, resource.Last(f.Name))
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }

@@ -1,34 +1,21 @@
 package compliancecli
 
 import (
-	"encoding/json"
-	"net/http"
 	"path/filepath"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type profileView struct {
-	Name, Title, Document string
-	BuiltIn               bool
-}
-
 func profileName(s *cli.Session, arg string) string {
 	return s.TenantName() + "/complianceProfiles/" + resource.Last(arg)
-}
-
-// nameOf returns the name of an item of a list, for -o name.
-func nameOf(item any) string {
-	var v struct{ Name string }
-	raw, _ := item.(json.RawMessage)
-	_ = json.Unmarshal(raw, &v) // cli.List has decoded it before
-	return v.Name
 }
 
 func profile(a *cli.App) *cobra.Command {
@@ -37,34 +24,23 @@ func profile(a *cli.App) *cobra.Command {
 	get := a.Run(&cobra.Command{Use: "get PROFILE", Short: "Print a profile as YAML", Args: cobra.ExactArgs(1),
 		Long: "The profile baseline defines all built-in rules.", Example: "  csm compliance profile get pci-dss"},
 		func(s *cli.Session, args []string) error {
-			v, raw, err := cli.Read[profileView](s, profileName(s, args[0]), nil)
-			if err != nil {
-				return err
-			}
-			return s.Print(ui.View{Object: raw, Text: v.Document})
+			return cli.PrintGet(s, op.GetComplianceProfile(profileName(s, args[0])), func(_ *cli.Session, v api.ComplianceProfile) ui.View {
+				return ui.View{Text: v.Document}
+			})
 		})
 	remove := a.Run(&cobra.Command{Use: "delete PROFILE", Short: "Delete a profile of the tenant", Args: cobra.ExactArgs(1),
 		Example: "  csm compliance profile delete internal --yes"},
 		func(s *cli.Session, args []string) error {
-			_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: profileName(s, args[0])})
-			if err == nil && !s.DryRun {
-				s.Say("deleted profile %s", args[0])
-			}
-			return err
+			return cli.SayConfirmed(s, op.DeleteComplianceProfile(profileName(s, args[0])), "deleted profile %s", args[0])
 		})
 	return cli.Group("profile", "Manage the tenant's own rules and profiles", list, get, setProfile(a), remove)
 }
 
 func listProfiles(s *cli.Session, _ []string) error {
-	all, items, raw, err := cli.List[profileView](s, s.TenantName()+"/complianceProfiles", nil, 0)
-	if err != nil {
-		return err
-	}
-	t := &ui.Table{Columns: []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "BUILT IN"}}}
-	for _, p := range all {
-		t.Add(resource.Last(p.Name), p.Title, cli.YesNo(p.BuiltIn))
-	}
-	return s.Print(ui.View{Object: raw, Items: items, Name: nameOf, Table: t})
+	columns := []ui.Column{{Name: "PROFILE"}, {Name: "TITLE"}, {Name: "BUILT IN"}}
+	return cli.PrintList(s, op.ListComplianceProfiles(s.TenantName()), columns, func(p api.ComplianceProfile) []string {
+		return []string{resource.Last(p.Name), p.Title, cli.YesNo(p.BuiltIn)}
+	})
 }
 
 func setProfile(a *cli.App) *cobra.Command {
@@ -81,11 +57,9 @@ func setProfile(a *cli.App) *cobra.Command {
 		if !utf8.Valid(text) {
 			return fault.New(fault.Invalid, "bad-encoding", "%s is not UTF-8", file).Do("save it as UTF-8")
 		}
-		answer, err := s.PostConfirmed(profileName(s, args[0])+":set",
-			map[string]string{"document": string(text), "file": filepath.Base(file)})
-		if err != nil || s.DryRun {
-			return err
-		}
-		return s.Print(ui.View{Object: answer.Body, Text: "saved profile " + args[0] + "; `csm compliance assess` applies it now\n"})
+		r := op.SetComplianceProfile(profileName(s, args[0]), api.ComplianceDocument{Document: string(text), File: filepath.Base(file)})
+		return cli.PrintConfirmed(s, r, func(*cli.Session, api.ComplianceProfile) ui.View {
+			return ui.View{Text: "saved profile " + args[0] + "; `csm compliance assess` applies it now\n"}
+		})
 	})
 }

@@ -2,15 +2,14 @@
 package forecastcli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -25,26 +24,12 @@ func Command(a *cli.App) *cobra.Command {
 	return c
 }
 
-// get reads a forecast for every tenant that the caller may see, or for the one that --tenant names.
-func get(s *cli.Session, path string, query url.Values, into any) (json.RawMessage, error) {
-	tenant := "tenants/-"
-	if s.Cmd.Flags().Changed("tenant") {
-		tenant = s.TenantName()
-	}
-	answer, err := s.Get(tenant+"/"+path, query)
-	if err != nil {
-		return nil, err
-	}
-	return answer.Body, json.Unmarshal(answer.Body, into)
+// scopeOf names every tenant that the caller may see, or the one of --tenant.
+func scopeOf(s *cli.Session) string {
+	return cli.Given(s, "tenant", s.TenantName(), resource.Tenant("-"))
 }
 
 func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }
-
-type renewal struct {
-	Name, Node, Verdict string
-	DueTime, NotAfter   time.Time
-	Causes              []struct{ Message, Remedy string }
-}
 
 func renewals(a *cli.App, use, short string) *cobra.Command {
 	var days int
@@ -56,11 +41,10 @@ func renewals(a *cli.App, use, short string) *cobra.Command {
 	c.Flags().IntVar(&days, "days", 30, "how many days to look ahead, 1 to 400")
 	c.Flags().BoolVar(&all, "all", false, "also list the renewals that pass")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		var r struct {
-			Rehearsed, Fails, AtRisk int
-			Renewals                 []renewal
+		if err := s.RefuseZero("days"); err != nil {
+			return err
 		}
-		body, err := get(s, "renewalForecast", url.Values{"days": {strconv.Itoa(days)}, "all": {strconv.FormatBool(all)}}, &r)
+		r, body, err := cli.Get(s, op.GetRenewalForecast(scopeOf(s), op.GetRenewalForecastQuery{Days: days, All: all}))
 		if err != nil {
 			return err
 		}
@@ -74,7 +58,7 @@ func renewals(a *cli.App, use, short string) *cobra.Command {
 	})
 }
 
-func describeRenewals(all []renewal) string {
+func describeRenewals(all []api.RenewalForecast) string {
 	var b strings.Builder
 	for _, r := range all {
 		fmt.Fprintf(&b, "%-8s %s, store %s: due %s, expires %s\n", r.Verdict, resource.Short(r.Node), resource.Last(r.Name),
@@ -90,38 +74,23 @@ func anomalies(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "anomalies", Short: "Show unusual rates of issuing, refusals, revocations and logins", Args: cobra.NoArgs,
 		Long:    "Lists the anomalies of the last 14 days. Each was also recorded as the security event anomaly.detect.",
 		Example: "  csm forecast anomalies"}
-	return a.Run(c, func(s *cli.Session, _ []string) error {
-		var r struct {
-			Learning  bool
-			Anomalies []struct {
-				Resource, Series    string
-				StartTime           time.Time
-				Count, Usual, Score float64
-			}
-		}
-		body, err := get(s, "rates", nil, &r)
-		if err != nil {
-			return err
-		}
-		switch {
-		case r.Learning:
-			return s.Print(ui.View{Object: body, Text: "The detector is still learning. It needs 12 hours of samples.\n"})
-		case len(r.Anomalies) == 0:
-			return s.Print(ui.View{Object: body, Text: "No rate was unusual in the last 14 days.\n"})
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "IN 5 MIN", Right: true},
-			{Name: "USUAL", Right: true}, {Name: "SCORE", Right: true}}}
-		for _, x := range r.Anomalies {
-			t.Add(x.StartTime.UTC().Format(time.RFC3339), x.Resource, x.Series, fmt.Sprintf("%.0f", x.Count),
-				fmt.Sprintf("%.1f", x.Usual), fmt.Sprintf("%.2f", x.Score))
-		}
-		return s.Print(ui.View{Object: body, Table: t})
-	})
+	return a.Run(c, func(s *cli.Session, _ []string) error { return cli.PrintGet(s, op.GetRates(scopeOf(s)), anomaliesView) })
 }
 
-type score struct {
-	Precision, Recall, WarningDays *float64
-	FalseAlarmsPerWeek             float64
+func anomaliesView(_ *cli.Session, r api.RateReport) ui.View {
+	switch {
+	case r.Learning:
+		return ui.View{Text: "The detector is still learning. It needs 12 hours of samples.\n"}
+	case len(r.Anomalies) == 0:
+		return ui.View{Text: "No rate was unusual in the last 14 days.\n"}
+	}
+	t := &ui.Table{Columns: []ui.Column{{Name: "TIME"}, {Name: "RESOURCE"}, {Name: "SERIES"}, {Name: "IN 5 MIN", Right: true},
+		{Name: "USUAL", Right: true}, {Name: "SCORE", Right: true}}}
+	for _, x := range r.Anomalies {
+		t.Add(x.StartTime.UTC().Format(time.RFC3339), x.Resource, x.Series, fmt.Sprintf("%.0f", x.Count),
+			fmt.Sprintf("%.1f", x.Usual), fmt.Sprintf("%.2f", x.Score))
+	}
+	return ui.View{Table: t}
 }
 
 func accuracy(a *cli.App) *cobra.Command {
@@ -130,25 +99,20 @@ func accuracy(a *cli.App) *cobra.Command {
 			"the agent is disconnected or the node's last install failed.",
 		Example: "  csm forecast accuracy"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		var r struct {
-			Renewals, Failed   int
-			Forecast, Baseline score
-		}
-		body, err := get(s, "forecastAccuracy", nil, &r)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "METHOD"}, {Name: "PRECISION", Right: true}, {Name: "RECALL", Right: true},
-			{Name: "WARNING TIME", Right: true}, {Name: "FALSE ALARMS A WEEK", Right: true}}}
-		add := func(method string, x score) {
-			t.Add(method, optional("%.0f%%", x.Precision, 100), optional("%.0f%%", x.Recall, 100),
-				optional("%.1f days", x.WarningDays, 1), fmt.Sprintf("%.1f", x.FalseAlarmsPerWeek))
-		}
-		add("forecast", r.Forecast)
-		add("baseline", r.Baseline)
-		note := fmt.Sprintf("Scored renewals of this system: %d. Failed: %d.", r.Renewals, r.Failed)
-		return s.Print(ui.View{Object: body, Table: t, Note: note})
+		return cli.PrintGet(s, op.GetForecastAccuracy(scopeOf(s)), accuracyView)
 	})
+}
+
+func accuracyView(_ *cli.Session, r api.ForecastAccuracy) ui.View {
+	t := &ui.Table{Columns: []ui.Column{{Name: "METHOD"}, {Name: "PRECISION", Right: true}, {Name: "RECALL", Right: true},
+		{Name: "WARNING TIME", Right: true}, {Name: "FALSE ALARMS A WEEK", Right: true}}}
+	add := func(method string, x api.ForecastScore) {
+		t.Add(method, optional("%.0f%%", x.Precision, 100), optional("%.0f%%", x.Recall, 100),
+			optional("%.1f days", x.WarningDays, 1), fmt.Sprintf("%.1f", x.FalseAlarmsPerWeek))
+	}
+	add("forecast", r.Forecast)
+	add("baseline", r.Baseline)
+	return ui.View{Table: t, Note: fmt.Sprintf("Scored renewals of this system: %d. Failed: %d.", r.Renewals, r.Failed)}
 }
 
 func optional(format string, v *float64, scale float64) string {

@@ -2,11 +2,12 @@
 package scancli
 
 import (
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -19,16 +20,7 @@ func Command(a *cli.App) *cobra.Command {
 }
 
 func withScan(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
-	c.Args = cobra.ExactArgs(1)
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		if strings.HasPrefix(args[0], "tenants/") {
-			return do(s, args[0])
-		}
-		if err := resource.CheckID("scan", args[0]); err != nil {
-			return err
-		}
-		return do(s, s.TenantName()+"/scans/"+args[0])
-	})
+	return a.RunOn("scans", "scan", c, do)
 }
 
 func create(a *cli.App) *cobra.Command {
@@ -46,29 +38,21 @@ func create(a *cli.App) *cobra.Command {
 	owner := f.String("owner", "", "owner of the certificates that no application claims, such as group:dba")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		targets := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
-		answer, err := s.Post(s.TenantName()+"/scans", map[string]any{"id": args[0], "targets": targets,
-			"ports": append([]string{}, *ports...), "rate": *rate, "timeout": *timeout, "every": *every, "deep": *deep, "owner": *owner})
-		if err != nil || s.DryRun {
-			return err
-		}
-		return show(s, answer.Body)
+		return cli.PrintSend(s, op.CreateScan(s.TenantName(), api.NewScan{ID: args[0], Targets: targets, Ports: *ports, Rate: *rate,
+			Timeout: *timeout, Every: *every, Deep: *deep, Owner: *owner}), scanView)
 	})
 }
 
 func run(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "run NAME", Short: "Run a scan as a job", Example: "  csm scan run office --wait",
 		Long: "If its controller fails, the job continues on another. `csm job cancel` stops it, and `csm job retry` continues it."}
-	return withScan(a, c, func(s *cli.Session, name string) error { return jobscli.Start(s, name+":run", nil) })
+	return withScan(a, c, func(s *cli.Session, name string) error { return jobscli.Submit(s, op.RunScan(name)) })
 }
 
 func remove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete NAME", Short: "Delete a scan with its results", Example: "  csm scan delete office",
 		Long: "Certificates that only this scan found leave the inventory."}
 	return withScan(a, c, func(s *cli.Session, name string) error {
-		_, err := s.SendConfirmed(cli.Call{Method: http.MethodDelete, Path: "/v1/" + name})
-		if err == nil && !s.DryRun {
-			s.Say("deleted the scan %s", resource.Last(name))
-		}
-		return err
+		return cli.SayConfirmed(s, op.DeleteScan(name), "deleted the scan %s", resource.Last(name))
 	})
 }

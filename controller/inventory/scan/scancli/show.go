@@ -2,50 +2,25 @@ package scancli
 
 import (
 	"cmp"
-	"encoding/json"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type scan struct {
-	Name           string
-	Targets, Ports []string
-	Hosts, Rate    int
-	NextRunTime    time.Time
-	Runs           []struct {
-		Job, State                                     string
-		HostsDone, OpenPorts, ClosedPorts, SilentPorts int
-		ManagedHosts, SkippedHosts                     int
-		Skips, NotReached                              []string
-		StartTime                                      time.Time
-	}
-}
-
 func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NAME", Short: "Show a scan and its last run", Example: "  csm scan get office",
 		Long: "Shows what the last run skipped or did not reach. -o json has the last ten runs."}
-	return withScan(a, c, func(s *cli.Session, name string) error {
-		answer, err := s.Get(name, nil)
-		if err != nil {
-			return err
-		}
-		return show(s, answer.Body)
-	})
+	return withScan(a, c, func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetScan(name), scanView) })
 }
 
-func show(s *cli.Session, raw json.RawMessage) error {
-	var v scan
-	if err := cli.Decode(raw, &v); err != nil {
-		return err
-	}
+func scanView(s *cli.Session, v api.Scan) ui.View {
 	var p ui.Pairs
 	p.Add("scan", "%s", v.Name)
 	p.Add("targets", "%s", strings.Join(v.Targets, ", "))
@@ -65,65 +40,45 @@ func show(s *cli.Session, raw json.RawMessage) error {
 			p.Add("not reached", "%s", strings.Join(r.NotReached, ", "))
 		}
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List scans", Args: cobra.NoArgs, Example: "  csm scan list",
 		Long: "Lists the tenant's scans, each with its last run."}
+	columns := []ui.Column{{Name: "SCAN"}, {Name: "TARGETS"}, {Name: "LAST RUN"}, {Name: "STATE"}, {Name: "OPEN PORTS", Right: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		all, raws, doc, err := cli.List[scan](s, s.TenantName()+"/scans", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "SCAN"}, {Name: "TARGETS"}, {Name: "LAST RUN"}, {Name: "STATE"},
-			{Name: "OPEN PORTS", Right: true}}}
-		for _, v := range all {
+		return cli.PrintList(s, op.ListScans(s.TenantName()), columns, func(v api.Scan) []string {
 			last := []string{"never", "-", "-"}
 			if len(v.Runs) > 0 {
 				last = []string{s.Ago(v.Runs[0].StartTime), v.Runs[0].State, strconv.Itoa(v.Runs[0].OpenPorts)}
 			}
-			t.Add(append([]string{resource.Last(v.Name), cli.NamesCell(v.Targets)}, last...)...)
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+			return append([]string{resource.Last(v.Name), cli.NamesCell(v.Targets)}, last...)
+		})
 	})
-}
-
-type endpoint struct {
-	Host, Address string
-	probe.Result
-	Certificates []struct {
-		Subject  string
-		NotAfter time.Time
-	}
 }
 
 func endpoints(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "endpoints NAME", Short: "List the open ports that a scan found", Example: "  csm scan endpoints office",
 		Long: "A service with a question mark is known only by its port number. -o wide names the weak suites."}
+	columns := []ui.Column{{Name: "ADDRESS"}, {Name: "SERVICE"}, {Name: "ENCRYPTION"}, {Name: "PROTOCOLS"},
+		{Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "NOTES"}, {Name: "HOST", Wide: true}, {Name: "WEAK SUITES", Wide: true}}
 	return withScan(a, c, func(s *cli.Session, name string) error {
-		all, raws, doc, err := cli.List[endpoint](s, name+"/endpoints", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "ADDRESS"}, {Name: "SERVICE"}, {Name: "ENCRYPTION"}, {Name: "PROTOCOLS"},
-			{Name: "SUBJECT"}, {Name: "EXPIRES"}, {Name: "NOTES"}, {Name: "HOST", Wide: true}, {Name: "WEAK SUITES", Wide: true}}}
-		for _, e := range all {
-			service, subject, expires := cmp.Or(string(e.Service), "-"), "-", "-"
-			if e.Service != "" && !e.Confirmed {
+		return cli.PrintList(s, op.ListScanEndpoints(name), columns, func(e api.ScanEndpoint) []string {
+			service, subject, expires := cmp.Or(e.Service, "-"), "-", "-"
+			if e.Service != "" && !e.ServiceConfirmed {
 				service += "?"
 			}
 			if len(e.Certificates) > 0 {
 				subject, expires = e.Certificates[0].Subject, s.Ago(e.Certificates[0].NotAfter)
 			}
-			t.Add(e.Address, service, string(e.Encryption), cmp.Or(strings.Join(e.Protocols, ", "), "-"), subject, expires, e.notes(),
-				e.Host, strings.Join(e.WeakSuites, ","))
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+			return []string{e.Address, service, e.Encryption, cmp.Or(strings.Join(e.Protocols, ", "), "-"), subject, expires, notesOf(e),
+				e.Host, strings.Join(e.WeakSuites, ",")}
+		})
 	})
 }
 
-func (e endpoint) notes() string {
+func notesOf(e api.ScanEndpoint) string {
 	var notes []string
 	if len(e.WeakSuites) > 0 {
 		notes = append(notes, "weak suites")

@@ -2,7 +2,6 @@
 package hsmcli
 
 import (
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -11,19 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/profile"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type tokenView struct {
-	Name, Controller, State, Problem, Profile, Label, Serial, Manufacturer, Model, Firmware string
-	StateTime                                                                               time.Time
-	Sessions, Load                                                                          int
-	Operations, Failed, Opened                                                              uint64
-	Mechanisms                                                                              []string
-}
 
 // Command is the noun hsm.
 func Command(a *cli.App) *cobra.Command {
@@ -31,93 +24,61 @@ func Command(a *cli.App) *cobra.Command {
 		activate(a), cli.Group("profile", "Profiles of kinds of HSMs", profileList(), profileCheck()))
 }
 
-func names(a *cli.App) func(*cobra.Command) []string {
-	return func(cmd *cobra.Command) []string {
-		return a.Offered(cmd, func(*cli.Session) string { return "system/tokens" }, resource.Last)
-	}
+func completeTokens(a *cli.App) cobra.CompletionFunc {
+	return cli.Complete(a, cli.InSystem(op.ListTokens))
 }
 
-func path(token string) string { return "system/tokens/" + strings.TrimPrefix(token, "system/tokens/") }
+func tokenName(token string) string {
+	return "system/tokens/" + strings.TrimPrefix(token, "system/tokens/")
+}
 
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Aliases: []string{"status"}, Short: "List the HSM tokens of all controllers and their state",
 		Args: cobra.NoArgs, Example: "  csm hsm list\n  csm hsm list -o wide"}
+	columns := []ui.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
+		{Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "LOAD", Right: true},
+		{Name: "MODEL"}, {Name: "PROBLEM"}, {Name: "LABEL", Wide: true}, {Name: "SERIAL", Wide: true},
+		{Name: "FIRMWARE", Wide: true}, {Name: "PROFILE", Wide: true}, {Name: "SESSIONS", Wide: true, Right: true},
+		{Name: "OPENED", Wide: true, Right: true}, {Name: "MECHANISMS", Wide: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[tokenView](s, "system/tokens", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"},
-			{Name: "SIGNATURES", Right: true}, {Name: "FAILED", Right: true}, {Name: "LOAD", Right: true},
-			{Name: "MODEL"}, {Name: "PROBLEM"}, {Name: "LABEL", Wide: true}, {Name: "SERIAL", Wide: true},
-			{Name: "FIRMWARE", Wide: true}, {Name: "PROFILE", Wide: true}, {Name: "SESSIONS", Wide: true, Right: true},
-			{Name: "OPENED", Wide: true, Right: true}, {Name: "MECHANISMS", Wide: true}}}
-		for _, i := range items {
-			since := ""
-			if !i.StateTime.IsZero() {
-				since = s.Ago(i.StateTime)
-			}
-			t.Add(resource.Last(i.Name), i.State, since, fmt.Sprint(i.Operations), fmt.Sprint(i.Failed), fmt.Sprint(i.Load),
-				i.Model, i.Problem, i.Label, i.Serial, i.Firmware, i.Profile,
-				fmt.Sprint(i.Sessions), fmt.Sprint(i.Opened), strings.Join(i.Mechanisms, ","))
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListTokens(), columns, func(i api.Token) []string {
+			return []string{resource.Last(i.Name), i.State, s.Ago(i.StateTime), fmt.Sprint(i.Operations), fmt.Sprint(i.Failed),
+				fmt.Sprint(i.Load), i.Model, i.Problem, i.Label, i.Serial, i.Firmware, i.Profile,
+				fmt.Sprint(i.Sessions), fmt.Sprint(i.Opened), strings.Join(i.Mechanisms, ",")}
+		})
 	})
 }
 
 func keys(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "keys TOKEN", Short: "List the private keys in a token", Args: cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm keys csm1.rack-a"}
+		ValidArgsFunction: completeTokens(a), Example: "  csm hsm keys csm1.rack-a"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		ans, err := s.Get(path(args[0])+"/keys", nil)
-		if err != nil {
-			return err
-		}
-		var v struct {
-			Items []struct {
-				ID, Label, Algorithm, SHA256 string
-				Extractable                  bool
-			}
-			More bool
-		}
-		if err := cli.Decode(ans.Body, &v); err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"},
-			{Name: "CAN LEAVE"}}}
-		for _, k := range v.Items {
-			leave := "no"
-			if k.Extractable {
-				leave = "yes"
-			}
-			t.Add(k.Label, k.Algorithm, k.ID, cli.Finger(k.SHA256), leave)
-		}
-		note := ""
-		if v.More {
-			note = "the token holds more keys; these are the first"
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: t, Note: note})
+		return cli.PrintGet(s, op.ListTokenKeys(tokenName(args[0])), keysView)
 	})
 }
 
-func measure(s *cli.Session, token string, body map[string]any) error {
-	ans, err := s.Post(path(token)+":test", body)
+func keysView(_ *cli.Session, keys api.KeyListBody) (v ui.View) {
+	v.Table = &ui.Table{Columns: []ui.Column{{Name: "LABEL"}, {Name: "ALGORITHM"}, {Name: "ID"}, {Name: "PUBLIC KEY SHA256"},
+		{Name: "CAN LEAVE"}}}
+	for _, k := range keys.Items {
+		v.Table.Add(k.Label, k.Algorithm, k.ID, cli.Finger(k.SHA256), cli.YesNo(k.Extractable))
+	}
+	if keys.More {
+		v.Note = "the token holds more keys; these are the first"
+	}
+	return v
+}
+
+func measure(s *cli.Session, token string, body api.TestTokenRequest) error {
+	v, raw, err := cli.Send(s, op.TestToken(tokenName(token), body))
 	if err != nil {
-		return err
-	}
-	var v struct {
-		Algorithm          string
-		Signatures, Failed uint64
-		Rate, P50Ms, P99Ms float64
-	}
-	if err := json.Unmarshal(ans.Body, &v); err != nil {
 		return err
 	}
 	t := &ui.Table{Columns: []ui.Column{{Name: "TOKEN"}, {Name: "KEY"}, {Name: "SIGNATURES", Right: true},
 		{Name: "FAILED", Right: true}, {Name: "A SECOND", Right: true}, {Name: "P50 MS", Right: true}, {Name: "P99 MS", Right: true}}}
 	t.Add(resource.Last(token), v.Algorithm, fmt.Sprint(v.Signatures), fmt.Sprint(v.Failed), fmt.Sprintf("%.0f", v.Rate),
 		fmt.Sprintf("%.2f", v.P50Ms), fmt.Sprintf("%.2f", v.P99Ms))
-	if err := s.Print(ui.View{Object: ans.Body, Table: t}); err != nil || v.Failed == 0 {
+	if err := s.Print(ui.View{Object: raw, Table: t}); err != nil || v.Failed == 0 {
 		return err
 	}
 	return fault.New(fault.Partial, "signatures-failed", "%d signatures failed", v.Failed).
@@ -127,21 +88,21 @@ func measure(s *cli.Session, token string, body map[string]any) error {
 func test(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "test TOKEN", Short: "Have a token sign a test text, and verify the signature", Args: cobra.ExactArgs(1),
 		Long:              "The token signs with the key of a CA of CSM, and the test fails if it holds none. Keys of other programs are not used.",
-		ValidArgsFunction: a.CompleteWith(names(a)), Example: "  csm hsm test csm1.rack-a"}
-	return a.Run(c, func(s *cli.Session, args []string) error { return measure(s, args[0], map[string]any{}) })
+		ValidArgsFunction: completeTokens(a), Example: "  csm hsm test csm1.rack-a"}
+	return a.Run(c, func(s *cli.Session, args []string) error { return measure(s, args[0], api.TestTokenRequest{}) })
 }
 
 func bench(a *cli.App) *cobra.Command {
 	var workers int
 	span := cli.Span(5 * time.Second)
 	c := &cobra.Command{Use: "bench TOKEN", Short: "Measure how many signatures a second a token makes",
-		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
+		Args: cobra.ExactArgs(1), ValidArgsFunction: completeTokens(a),
 		Long:    "The signatures take capacity from certificates that are issued meanwhile.",
 		Example: "  csm hsm bench csm1.rack-a --workers 8 --for 10s"}
 	c.Flags().IntVar(&workers, "workers", 4, "signatures at once")
 	c.Flags().Var(&span, "for", "duration, at most 30s")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return measure(s, args[0], map[string]any{"workers": workers, "for": span.String()})
+		return measure(s, args[0], api.TestTokenRequest{Workers: workers, For: span.String()})
 	})
 }
 
@@ -149,26 +110,22 @@ func activate(a *cli.App) *cobra.Command {
 	var file string
 	c := &cobra.Command{Use: "activate TOKEN",
 		Short: "Open a locked token: hand in your share of its PIN, or try the configured PIN once more",
-		Args:  cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(names(a)),
+		Args:  cobra.ExactArgs(1), ValidArgsFunction: completeTokens(a),
 		Long: "A wrong PIN is tried once, also across restarts, because tokens lock themselves. A changed PIN file is noticed without this\n" +
 			"command. Where custodians hold the PIN, each of them logs in and hands in one share, all within 15 minutes.",
 		Example: "  csm hsm activate csm1.rack-a --share share-2.txt\n  csm hsm activate csm1.rack-a"}
 	c.Flags().StringVar(&file, "share", "", "file with your share, - for stdin")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body, note := map[string]any{}, "the configured PIN is tried once more; see `csm hsm list`"
+		body, note := api.ActivateTokenRequest{}, "the configured PIN is tried once more; see `csm hsm list`"
 		if file != "" {
 			share, err := s.ReadInput(file)
 			if err != nil {
 				return err
 			}
-			body["share"] = strings.TrimSpace(string(share))
+			body.Share = strings.TrimSpace(string(share))
 		}
-		ans, err := s.Post(path(args[0])+":activate", body)
+		v, raw, err := cli.Send(s, op.ActivateToken(tokenName(args[0]), body))
 		if err != nil || s.DryRun {
-			return err
-		}
-		var v struct{ Have, Need int }
-		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
 		if v.Need > v.Have {
@@ -176,7 +133,7 @@ func activate(a *cli.App) *cobra.Command {
 		} else if v.Need > 0 {
 			note = "all shares were handed in; see `csm hsm list`"
 		}
-		return s.Print(ui.View{Object: ans.Body, Note: note})
+		return s.Print(ui.View{Object: raw, Note: note})
 	})
 }
 

@@ -1,12 +1,12 @@
 package keyringcli
 
 import (
-	"time"
-
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
 	"github.com/cassandra-security-manager/csm/controller/keys/shamir"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -16,27 +16,16 @@ func custodians(a *cli.App) *cobra.Command {
 	return cli.Group("custodians", "People who open controllers together, each with a share", custodiansGet(a), custodiansReplace(a))
 }
 
-type custodiansView struct {
-	Set        string
-	Need, Of   int
-	CreateTime time.Time
-}
-
-const custodiansPath = "system/custodians"
-
 func custodiansGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get", Short: "Show how many shares open a controller, and when they were made",
 		Args: cobra.NoArgs, Example: "  csm key custodians get"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		v, raw, err := cli.Read[custodiansView](s, custodiansPath, nil)
-		if err != nil {
-			return err
-		}
-		var p ui.Pairs
-		p.Add("share set", "%s", set(v.Set))
-		p.Add("open a controller", "%d of %d", v.Need, v.Of)
-		p.Add("made", "%s", s.At(v.CreateTime))
-		return s.Print(ui.View{Object: raw, Pairs: p})
+		return cli.PrintGet(s, op.GetCustodians(), func(s *cli.Session, c api.Custodians) (v ui.View) {
+			v.Pairs.Add("share set", "%s", set(c.Set))
+			v.Pairs.Add("open a controller", "%d of %d", c.Need, c.Of)
+			v.Pairs.Add("made", "%s", s.At(c.CreateTime))
+			return v
+		})
 	})
 }
 
@@ -51,7 +40,7 @@ func custodiansReplace(a *cli.App) *cobra.Command {
 	c.Flags().IntVar(&of, "of", 5, "shares to make")
 	c.Flags().StringVar(&dir, "out-dir", ".", "folder for the shares")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		old, _, err := cli.Read[custodiansView](s, custodiansPath, nil)
+		old, _, err := cli.Get(s, op.GetCustodians())
 		if err != nil && !fault.Is(err, fault.NotFound) {
 			return err
 		}
@@ -60,9 +49,9 @@ func custodiansReplace(a *cli.App) *cobra.Command {
 			return err
 		}
 		id := shares[0].Set()
-		body := map[string]any{"set": id, "need": need, "of": of, "public": public, "reason": s.Reason}
+		request := op.ReplaceCustodians(api.ReplaceCustodiansRequest{Set: id, Need: need, Of: of, Public: public, Reason: s.Reason})
 		if old.Set != "" {
-			if err := s.ConfirmPost(custodiansPath+":replace", body); err != nil {
+			if err := cli.ConfirmRequest(s, request); err != nil {
 				return err
 			}
 		}
@@ -71,8 +60,7 @@ func custodiansReplace(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
-		_, err = s.Post(custodiansPath+":replace", body)
-		if err != nil {
+		if _, _, err := cli.Send(s, request); err != nil {
 			s.Say("the new shares in %s may not be in force: compare the set %s with `csm key custodians get`, and remove them if it is another",
 				dir, set(id))
 			return err
@@ -85,7 +73,7 @@ func custodiansReplace(a *cli.App) *cobra.Command {
 		if !s.Wait {
 			return printKEKs(s, "a controller uses the new shares when it shows their set; keep older ones until then")
 		}
-		if err := await(s, "still opened by other shares", func(k kekView) bool {
+		if err := await(s, "still opened by other shares", func(k api.KEK) bool {
 			return k.Custodians == "" || k.Custodians == id
 		}); err != nil {
 			return err

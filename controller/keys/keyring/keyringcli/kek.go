@@ -8,19 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type kekView struct {
-	Name, State, SHA256, Custodians, Problem string
-	Seals                                    []string
-	Have, Need                               int
-	Rotating                                 bool
-	StateTime, RotateTime                    time.Time
-}
 
 func kek(a *cli.App) *cobra.Command {
 	return cli.Group("kek", "Key-encryption keys: one key pair for each controller, and that of the recovery share",
@@ -34,7 +28,7 @@ func kekList(a *cli.App) *cobra.Command {
 }
 
 func printKEKs(s *cli.Session, note string) error {
-	items, raws, doc, err := cli.List[kekView](s, "system/keks", nil, 0)
+	items, raws, doc, err := cli.ListAll(s, op.ListKeks(), 0)
 	if err != nil {
 		return err
 	}
@@ -66,11 +60,11 @@ func kekRotate(a *cli.App) *cobra.Command {
 			"that is sealed or stopped does it later. Backups that exist open with the recovery share only afterwards.",
 		Example: "  csm key kek rotate --reason yearly --wait\n  csm key kek rotate csm1"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		if _, err := s.Post("system/keks:rotate", map[string]any{"controllers": args, "reason": s.Reason}); err != nil || s.DryRun {
+		if _, _, err := cli.Send(s, op.RotateKeks(api.RotateKeksRequest{Controllers: args, Reason: s.Reason})); err != nil || s.DryRun {
 			return err
 		}
 		if s.Wait {
-			err := await(s, "still to replace its key", func(k kekView) bool {
+			err := await(s, "still to replace its key", func(k api.KEK) bool {
 				return !k.Rotating || len(args) > 0 && !slices.Contains(args, resource.Last(k.Name))
 			})
 			if err != nil {
@@ -82,12 +76,12 @@ func kekRotate(a *cli.App) *cobra.Command {
 }
 
 // await polls the keys until the condition holds or --timeout has passed.
-func await(s *cli.Session, what string, so func(kekView) bool) error {
+func await(s *cli.Session, what string, so func(api.KEK) bool) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
 	said := ""
 	for {
-		items, _, _, err := cli.List[kekView](s, "system/keks", nil, 0)
+		items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
 		if err != nil && !fault.Is(err, fault.Unavailable) {
 			return err
 		}

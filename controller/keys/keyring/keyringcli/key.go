@@ -3,21 +3,16 @@ package keyringcli
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type keyView struct {
-	Name, State, Scope string
-	CreateTime         time.Time
-	Recipients, Keys   int
-}
 
 // Command is the noun key.
 func Command(a *cli.App) *cobra.Command {
@@ -28,17 +23,12 @@ func Command(a *cli.App) *cobra.Command {
 func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the data encryption keys", Args: cobra.NoArgs, Example: "  csm key list",
 		Long: "Each tenant has a data encryption key of its own. Every controller, and the recovery share, can open each,\nunless the tenant is bound to regions."}
+	columns := []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle},
+		{Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[keyView](s, "system/deks", nil, 0)
-		if err != nil {
-			return err
-		}
-		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTS"}, {Name: "STATE", Style: cli.StateStyle},
-			{Name: "CREATED"}, {Name: "SIGNING KEYS", Right: true}, {Name: "OPENED BY", Right: true}}}
-		for _, k := range items {
-			t.Add(resource.Last(k.Name), k.Scope, k.State, s.Ago(k.CreateTime), fmt.Sprint(k.Keys), fmt.Sprint(k.Recipients))
-		}
-		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
+		return cli.PrintList(s, op.ListDataKeys(), columns, func(k api.DataKey) []string {
+			return []string{resource.Last(k.Name), k.Scope, k.State, s.Ago(k.CreateTime), fmt.Sprint(k.Keys), fmt.Sprint(k.Recipients)}
+		})
 	})
 }
 
@@ -48,26 +38,15 @@ func rotate(a *cli.App) *cobra.Command {
 		Long:    "Requests go on meanwhile. Retired keys stay, because older content and backups need them.",
 		Example: "  csm key rotate --reason yearly\n  csm key rotate acme"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		body := map[string]any{"reason": s.Reason}
-		if len(args) > 0 {
-			body["tenant"] = args[0]
-		}
-		ans, err := s.Post("system/deks:rotate", body)
+		v, raw, err := cli.Send(s, op.RotateDataKeys(api.RotateDataKeysRequest{Tenant: cli.First(args), Reason: s.Reason}))
 		if err != nil || s.DryRun {
-			return err
-		}
-		var v struct {
-			Resealed, Rewrapped int
-			VaultProblem        string
-		}
-		if err := cli.Decode(ans.Body, &v); err != nil {
 			return err
 		}
 		note := fmt.Sprintf("%d signing keys are encrypted by new data keys", v.Resealed)
 		if v.Rewrapped > 0 {
 			note += fmt.Sprintf(", and %d by a newer version of Vault's transit key", v.Rewrapped)
 		}
-		if err := s.Print(ui.View{Object: ans.Body, Note: note}); err != nil || v.VaultProblem == "" {
+		if err := s.Print(ui.View{Object: raw, Note: note}); err != nil || v.VaultProblem == "" {
 			return err
 		}
 		return fault.New(fault.Partial, "not-rewrapped", "failed to re-encrypt the keys that Vault encrypts: %s", v.VaultProblem).

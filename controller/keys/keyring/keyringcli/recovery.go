@@ -4,6 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -29,7 +31,7 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		items, _, _, err := cli.List[kekView](s, "system/keks", nil, 0)
+		items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
 		if err != nil {
 			return err
 		}
@@ -59,8 +61,8 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 			return err
 		}
 		defer clear(line)
-		body := map[string]any{"public": p.Public(), "reason": s.Reason}
-		if err := s.ConfirmPost(recoveryName+":replace", body); err != nil {
+		request := op.ReplaceRecoveryKey(api.ReplaceRecoveryKeyRequest{Public: p.Public(), Reason: s.Reason})
+		if err := cli.ConfirmRequest(s, request); err != nil {
 			return err
 		}
 		if !s.DryRun { // on disk before anything is encrypted to it
@@ -68,7 +70,7 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 				return fault.Wrap(err, fault.Invalid, "recovery-file", "cannot write %s", out).Do("choose another place with --out")
 			}
 		}
-		if _, err := s.Post(recoveryName+":replace", body); err != nil {
+		if _, _, err := cli.Send(s, request); err != nil {
 			s.Say("the share in %s may not be in force: `csm key recovery check %s` tells", out, out)
 			return err
 		}

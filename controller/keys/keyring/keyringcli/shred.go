@@ -3,6 +3,8 @@ package keyringcli
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -17,7 +19,7 @@ func shred(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		_, err := s.PostConfirmed(resource.Tenant(args[0])+":shred", map[string]any{"reason": s.Reason})
+		_, _, err := cli.SendConfirmed(s, op.ShredTenant(resource.Tenant(args[0]), api.ShredTenantRequest{Reason: s.Reason}))
 		return err
 	})
 }

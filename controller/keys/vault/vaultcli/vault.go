@@ -7,41 +7,29 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const vaults = "system/vaults"
-
 // Command is the noun vault.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("vault", "HashiCorp Vault or OpenBao, as the controllers use it", status(a), test(a), rewrap(a))
-}
-
-type vaultView struct {
-	Name, Address, LoginMethod, State, Problem, Remedy string
-	StateTime, TokenExpireTime                         time.Time
 }
 
 func status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show whether each controller can use Vault", Args: cobra.NoArgs,
 		Long: "Each controller checks Vault about every 15 seconds. `csm vault test` checks now.", Example: "  csm vault status"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.List[vaultView](s, vaults, nil, 0)
+		items, raws, doc, err := cli.ListAll(s, op.ListVaults(), 0)
 		if err != nil {
 			return err
-		}
-		ago := func(t time.Time) string {
-			if t.IsZero() {
-				return ""
-			}
-			return s.Ago(t)
 		}
 		t := &ui.Table{Columns: []ui.Column{{Name: "CONTROLLER"}, {Name: "STATE", Style: cli.StateStyle}, {Name: "SINCE"}, {Name: "LOGIN"},
 			{Name: "TOKEN EXPIRES"}, {Name: "PROBLEM"}, {Name: "ADDRESS", Wide: true}}}
@@ -50,13 +38,14 @@ func status(a *cli.App) *cobra.Command {
 			note = "no controller has a Vault: see vault.address in controller.yaml"
 		}
 		for _, v := range items {
-			t.Add(resource.Last(v.Name), v.State, ago(v.StateTime), v.LoginMethod, ago(v.TokenExpireTime), v.Problem, v.Address)
+			t.Add(resource.Last(v.Name), v.State, s.Ago(v.StateTime), v.LoginMethod, s.Ago(v.TokenExpireTime), v.Problem, v.Address)
 			note = cmp.Or(note, v.Remedy)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t, Note: note})
 	})
 }
 
+// checkView is a check in the command's output, which covers several controllers.
 type checkView struct {
 	Controller string `json:"controller"`
 	Check      string `json:"check"`
@@ -105,7 +94,7 @@ func test(a *cli.App) *cobra.Command {
 func runTests(s *cli.Session, named []string, retry bool) (checks []checkView, err error) {
 	controllers := named
 	if len(named) == 0 {
-		all, _, _, err := cli.List[vaultView](s, vaults, nil, 0)
+		all, _, _, err := cli.ListAll(s, op.ListVaults(), 0)
 		if err != nil {
 			return nil, err
 		}
@@ -118,27 +107,17 @@ func runTests(s *cli.Session, named []string, retry bool) (checks []checkView, e
 	}
 	for _, name := range controllers {
 		name = resource.Last(name)
-		var result struct{ Checks []checkView }
-		ans, err := s.Post(vaults+"/"+name+":test", map[string]any{"retryLogin": retry})
-		if err == nil {
-			err = cli.Decode(ans.Body, &result)
-		}
+		result, _, err := cli.Send(s, op.TestVault("system/vaults/"+name, api.TestVaultRequest{RetryLogin: retry}))
 		if f := fault.From(err); f != nil && len(controllers) > 1 && f.Code == fault.Unavailable {
-			result.Checks = []checkView{{Check: "controller", Problem: f.Message, Remedy: f.Remedy}}
+			result.Checks = []api.VaultCheck{{Check: "controller", Problem: f.Message, Remedy: f.Remedy}}
 		} else if err != nil {
 			return nil, err
 		}
 		for _, c := range result.Checks {
-			c.Controller = name
-			checks = append(checks, c)
+			checks = append(checks, checkView{Controller: name, Check: c.Check, Subject: c.Subject, Problem: c.Problem, Remedy: c.Remedy})
 		}
 	}
 	return checks, nil
-}
-
-type rewrappedView struct {
-	Name, TransitKey, Problem, Remedy string
-	PreviousVersion, Version          int
 }
 
 func rewrap(a *cli.App) *cobra.Command {
@@ -147,12 +126,8 @@ func rewrap(a *cli.App) *cobra.Command {
 			"All controllers must run. --dry-run shows the versions in use.",
 		Args: cobra.NoArgs, Example: "  vault write -f transit/keys/csm-seal/rotate\n  csm vault rewrap --reason yearly"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		ans, err := s.Post(vaults+":rewrap", map[string]any{"reason": s.Reason})
+		result, raw, err := cli.Send(s, op.RewrapVaults(api.RewrapVaultsRequest{Reason: s.Reason}))
 		if err != nil {
-			return err
-		}
-		var result struct{ Items []rewrappedView }
-		if err := cli.Decode(ans.Body, &result); err != nil {
 			return err
 		}
 		version := func(n int) string {
@@ -163,14 +138,14 @@ func rewrap(a *cli.App) *cobra.Command {
 		}
 		t := &ui.Table{Columns: []ui.Column{{Name: "KEY"}, {Name: "ENCRYPTED BY"}, {Name: "PREVIOUS", Right: true},
 			{Name: "VERSION", Right: true}, {Name: "PROBLEM"}}}
-		var failed []rewrappedView
+		var failed []api.Rewrapped
 		for _, r := range result.Items {
 			t.Add(r.Name, r.TransitKey, version(r.PreviousVersion), version(r.Version), r.Problem)
 			if r.Problem != "" {
 				failed = append(failed, r)
 			}
 		}
-		view := ui.View{Object: ans.Body, Table: t}
+		view := ui.View{Object: raw, Table: t}
 		if len(failed) == 0 && !s.DryRun {
 			view.Note = retirement(result.Items)
 		}
@@ -184,7 +159,7 @@ func rewrap(a *cli.App) *cobra.Command {
 }
 
 // retirement returns the commands that retire the versions that no item needs.
-func retirement(items []rewrappedView) string {
+func retirement(items []api.Rewrapped) string {
 	if len(items) == 0 {
 		return "Vault encrypts nothing for CSM"
 	}

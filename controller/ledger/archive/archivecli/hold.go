@@ -2,19 +2,15 @@ package archivecli
 
 import (
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-type legalHold struct {
-	Name, Actor, Reason string
-	CreateTime          time.Time
-}
 
 const systemHold = "a hold of the system, which covers all tenants"
 
@@ -22,13 +18,13 @@ func hold(a *cli.App) *cobra.Command {
 	return cli.Group("hold", "Legal holds, which stop all deletion from the archive", place(a), listHolds(a), release(a))
 }
 
-func holdTable(s *cli.Session, holds ...legalHold) *ui.Table {
+func holdsView(s *cli.Session, holds []api.LegalHold) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "HOLD"}, {Name: "COVERS"}, {Name: "PLACED"}, {Name: "BY"}, {Name: "REASON"}}}
 	for _, h := range holds {
 		covers, _, _ := strings.Cut(h.Name, "/legalHolds/")
 		t.Add(resource.Last(h.Name), covers, s.Ago(h.CreateTime), cli.ActorName(h.Actor), h.Reason)
 	}
-	return t
+	return ui.View{Table: t}
 }
 
 func place(a *cli.App) *cobra.Command {
@@ -39,15 +35,7 @@ func place(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		ans, err := s.Post(scope+"/legalHolds", map[string]string{"id": args[0], "reason": s.Reason})
-		if err != nil || s.DryRun {
-			return err
-		}
-		var h legalHold
-		if err := cli.Decode(ans.Body, &h); err != nil {
-			return err
-		}
-		return s.Print(ui.View{Object: ans.Body, Table: holdTable(s, h)})
+		return cli.PrintSend(s, op.PlaceLegalHold(scope, api.NewLegalHold{ID: args[0], Reason: s.Reason}), cli.One(holdsView))
 	})
 }
 
@@ -56,21 +44,18 @@ func listHolds(a *cli.App) *cobra.Command {
 		Long:    "Lists the holds of all tenants that you may see. With --tenant, it lists only that tenant's.",
 		Example: "  csm retention hold list\n  csm retention hold list --system"}
 	return scoped(a, c, "the holds of the system, which cover all tenants", func(s *cli.Session, scope string, _ []string) error {
-		if scope != "system" && !s.Cmd.Flags().Changed("tenant") {
-			scope = resource.Tenant("-")
+		if scope == "system" {
+			return cli.PrintItems(s, op.ListSystemLegalHolds(), 0, holdsView)
 		}
-		items, raws, doc, err := cli.List[legalHold](s, scope+"/legalHolds", nil, 0)
-		if err != nil {
-			return err
-		}
-		view := ui.View{Object: doc, Items: raws, Table: holdTable(s, items...)}
-		if scope != "system" {
+		r := op.ListLegalHolds(cli.Given(s, "tenant", scope, resource.Tenant("-")))
+		return cli.PrintItems(s, r, 0, func(s *cli.Session, holds []api.LegalHold) ui.View {
+			view := holdsView(s, holds)
 			// Only system-wide roles may read these, so an error here is no error of the command.
-			if system, _, _, _ := cli.List[legalHold](s, "system/legalHolds", nil, 1); len(system) > 0 {
+			if system, _, _, _ := cli.ListAll(s, op.ListSystemLegalHolds(), 1); len(system) > 0 {
 				view.Note = "a hold of the system covers all tenants: csm retention hold list --system"
 			}
-		}
-		return s.Print(view)
+			return view
+		})
 	})
 }
 
@@ -86,10 +71,7 @@ func release(a *cli.App) *cobra.Command {
 		if !strings.Contains(name, "/legalHolds/") {
 			name = scope + "/legalHolds/" + name
 		}
-		if _, err := s.PostConfirmed(name+":release", map[string]string{"reason": s.Reason}); err != nil || s.DryRun {
-			return err
-		}
-		s.Say("released the legal hold %s", resource.Last(name))
-		return nil
+		r := op.ReleaseLegalHold(name, api.HoldRelease{Reason: s.Reason})
+		return cli.SayConfirmed(s, r, "released the legal hold %s", resource.Last(name))
 	})
 }

@@ -2,9 +2,7 @@
 package archivecli
 
 import (
-	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -45,59 +45,40 @@ func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get", Short: "Show the retention periods and the size of the archive", Args: cobra.NoArgs,
 		Example: "  csm retention get\n  csm retention get -T acme\n  csm retention get --system"}
 	return scoped(a, c, systemRecords, func(s *cli.Session, scope string, _ []string) error {
-		ans, err := s.Get(scope+"/retention", nil)
-		if err != nil {
-			return err
-		}
-		return show(s, ans.Body)
+		return cli.PrintGet(s, op.GetRetention(scope), retentionView)
 	})
 }
 
-type usage struct{ Segments, Records, Bytes int64 }
-
-func show(s *cli.Session, raw json.RawMessage) error {
-	var r struct {
-		Name, ArchiveAfter, KeepCertificates, KeepAudit string
-		Held                                            bool
-		Certificates, Audit                             usage
-		Bucket                                          *struct{ LockMode, LockPeriod string }
-	}
-	if err := cli.Decode(raw, &r); err != nil {
-		return err
-	}
+func retentionView(_ *cli.Session, r api.Retention) ui.View {
 	var p ui.Pairs
 	p.Add("records of", "%s", strings.TrimSuffix(r.Name, "/retention"))
 	p.Add("archive after", "%s", r.ArchiveAfter)
 	p.Add("keep certificates", "%s", r.KeepCertificates)
 	p.Add("keep audit events", "%s", r.KeepAudit)
 	p.Add("legal hold", "%s", cli.YesNo(r.Held))
-	p.Add("archived certificates", "%d (%s)", r.Certificates.Records, cli.Bytes(r.Certificates.Bytes))
-	p.Add("archived audit events", "%d (%s)", r.Audit.Records, cli.Bytes(r.Audit.Bytes))
+	p.Add("archived certificates", "%d (%s)", r.Certificates.Records, cli.Bytes(int64(r.Certificates.Bytes)))
+	p.Add("archived audit events", "%d (%s)", r.Audit.Records, cli.Bytes(int64(r.Audit.Bytes)))
 	if b := r.Bucket; b != nil && b.LockMode != "" {
 		p.Add("copy in a bucket", "yes; each file is locked for %s after it was written (%s)", b.LockPeriod, b.LockMode)
 	} else if b != nil {
 		p.Add("copy in a bucket", "yes")
 	}
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	return ui.View{Pairs: p}
 }
 
 func set(a *cli.App) *cobra.Command {
-	var archiveAfter, certificates, audit string
+	var body api.RetentionChange
 	c := &cobra.Command{Use: "set", Short: "Change retention periods", Args: cobra.NoArgs,
 		Long: "A period is a number of days or years, such as 400d or 7y, and at least 7d. It counts from a certificate's expiry\n" +
 			"and from an event's time. By default records move to the archive after 90 days and are kept forever.",
 		Example: "  csm retention set -T acme --keep-certificates 2y --keep-audit 7y\n" +
 			"  csm retention set -T acme --keep-audit forever\n  csm retention set --system --archive-after 30d"}
-	c.Flags().StringVar(&archiveAfter, "archive-after", "", "how long records of all tenants stay in the state (needs --system)")
-	c.Flags().StringVar(&certificates, "keep-certificates", "", "how long expired certificates are kept, or forever")
-	c.Flags().StringVar(&audit, "keep-audit", "", "how long audit events are kept, or forever")
+	c.Flags().StringVar(&body.ArchiveAfter, "archive-after", "", "how long records of all tenants stay in the state (needs --system)")
+	c.Flags().StringVar(&body.KeepCertificates, "keep-certificates", "", "how long expired certificates are kept, or forever")
+	c.Flags().StringVar(&body.KeepAudit, "keep-audit", "", "how long audit events are kept, or forever")
 	return scoped(a, c, systemRecords, func(s *cli.Session, scope string, _ []string) error {
-		ans, err := s.PostConfirmed(scope+"/retention:set", map[string]string{"archiveAfter": archiveAfter,
-			"keepCertificates": certificates, "keepAudit": audit, "reason": s.Reason})
-		if err != nil || s.DryRun {
-			return err
-		}
-		return show(s, ans.Body)
+		body.Reason = s.Reason
+		return cli.PrintConfirmed(s, op.SetRetention(scope, body), retentionView)
 	})
 }
 
@@ -109,14 +90,8 @@ func run(a *cli.App) *cobra.Command {
 		Example: "  csm retention run --wait\n  csm retention run --older-than 7d --wait"}
 	c.Flags().StringVar(&olderThan, "older-than", "", "archive records older than this, such as 7d or 12h")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return jobscli.Start(s, "system/retention:run", map[string]string{"olderThan": olderThan})
+		return jobscli.Submit(s, op.RunRetention(api.RunRequestBody{OlderThan: olderThan}))
 	})
-}
-
-type segment struct {
-	Name, State, Kind, Tenant, Place   string
-	Records, Size                      int64
-	OldestTime, NewestTime, CreateTime time.Time
 }
 
 func segments(a *cli.App) *cobra.Command {
@@ -133,16 +108,16 @@ func segments(a *cli.App) *cobra.Command {
 		if s.Cmd.Flags().Changed("tenant") {
 			terms = append(terms, "tenant="+strconv.Quote(s.Target.Tenant))
 		}
-		items, raws, doc, err := cli.List[segment](s, "system/archiveSegments", url.Values{"filter": {strings.Join(terms, " AND ")}}, 0)
+		items, raws, doc, err := cli.ListAll(s, op.ListArchiveSegments().Filter(strings.Join(terms, " AND ")), 0)
 		if err != nil {
 			return err
 		}
-		slices.SortStableFunc(items, func(a, b segment) int { return b.NewestTime.Compare(a.NewestTime) })
+		slices.SortStableFunc(items, func(a, b api.ArchiveSegment) int { return b.NewestTime.Compare(a.NewestTime) })
 		t := &ui.Table{Columns: []ui.Column{{Name: "SEGMENT"}, {Name: "KIND"}, {Name: "TENANT"}, {Name: "STATE"},
 			{Name: "RECORDS", Right: true}, {Name: "SIZE", Right: true}, {Name: "FROM"}, {Name: "TO"}, {Name: "CREATED", Wide: true},
 			{Name: "PLACE", Wide: true}}}
 		for _, g := range items {
-			t.Add(resource.Last(g.Name), g.Kind, g.Tenant, g.State, fmt.Sprint(g.Records), cli.Bytes(g.Size),
+			t.Add(resource.Last(g.Name), g.Kind, g.Tenant, g.State, fmt.Sprint(g.Records), cli.Bytes(int64(g.Size)),
 				g.OldestTime.Format(time.DateOnly), g.NewestTime.Format(time.DateOnly), s.Ago(g.CreateTime), g.Place)
 		}
 		return s.Print(ui.View{Object: doc, Items: raws, Table: t})
@@ -159,10 +134,7 @@ func abandon(a *cli.App) *cobra.Command {
 			return err
 		}
 		id := resource.Last(args[0])
-		if _, err := s.PostConfirmed("system/archiveSegments/"+id+":abandon", nil); err != nil || s.DryRun {
-			return err
-		}
-		s.Say("segment %s is no longer part of the archive", id)
-		return nil
+		r := op.AbandonArchiveSegment("system/archiveSegments/" + id)
+		return cli.SayConfirmed(s, r, "segment %s is no longer part of the archive", id)
 	})
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -12,17 +14,19 @@ import (
 
 // destinationFlags are the flags that create and update share, with their fields in the request.
 var destinationFlags = []struct {
-	flag, field, help string
-	file              bool
+	flag, help string
+	set        func(c *api.ChannelChange, value string)
 }{
-	{"url", "url", "where to deliver", false},
-	{"from", "from", "email: sender", false},
-	{"username", "username", "email: SMTP login", false},
-	{"secret-file", "secret", "file with the password, signing secret, Slack URL, PagerDuty key or token; - for stdin",
-		true},
-	{"trust-file", "caCertificates", "PEM file with the CAs to trust, in place of the controller's system roots", true},
-	{"client-cert-file", "clientCertificate", "PEM file with the client certificate to present", true},
-	{"client-key-file", "clientKey", "PEM file with the key of the client certificate", true},
+	{"url", "where to deliver", func(c *api.ChannelChange, v string) { c.URL = &v }},
+	{"from", "email: sender", func(c *api.ChannelChange, v string) { c.From = &v }},
+	{"username", "email: SMTP login", func(c *api.ChannelChange, v string) { c.Username = &v }},
+	{"secret-file", "file with the password, signing secret, Slack URL, PagerDuty key or token; - for stdin",
+		func(c *api.ChannelChange, v string) { c.Secret = v }},
+	{"trust-file", "PEM file with the CAs to trust, in place of the controller's system roots",
+		func(c *api.ChannelChange, v string) { c.CACertificates = &v }},
+	{"client-cert-file", "PEM file with the client certificate to present",
+		func(c *api.ChannelChange, v string) { c.ClientCertificate = &v }},
+	{"client-key-file", "PEM file with the key of the client certificate", func(c *api.ChannelChange, v string) { c.ClientKey = v }},
 }
 
 func addDestinationFlags(c *cobra.Command) {
@@ -33,28 +37,28 @@ func addDestinationFlags(c *cobra.Command) {
 }
 
 // destination returns the fields whose flags were given.
-func destination(s *cli.Session) (map[string]any, error) {
-	body, flags := map[string]any{}, s.Cmd.Flags()
+func destination(s *cli.Session) (body api.ChannelChange, err error) {
+	flags := s.Cmd.Flags()
 	for _, f := range destinationFlags {
 		if !flags.Changed(f.flag) {
 			continue
 		}
 		value, _ := flags.GetString(f.flag)
-		if f.file && value != "" {
+		if strings.HasSuffix(f.flag, "-file") && value != "" {
 			content, err := s.ReadInput(value)
 			if err != nil {
-				return nil, err
+				return body, err
 			}
 			if value = strings.TrimSpace(strings.TrimPrefix(string(content), "\ufeff")); value == "" {
-				return nil, fault.New(fault.Invalid, "empty-file", "the file of --%s is empty", f.flag).
+				return body, fault.New(fault.Invalid, "empty-file", "the file of --%s is empty", f.flag).
 					Do("check its name and content")
 			}
 		}
-		body[f.field] = value
+		f.set(&body, value)
 	}
 	if flags.Changed("to") {
 		to, _ := flags.GetStringSlice("to")
-		body["to"] = trimmed(to)
+		body.To = new(trimmed(to))
 	}
 	return body, nil
 }
@@ -70,7 +74,7 @@ func trimmed(list []string) []string {
 
 func create(a *cli.App) *cobra.Command {
 	var kind string
-	var first rule
+	var first api.ChannelRule
 	c := &cobra.Command{Use: "create CHANNEL", Short: "Create a channel",
 		Long: `A channel named system/NAME can get the events of the system and of all tenants. A channel named NAME belongs to the
 tenant, gets only its events, and reaches only the destinations that ` + "`csm notify settings`" + ` allows.
@@ -91,16 +95,18 @@ The flags --severity, --for-tenant, --owner, --event and --resource make the cha
 	c.Flags().StringVar(&kind, "type", "", "email, webhook, slack, pagerduty, syslog, cef or ocsf")
 	_ = c.MarkFlagRequired("type")
 	addDestinationFlags(c)
-	first.addFlags(c)
+	addRuleFlags(c, &first)
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
 		body, err := destination(s)
 		if err != nil {
 			return err
 		}
-		id := resource.Last(name)
-		body["id"], body["type"], body["rules"] = id, strings.ToLower(kind), []rule{first.trimmed()}
-		answer, err := s.Post(strings.TrimSuffix(name, "/"+id), body)
-		if err := printChanged(s, answer, err); err != nil || s.DryRun {
+		scope, id, _ := strings.Cut(name, "/channels/")
+		r := op.CreateTenantChannel(scope, api.NewChannel{ID: id, Type: strings.ToLower(kind),
+			Rules: &[]api.ChannelRule{trimmedRule(first)},
+			URL:   body.URL, From: body.From, To: body.To, Username: body.Username, Secret: body.Secret,
+			CACertificates: body.CACertificates, ClientCertificate: body.ClientCertificate, ClientKey: body.ClientKey})
+		if err := cli.PrintSend(s, r, channelView); err != nil || s.DryRun {
 			return err
 		}
 		next := "csm notify test " + shortName(name)
@@ -125,11 +131,10 @@ func update(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if len(body) == 0 {
+		if body == (api.ChannelChange{}) {
 			return fault.New(fault.Invalid, "no-change", "no flag says what to change").
 				Do("see `csm notify update --help`; change rules with `csm notify rule`")
 		}
-		answer, err := postUpdate(s, name, "", body)
-		return printChanged(s, answer, err)
+		return cli.PrintSend(s, op.UpdateTenantChannel(name, body), channelView)
 	})
 }

@@ -2,15 +2,15 @@
 package notifycli
 
 import (
-	"encoding/json"
+	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -21,15 +21,6 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("notify", "Channels for alerts and audit events: mail, webhooks, Slack, PagerDuty and SIEMs",
 		create(a), list(a), get(a), update(a), test(a), skip(a), remove(a), rules(a), alerts(a), settings(a))
-}
-
-type channel struct {
-	Name, ETag, Type, URL, From, Username, State, Problem string
-	CACertificates, ClientCertificate                     string
-	To                                                    []string
-	Rules                                                 []rule
-	FailTime, DeliverTime                                 time.Time
-	NextEvent                                             uint64
 }
 
 // channelName expands ID, system/ID or a full name.
@@ -56,8 +47,8 @@ func onChannel(a *cli.App, c *cobra.Command, run func(s *cli.Session, name strin
 		c.Args = cobra.ExactArgs(1)
 	}
 	c.ValidArgsFunction = a.CompleteWith(func(cmd *cobra.Command) []string {
-		return slices.Concat(a.Offered(cmd, func(*cli.Session) string { return "system/channels" }, shortName),
-			a.Offered(cmd, func(s *cli.Session) string { return s.TenantName() + "/channels" }, shortName))
+		return slices.Concat(cli.Names(a, cmd, cli.InSystem(op.ListSystemChannels), shortName),
+			cli.Names(a, cmd, cli.InTenant(op.ListTenantChannels), shortName))
 	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := channelName(s, args[0])
@@ -68,20 +59,11 @@ func onChannel(a *cli.App, c *cobra.Command, run func(s *cli.Session, name strin
 	})
 }
 
-// postUpdate changes a resource. etag may be empty.
-func postUpdate(s *cli.Session, name, etag string, body any) (*cli.Answer, error) {
-	call := cli.Call{Method: http.MethodPost, Path: "/v1/" + name + ":update", Body: body, Header: http.Header{}}
-	if etag != "" {
-		call.Header.Set("If-Match", etag)
-	}
-	return s.Send(call)
-}
-
 // listBoth lists what the caller may see of a collection, in the system and in the tenant.
-func listBoth[T any](s *cli.Session, collection string) (items []T, view ui.View, err error) {
+func listBoth[T any](s *cli.Session, list func(scope string) op.Request[op.Page[T]]) (items []T, view ui.View, err error) {
 	view.Items = []any{}
 	for _, scope := range []string{"system", s.TenantName()} {
-		more, raws, _, err := cli.List[T](s, scope+"/"+collection, nil, 0)
+		more, raws, _, err := cli.ListAll(s, list(scope), 0)
 		if err != nil {
 			return nil, view, err
 		}
@@ -95,7 +77,7 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the channels of the system and of the tenant", Args: cobra.NoArgs,
 		Example: "  csm notify list\n  csm notify list -T - -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		channels, view, err := listBoth[channel](s, "channels")
+		channels, view, err := listBoth(s, op.ListTenantChannels)
 		if err != nil {
 			return err
 		}
@@ -109,66 +91,40 @@ func list(a *cli.App) *cobra.Command {
 	})
 }
 
-func lastDelivery(s *cli.Session, c channel) string {
-	if c.DeliverTime.IsZero() {
-		return "never"
-	}
-	return s.Ago(c.DeliverTime)
-}
+func lastDelivery(s *cli.Session, c api.Channel) string { return cmp.Or(s.Ago(c.DeliverTime), "never") }
 
 func get(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get CHANNEL", Short: "Show a channel with its rules", Example: "  csm notify get system/siem"}
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
-		answer, err := s.Get(name, nil)
-		if err != nil {
-			return err
-		}
-		return printChannel(s, answer.Body)
+		return cli.PrintGet(s, op.GetTenantChannel(name), channelView)
 	})
 }
 
-// printChanged prints the channel that a change returned.
-func printChanged(s *cli.Session, answer *cli.Answer, err error) error {
-	if err != nil || s.DryRun {
-		return err
-	}
-	return printChannel(s, answer.Body)
-}
-
-func printChannel(s *cli.Session, raw json.RawMessage) error {
-	var c channel
-	if err := cli.Decode(raw, &c); err != nil {
-		return err
-	}
+func channelView(s *cli.Session, c api.Channel) ui.View {
 	var p ui.Pairs
-	add := func(key, value string) {
-		if value != "" {
-			p.Add(key, "%s", value)
-		}
-	}
-	add("channel", c.Name)
-	add("type", c.Type)
-	add("url", c.URL)
-	add("from", c.From)
-	add("to", strings.Join(c.To, ", "))
-	add("username", c.Username)
+	p.Add("channel", "%s", c.Name)
+	p.Add("type", "%s", c.Type)
+	p.Add("url", "%s", c.URL)
+	p.Add("from", "%s", c.From)
+	p.Add("to", "%s", strings.Join(c.To, ", "))
+	p.Add("username", "%s", c.Username)
 	if c.CACertificates != "" {
-		add("trusts", "its own CA certificates")
+		p.Add("trusts", "its own CA certificates")
 	}
 	if c.ClientCertificate != "" {
-		add("presents", "a client certificate")
+		p.Add("presents", "a client certificate")
 	}
 	for i, r := range c.Rules {
-		add(fmt.Sprint("rule ", i+1), r.String())
+		p.Add(fmt.Sprint("rule ", i+1), "%s", ruleAsFlags(r))
 	}
-	add("state", c.State)
+	p.Add("state", "%s", c.State)
 	if c.Problem != "" {
-		add("failing since", s.At(c.FailTime))
-		add("problem", c.Problem)
+		p.Add("failing since", "%s", s.At(c.FailTime))
+		p.Add("problem", "%s", c.Problem)
 	}
-	add("delivered", lastDelivery(s, c))
-	add("next event", fmt.Sprint(c.NextEvent))
-	return s.Print(ui.View{Object: raw, Pairs: p})
+	p.Add("delivered", "%s", lastDelivery(s, c))
+	p.Add("next event", "%s", fmt.Sprint(c.NextEvent))
+	return ui.View{Pairs: p}
 }
 
 func test(a *cli.App) *cobra.Command {
@@ -178,16 +134,9 @@ func test(a *cli.App) *cobra.Command {
 			"resolves it. Exit code 3 if the message was not delivered.",
 		Example: "  csm notify test system/siem\n  csm notify test team-mail -T acme"}
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
-		answer, err := s.Post(name+":test", nil)
-		if err != nil || s.DryRun {
-			return err
-		}
-		var result struct{ Controller string }
-		if err := cli.Decode(answer.Body, &result); err != nil {
-			return err
-		}
-		text := fmt.Sprintf("%s delivered a test message through %s\n", result.Controller, shortName(name))
-		return s.Print(ui.View{Object: answer.Body, Text: text})
+		return cli.PrintSend(s, op.TestTenantChannel(name), func(_ *cli.Session, result api.ChannelTest) ui.View {
+			return ui.View{Text: fmt.Sprintf("%s delivered a test message through %s\n", result.Controller, shortName(name))}
+		})
 	})
 }
 
@@ -200,15 +149,14 @@ func skip(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		answer, err := s.PostConfirmed(name+":skip", nil)
-		return printChanged(s, answer, err)
+		return cli.PrintConfirmed(s, op.SkipTenantChannel(name), channelView)
 	})
 }
 
 func remove(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "delete CHANNEL", Short: "Delete a channel", Example: "  csm notify delete system/chat --yes"}
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
-		if _, err := s.PostConfirmed(name+":delete", nil); err != nil || s.DryRun {
+		if _, _, err := cli.SendConfirmed(s, op.DeleteTenantChannel(name)); err != nil || s.DryRun {
 			return err
 		}
 		return s.Print(ui.View{Object: map[string]string{"name": name, "state": "deleted"},

@@ -7,19 +7,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-type rule struct {
-	Severity  string   `json:"severity,omitempty"`
-	Tenants   []string `json:"tenants,omitempty"`
-	Owners    []string `json:"owners,omitempty"`
-	Types     []string `json:"types,omitempty"`
-	Resources []string `json:"resources,omitempty"`
-}
-
-func (r *rule) addFlags(c *cobra.Command) {
+func addRuleFlags(c *cobra.Command, r *api.ChannelRule) {
 	c.Flags().StringVar(&r.Severity, "severity", "", "least severity: info, low, medium, high or critical")
 	c.Flags().StringSliceVar(&r.Tenants, "for-tenant", nil, "only events of these tenants")
 	c.Flags().StringArrayVar(&r.Owners, "owner", nil,
@@ -28,12 +22,15 @@ func (r *rule) addFlags(c *cobra.Command) {
 	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names")
 }
 
-func (r rule) trimmed() rule {
-	return rule{r.Severity, trimmed(r.Tenants), trimmed(r.Owners), trimmed(r.Types), trimmed(r.Resources)}
+func trimmedRule(r api.ChannelRule) api.ChannelRule {
+	for _, list := range [][]string{r.Tenants, r.Owners, r.Types, r.Resources} {
+		copy(list, trimmed(list))
+	}
+	return r
 }
 
-// String returns the rule as the flags that make it.
-func (r rule) String() string {
+// ruleAsFlags returns the rule as the flags that make it.
+func ruleAsFlags(r api.ChannelRule) string {
 	words := []string{"--severity", r.Severity}
 	flags := []string{"--for-tenant", "--owner", "--event", "--resource"}
 	for i, values := range [][]string{r.Tenants, r.Owners, r.Types, r.Resources} {
@@ -45,21 +42,23 @@ func (r rule) String() string {
 }
 
 func rules(a *cli.App) *cobra.Command {
-	var added rule
+	var added api.ChannelRule
 	add := &cobra.Command{Use: "add CHANNEL", Short: "Add a rule to a channel",
 		Long: "An event must match all flags of one rule. The channel delivers it once, however many rules it matches.",
 		Example: "  csm notify rule add system/mail --for-tenant acme --severity low\n" +
 			"  csm notify rule add team-mail --owner group:orders"}
-	added.addFlags(add)
+	addRuleFlags(add, &added)
 	add.MarkFlagsOneRequired("severity", "for-tenant", "owner", "event", "resource")
 	onChannel(a, add, func(s *cli.Session, name string, _ []string) error {
-		return changeRules(s, name, func(all []rule) ([]rule, error) { return append(all, added.trimmed()), nil })
+		return changeRules(s, name, func(all []api.ChannelRule) ([]api.ChannelRule, error) {
+			return append(all, trimmedRule(added)), nil
+		})
 	})
 
 	remove := &cobra.Command{Use: "remove CHANNEL NUMBER", Short: "Remove a rule from a channel", Args: cobra.ExactArgs(2),
 		Example: "  csm notify rule remove system/mail 2"}
 	onChannel(a, remove, func(s *cli.Session, name string, args []string) error {
-		return changeRules(s, name, func(all []rule) ([]rule, error) {
+		return changeRules(s, name, func(all []api.ChannelRule) ([]api.ChannelRule, error) {
 			n, err := strconv.Atoi(strings.TrimSpace(args[0]))
 			if err != nil || n < 1 || n > len(all) {
 				return nil, fault.New(fault.NotFound, "no-rule", "the channel has no rule %.20q", args[0]).
@@ -71,8 +70,8 @@ func rules(a *cli.App) *cobra.Command {
 	return cli.Group("rule", "Rules that select the events of a channel", add, remove)
 }
 
-func changeRules(s *cli.Session, name string, change func([]rule) ([]rule, error)) error {
-	c, _, err := cli.Read[channel](s, name, nil)
+func changeRules(s *cli.Session, name string, change func([]api.ChannelRule) ([]api.ChannelRule, error)) error {
+	c, _, err := cli.Get(s, op.GetTenantChannel(name))
 	if err != nil {
 		return err
 	}
@@ -80,6 +79,5 @@ func changeRules(s *cli.Session, name string, change func([]rule) ([]rule, error
 	if err != nil {
 		return err
 	}
-	answer, err := postUpdate(s, name, c.ETag, map[string]any{"rules": all})
-	return printChanged(s, answer, err)
+	return cli.PrintSend(s, op.UpdateTenantChannel(name, api.ChannelChange{Rules: &all}).IfMatch(c.ETag), channelView)
 }

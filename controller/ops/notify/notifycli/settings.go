@@ -6,17 +6,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-const settingsName = "system/notificationSettings"
-
-type settingsView struct {
-	ETag, RaiseAfter, ResolveAfter        string
-	AllowedDestinations, ExpiryThresholds []string
-}
 
 type settingsFlags struct {
 	allow, disallow, thresholds []string
@@ -24,25 +19,22 @@ type settingsFlags struct {
 }
 
 // change returns the request that applies the flags to the current settings.
-func (f settingsFlags) change(current settingsView) (map[string]any, error) {
-	body := map[string]any{}
+func (f settingsFlags) change(current api.NotificationSettings) (api.NotificationSettingsChange, error) {
+	body := api.NotificationSettingsChange{RaiseAfter: f.raise, ResolveAfter: f.resolve}
 	if len(f.allow)+len(f.disallow) > 0 {
 		allowed := append(trimmed(f.allow), current.AllowedDestinations...)
 		for _, entry := range trimmed(f.disallow) {
 			if !slices.Contains(allowed, entry) {
-				return nil, fault.New(fault.NotFound, "no-destination", "%.80q is not in the list of allowed destinations",
+				return body, fault.New(fault.NotFound, "no-destination", "%.80q is not in the list of allowed destinations",
 					entry).
 					Do("write it as `csm notify settings` shows it")
 			}
 			allowed = slices.DeleteFunc(allowed, func(e string) bool { return e == entry })
 		}
-		body["allowedDestinations"] = allowed
+		body.AllowedDestinations = &allowed
 	}
 	if f.thresholds != nil {
-		body["expiryThresholds"] = trimmed(f.thresholds)
-	}
-	if f.raise+f.resolve != "" {
-		body["raiseAfter"], body["resolveAfter"] = f.raise, f.resolve
+		body.ExpiryThresholds = new(trimmed(f.thresholds))
 	}
 	return body, nil
 }
@@ -64,7 +56,7 @@ func settings(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&f.raise, "raise-after", "", "how long a health condition lasts before it is an alert")
 	c.Flags().StringVar(&f.resolve, "resolve-after", "", "how long a health condition is gone before its alert is resolved")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		v, raw, err := cli.Read[settingsView](s, settingsName, nil)
+		v, raw, err := cli.Get(s, op.GetNotificationSettings())
 		if err != nil {
 			return err
 		}
@@ -72,12 +64,8 @@ func settings(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if len(body) > 0 {
-			answer, err := postUpdate(s, settingsName, v.ETag, body)
-			if err != nil || s.DryRun {
-				return err
-			}
-			if raw, err = answer.Body, cli.Decode(answer.Body, &v); err != nil {
+		if body != (api.NotificationSettingsChange{}) {
+			if v, raw, err = cli.Send(s, op.UpdateNotificationSettings(body).IfMatch(v.ETag)); err != nil || s.DryRun {
 				return err
 			}
 		}

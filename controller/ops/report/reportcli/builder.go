@@ -1,28 +1,20 @@
 package reportcli
 
 import (
+	"encoding/json"
 	"fmt"
-	"net/url"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-type definition struct {
-	Title   string   `json:"title,omitempty"`
-	Source  string   `json:"source"`
-	Filter  string   `json:"filter,omitempty"`
-	Columns []string `json:"columns,omitempty"`
-	GroupBy string   `json:"groupBy,omitempty"`
-	Sum     string   `json:"sum,omitempty"`
-	Chart   string   `json:"chart,omitempty"`
-}
-
-func (d *definition) addFlags(c *cobra.Command) {
+func addDefinitionFlags(c *cobra.Command, d *api.ReportDefinition) {
 	f := c.Flags()
 	f.StringVar(&d.Source, "source", "certificates", "what the rows are; see csm report sources")
 	f.StringVar(&d.Filter, "filter", "", "conditions joined by AND, such as 'notAfter<30d AND key:RSA'")
@@ -32,21 +24,14 @@ func (d *definition) addFlags(c *cobra.Command) {
 }
 
 func sourcesCommand(a *cli.App) *cobra.Command {
-	type source struct {
-		Name   string
-		Fields []struct {
-			Name, Type string
-			Values     []string
-		}
-	}
 	c := &cobra.Command{Use: "sources", Short: "List the sources and fields of the report builder", Args: cobra.NoArgs,
 		Long: "Use the fields in --filter, --columns, --group-by and --sum.", Example: "  csm report sources"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		all, raw, err := cli.Read[struct{ Sources []source }](s, s.TenantName()+"/reports:sources", nil)
+		all, raw, err := cli.Get(s, op.ListReportSources(s.TenantName()))
 		if err != nil {
 			return err
 		}
-		t := newTable("SOURCE", "FIELD", "TYPE", "VALUES")
+		t := &ui.Table{Columns: columns("SOURCE", "FIELD", "TYPE", "VALUES")}
 		for _, source := range all.Sources {
 			for _, f := range source.Fields {
 				t.Add(source.Name, f.Name, f.Type, strings.Join(f.Values, ","))
@@ -57,21 +42,13 @@ func sourcesCommand(a *cli.App) *cobra.Command {
 }
 
 func previewCommand(a *cli.App) *cobra.Command {
-	type preview struct {
-		Total int
-		Table struct {
-			Columns []struct{ Title, Type string }
-			Rows    [][]any
-		}
-	}
-	var d definition
+	var d api.ReportDefinition
 	c := &cobra.Command{Use: "preview", Short: "Show the first rows of a report without saving it", Args: cobra.NoArgs,
 		Long: "Takes the flags of `csm report save`, and prints at most 100 rows.", Example: "  csm report preview --group-by key"}
-	d.addFlags(c)
+	addDefinitionFlags(c, &d)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		query := url.Values{"source": {d.Source}, "filter": {d.Filter}, "columns": {strings.Join(d.Columns, ",")},
-			"groupBy": {d.GroupBy}, "sum": {d.Sum}}
-		p, raw, err := cli.Read[preview](s, s.TenantName()+"/reports:preview", query)
+		query := op.PreviewReportQuery{Source: d.Source, Columns: d.Columns, GroupBy: d.GroupBy, Sum: d.Sum}
+		p, raw, err := cli.Get(s, op.PreviewReport(s.TenantName(), query).Filter(d.Filter))
 		if err != nil {
 			return err
 		}
@@ -89,9 +66,11 @@ func previewCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-func cellsOf(row []any) []string {
+func cellsOf(row []json.RawMessage) []string {
 	cells := make([]string, len(row))
-	for i, cell := range row {
+	for i, raw := range row {
+		var cell any
+		_ = json.Unmarshal(raw, &cell) // part of a response that was decoded
 		if n, ok := cell.(float64); ok {
 			cells[i] = strconv.FormatFloat(n, 'f', -1, 64)
 		} else if cell != nil {
@@ -102,24 +81,22 @@ func cellsOf(row []any) []string {
 }
 
 func saveCommand(a *cli.App) *cobra.Command {
-	var d definition
+	var d api.ReportDefinition
 	c := &cobra.Command{Use: "save NAME", Short: "Save a report with a source, a filter, a grouping and a chart", Args: cobra.ExactArgs(1),
 		Long:    "Creates the report, or replaces all of its definition. Run and schedule it like a built-in report.",
 		Example: "  csm report save keys --title 'Certificates by key' --group-by key --chart bar"}
-	d.addFlags(c)
+	addDefinitionFlags(c, &d)
 	c.Flags().StringVar(&d.Title, "title", "", "title of the report (default: its name)")
 	c.Flags().StringVar(&d.Chart, "chart", "", "bar or line; needs --group-by")
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		name := nameIn(s, "reports", args[0])
-		answer, err := s.Post(name+":set", d)
-		if err != nil || s.DryRun {
-			return err
-		}
-		return printChange(s, answer.Body, "saved; write it with: csm report run %s", args[0])
+		return cli.PrintSend(s, op.SaveReport(s.NameIn("reports", args[0]), d), func(*cli.Session, api.Report) ui.View {
+			s.Say("saved; write it with: csm report run %s", args[0])
+			return ui.View{}
+		})
 	})
 }
 
 func deleteCommand(a *cli.App) *cobra.Command {
-	return deleteIn(a, "reports", &cobra.Command{Short: "Delete a saved report", ValidArgsFunction: completeReports(a),
+	return deleteIn(a, "reports", op.DeleteReport, &cobra.Command{Short: "Delete a saved report", ValidArgsFunction: completeReports(a),
 		Long: "Its files remain. A report that a schedule runs cannot be deleted.", Example: "  csm report delete keys"})
 }

@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -21,16 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type options struct {
-	Format   string   `json:"format,omitempty"`
-	Profile  string   `json:"profile,omitempty"`
-	Days     int      `json:"days,omitempty"`
-	Month    string   `json:"month,omitempty"`
-	Filter   string   `json:"filter,omitempty"`
-	Channels []string `json:"channels,omitempty"`
-}
-
-func (o *options) addFlags(c *cobra.Command) {
+func addOptionFlags(c *cobra.Command, o *api.ReportOptions) {
 	f := c.Flags()
 	f.StringVar(&o.Format, "format", "", "pdf, html, csv or json (default: pdf, or json for cbom and oscal)")
 	f.StringVar(&o.Profile, "profile", "", "compliance profile, such as pci-dss (default: all)")
@@ -43,25 +34,21 @@ func (o *options) addFlags(c *cobra.Command) {
 const outUsage = "file or folder to write to, or - for stdout (default: the report's own name in this folder)"
 
 func runCommand(a *cli.App) *cobra.Command {
-	var o options
+	var o api.ReportOptions
 	var out string
 	c := &cobra.Command{Use: "run REPORT", Short: "Write a report, and download or send it", Args: cobra.ExactArgs(1),
 		Long: "Runs a job with your rights, waits for it, downloads the file and prints its path. " +
 			"With --send, it downloads the file only if you also give --out.",
 		Example: "  csm report run compliance --profile pci-dss\n  csm report run expiry --days 30 --out expiry.csv\n" +
 			"  csm report run posture --send security-team", ValidArgsFunction: completeReports(a)}
-	o.addFlags(c)
+	addOptionFlags(c, &o)
 	c.Flags().StringVar(&out, "out", "", outUsage)
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if ending := strings.TrimPrefix(strings.ToLower(filepath.Ext(out)), "."); slices.Contains(formats, ending) {
 			o.Format = cmp.Or(o.Format, ending)
 		}
-		answer, err := s.Post(nameIn(s, "reports", args[0])+":run", o)
+		job, _, err := cli.Send(s, op.RunReport(s.NameIn("reports", args[0]), o))
 		if err != nil || s.DryRun {
-			return err
-		}
-		var job struct{ Name string }
-		if err := cli.Decode(answer.Body, &job); err != nil {
 			return err
 		}
 		if err := jobscli.Await(s, job.Name); err != nil {
@@ -80,18 +67,13 @@ func runCommand(a *cli.App) *cobra.Command {
 
 var formats = []string{"pdf", "html", "csv", "json"}
 
-type file struct {
-	Name, Title, Format, FileName, SHA256, Actor string
-	Size                                         int64
-	CreateTime                                   time.Time
-}
-
 func filesCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "files", Short: "List the files that reports wrote, newest first", Args: cobra.NoArgs,
 		Long: "A tenant keeps its newest 100 files.", Example: "  csm report files"}
+	header := columns("NAME", "TITLE", "FORMAT", "SIZE", "WRITTEN", "BY")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return printList(s, "reportFiles", newTable("NAME", "TITLE", "FORMAT", "SIZE", "WRITTEN", "BY"), func(f file) (string, []string) {
-			return f.Name, []string{f.Title, f.Format, cli.Bytes(f.Size), s.Ago(f.CreateTime), cli.ActorName(f.Actor)}
+		return cli.PrintList(s, op.ListReportFiles(s.TenantName()), header, func(f api.ReportFile) []string {
+			return []string{resource.Last(f.Name), f.Title, f.Format, cli.Bytes(int64(f.Size)), s.Ago(f.CreateTime), cli.ActorName(f.Actor)}
 		})
 	})
 }
@@ -102,32 +84,32 @@ func downloadCommand(a *cli.App) *cobra.Command {
 		Long:    "Checks the file against its recorded SHA-256, and prints its path. You need the permissions for its data.",
 		Example: "  csm report download report-1842"}
 	c.Flags().StringVar(&out, "out", "", outUsage)
-	return a.Run(c, func(s *cli.Session, args []string) error { return download(s, nameIn(s, "reportFiles", args[0]), out) })
+	return a.Run(c, func(s *cli.Session, args []string) error { return download(s, s.NameIn("reportFiles", args[0]), out) })
 }
 
 func download(s *cli.Session, name, out string) error {
-	f, raw, err := cli.Read[file](s, name, nil)
+	f, raw, err := cli.Get(s, op.GetReportFile(name))
 	if fault.Is(err, fault.NotFound) { // this controller may not have applied the job's result yet
-		f, raw, err = cli.Read[file](s, name, url.Values{"consistency": {"linearizable"}})
+		f, raw, err = cli.Get(s, op.GetReportFile(name).Linearizable())
 	}
 	if err != nil {
 		return err
 	}
-	answer, err := s.Get(name+":download", nil)
+	content, _, err := cli.Get(s, op.DownloadReportFile(name))
 	if err != nil {
 		return err
 	}
-	if fmt.Sprintf("%x", sha256.Sum256(answer.Body)) != f.SHA256 {
+	if fmt.Sprintf("%x", sha256.Sum256(content)) != f.SHA256 {
 		return fault.New(fault.Unavailable, "report-damaged", "the download does not match its SHA-256").Do("download it again")
 	}
 	if out == "-" {
-		_, err := s.Out.Write(answer.Body)
+		_, err := s.Out.Write(content)
 		return err
 	}
 	if info, err := os.Stat(cmp.Or(out, ".")); err == nil && info.IsDir() {
 		out = filepath.Join(out, filepath.Base(f.FileName))
 	}
-	if err := atomicfile.Replace(out, answer.Body, 0o600); err != nil {
+	if err := atomicfile.Replace(out, content, 0o600); err != nil {
 		return fault.Wrap(err, fault.Invalid, "not-written", "%s cannot be written", out).
 			Do("run `csm report download %s --out FILE`", resource.Last(name))
 	}

@@ -162,9 +162,7 @@ func sayRemarks(s *cli.Session, v api.IssuedCertificate) {
 	for _, c := range v.Changes {
 		s.Say("changed: %s", DescribeChange(c))
 	}
-	for _, w := range v.Warnings {
-		s.Say("warning: %s", w)
-	}
+	s.Warn(v.Warnings)
 	if v.Stored != "" {
 		s.Say("stored %s", v.Stored)
 	}
