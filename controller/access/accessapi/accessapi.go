@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -120,12 +119,4 @@ func (s *api) checkScope(ctx context.Context, scope string) error {
 		clusters = []string{scope}
 	}
 	return s.Exists(ctx, resource.Segment(scope, "tenants"), clusters)
-}
-
-// checkETag refuses an update whose If-Match header names another revision.
-func checkETag(ifMatch, name string, revision uint64) error {
-	if ifMatch == "" || ifMatch == "*" || ifMatch == rest.Etag(revision) {
-		return nil
-	}
-	return fault.New(fault.Stale, "etag", "%s has changed since you read it", name).Do("read it again, then decide")
 }

@@ -138,13 +138,9 @@ func (s *api) createApplication(ctx context.Context, in *struct {
 func (s *api) updateApplication(ctx context.Context, in *struct {
 	ApplicationPath
 	rest.Created
-	IfMatch string `header:"If-Match" doc:"the application's etag, to refuse if it has changed"`
-	Body    ApplicationBody
+	Body ApplicationBody
 }) (*rest.One[Application], error) {
 	old, err := s.application(ctx, in.name())
-	if err == nil {
-		err = checkETag(in.IfMatch, old.Name, old.Revision)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -185,13 +185,9 @@ func (s *api) createRole(ctx context.Context, in *struct {
 func (s *api) updateRole(ctx context.Context, in *struct {
 	RolePath
 	rest.Created
-	IfMatch string `header:"If-Match" doc:"the role's etag, to refuse if it has changed"`
-	Body    RoleBody
+	Body RoleBody
 }) (*rest.One[Role], error) {
 	old, err := s.changeableRole(ctx, in.Role)
-	if err == nil {
-		err = checkETag(in.IfMatch, old.Name, old.Revision)
-	}
 	if err != nil {
 		return nil, err
 	}

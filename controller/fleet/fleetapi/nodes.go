@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -157,30 +156,14 @@ func (s *api) nodeCertificates(base string, tags []string) {
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
-			IfMatch string `header:"If-Match" doc:"etag that the node must still have"`
-			Body    NamesBody
+			Body NamesBody
 		}) (*rest.One[Node], error) {
-			if err := s.matches(ctx, in.name(), in.IfMatch); err != nil {
-				return nil, err
-			}
 			names := nodenames.Names{DNS: in.Body.DNS, IPs: in.Body.IPs}
 			if err := rest.Effect(s.Fleet.SetNames(ctx, in.name(), names, rest.Actor(ctx))); err != nil {
 				return nil, err
 			}
 			return s.oneNode(ctx, in.name())
 		})
-}
-
-// matches refuses a request if the node has changed since the caller read it.
-func (s *api) matches(ctx context.Context, node, etagWanted string) error {
-	n, err := s.Fleet.GetNode(ctx, node)
-	if err != nil {
-		return err
-	}
-	if etagWanted != "" && etagWanted != "*" && etagWanted != nodeOf(n).ETag {
-		return fault.New(fault.Stale, "etag", "the node changed since you read it").Do("read it again, then decide")
-	}
-	return nil
 }
 
 func (s *api) nodeVerb(id, verb, summary string, do func(ctx context.Context, node, reason, actor string) error) {

@@ -63,12 +63,8 @@ func (s *api) nodeTokens() {
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.Created
-			IfMatch string `header:"If-Match" doc:"etag that the node must still have"`
-			Body    ReplaceBody
+			Body ReplaceBody
 		}) (*rest.Body[JoinToken], error) {
-			if err := s.matches(ctx, in.name(), in.IfMatch); err != nil {
-				return nil, err
-			}
 			ttl, err := rest.Span("ttl", in.Body.TTL)
 			if err != nil {
 				return nil, err

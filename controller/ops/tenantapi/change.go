@@ -75,18 +75,10 @@ func (s *api) create(ctx context.Context, in *struct {
 func (s *api) setQuota(ctx context.Context, in *struct {
 	rest.TenantPath
 	rest.Created
-	IfMatch string `header:"If-Match" doc:"etag that the tenant must still have"`
-	Body    tenant.Quota
+	Body tenant.Quota
 }) (*rest.One[Tenant], error) {
 	if err := rest.Authorize(ctx, "tenant:setQuota", rest.SystemScope); err != nil {
 		return nil, err
-	}
-	t, err := s.get(ctx, in.Tenant)
-	if err != nil {
-		return nil, err
-	}
-	if in.IfMatch != "" && in.IfMatch != "*" && in.IfMatch != t.ETag && in.Body != t.Quota {
-		return nil, fault.New(fault.Stale, "etag", "the tenant changed since you read it").Do("read it again, then decide")
 	}
 	if err := rest.Effect(s.tenants.SetQuota(ctx, in.Tenant, in.Body, rest.Actor(ctx))); err != nil {
 		return nil, err

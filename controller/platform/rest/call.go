@@ -61,19 +61,7 @@ func (c *Call) Body() ([]byte, error) {
 }
 
 // Result returns the name of the resource in the response, or "" if there is none.
-func (c *Call) Result() string {
-	v := c.output
-	for _, field := range []string{"Body", "Name"} {
-		if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
-			return ""
-		}
-		v = v.FieldByName(field)
-	}
-	if v.Kind() != reflect.String {
-		return ""
-	}
-	return v.String()
-}
+func (c *Call) Result() string { return textAt(c.output, "Body", "Name") }
 
 // Try runs the handler as a dry run, and returns the error with which it would refuse the request.
 func (c *Call) Try(ctx context.Context) error {

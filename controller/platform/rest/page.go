@@ -136,7 +136,7 @@ func SlicePage[S any](all []S, name func(S) string, size int, token string) ([]S
 	return all[start:end], next
 }
 
-// One is a response that holds one resource.
+// One is a response that holds one resource. A read that leaves ETag empty answers with a hash of the body.
 type One[T any] struct {
 	ETag string `header:"ETag"`
 	Body T
@@ -204,6 +204,11 @@ func Handle[I, O any](s *API, op huma.Operation, permission string, fn func(cont
 	// request, and all later requests on the connection.
 	op.BodyReadTimeout = -1
 	_, whole := op.Metadata[wholeAnswer]
+	if op.Method != http.MethodGet {
+		fn = conditional(s, op, fn)
+	} else if hasETag[O](op) {
+		fn = tagged(s, op, fn)
+	}
 	fn = intercepted(s, op, fn)
 	huma.Register(s.api, op, func(ctx context.Context, in *I) (*O, error) {
 		var behind error

@@ -32,6 +32,7 @@ const (
 	HeaderAge           = "CSM-Age"
 	HeaderController    = "CSM-Controller"
 	HeaderIdempotency   = "Idempotency-Key"
+	HeaderIfMatch       = "If-Match"
 	// HeaderRenew tells a caller to exchange its client certificate for a newer one (POST /v1/whoami:renew).
 	HeaderRenew = "CSM-Renew"
 )
@@ -57,6 +58,8 @@ type Request struct {
 	unchecked  atomic.Bool
 	// proposals counts the commands proposed so far. Each derives its own envelope ID from the idempotency key.
 	proposals atomic.Int64
+	// precondition is set while the handler of a request with If-Match runs.
+	precondition atomic.Pointer[precondition]
 	// applied returns this controller's applied index. late is set if a proposal of this request returned before this
 	// controller had applied it.
 	applied func() uint64
@@ -199,8 +202,11 @@ func (s *API) notFound(w http.ResponseWriter, r *http.Request) {
 		s.public.ServeHTTP(w, r)
 		return
 	}
-	writeProblem(w, r, fault.New(fault.NotFound, "no-such-path", "there is no %.200q here", r.URL.Path).
-		Do("see /v1/openapi.json for what there is"))
+	writeProblem(w, r, noSuchPath(r.URL.Path))
+}
+
+func noSuchPath(path string) error {
+	return fault.New(fault.NotFound, "no-such-path", "there is no %.200q here", path).Do("see /v1/openapi.json for what there is")
 }
 
 func (s *API) methodNotAllowed(w http.ResponseWriter, r *http.Request) {
@@ -242,7 +248,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {
 		p.ID, p.Request = q.commandID(n), q.body[:]
 	}
-	res, err := l.inner.Propose(ctx, p)
+	res, err := q.propose(ctx, l.inner, p)
 	if err != nil {
 		if res.Index != 0 { // Apply refused the command, and recorded that
 			q.FailureRecorded()
@@ -266,10 +272,15 @@ func (q *Request) commandID(n int64) string {
 
 // RanAt returns when an earlier attempt of this request ran this kind of command among its first eight, or the zero
 // time. It is for requests whose own effect would make a retry fail before its first command.
-func (s *API) RanAt(ctx context.Context, command proto.Message) (at time.Time, err error) {
+func (s *API) RanAt(ctx context.Context, command proto.Message) (time.Time, error) {
+	return s.ranAt(ctx, state.Kind(command))
+}
+
+// ranAt is RanAt for the name of a kind. An empty one matches every command.
+func (s *API) ranAt(ctx context.Context, kind string) (at time.Time, err error) {
 	q := RequestOf(ctx)
 	for n := int64(1); n <= 8 && q.Idempotency != "" && at.IsZero() && err == nil; n++ {
-		at, err = s.State.KeptAt(ctx, q.commandID(n), state.Kind(command), q.body[:])
+		at, err = s.State.KeptAt(ctx, q.commandID(n), kind, q.body[:])
 	}
 	return at, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -12,9 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Etag returns the ETag for a revision. Equal ETags mean that the resource is unchanged.
-func Etag(revision uint64) string { return strconv.Quote(strconv.FormatUint(revision, 10)) }
 
 // Why is the request body of operations that stop or release something.
 type Why struct {

@@ -133,6 +133,8 @@ type API struct {
 	// kinds holds, for each watchable collection, a function that reads one resource.
 	kinds   map[string]func(ctx context.Context, name string) (any, error)
 	inReach map[string]func(ctx context.Context, reach Reach, name string) bool
+	// versions holds, by the path of its GET operation, how to read the ETag of a resource.
+	versions map[string]versionReader
 	// catalogue holds the declared permissions. required maps a permission to an operation that needs it, and listedWith
 	// a collectionPattern to the permission of its list.
 	catalogue            Permissions
@@ -184,6 +186,7 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 		Kinds: []identity.Kind{identity.Admin}, Now: d.Clock.Now}}
 	s.catalogue, s.required, s.listedWith = Permissions{}, map[string]string{}, map[string]string{}
 	s.inReach = map[string]func(context.Context, Reach, string) bool{}
+	s.versions = map[string]versionReader{}
 	s.renewing = s.verifierOfRenewals()
 	r := chi.NewRouter()
 	r.Use(openExchange)
@@ -197,6 +200,7 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 	}
 	s.serveSocket(r)
 	s.checkDeclared()
+	s.documentETags()
 	s.serveDocument(r)
 	return r, s.api
 }

@@ -328,6 +328,9 @@ func (b *batch) handle(a *Apply, e *clusterv1.Envelope) (reply []byte, err error
 			err = &crash{value: v, stack: string(debug.Stack())}
 		}
 	}()
+	if err := b.checkPrecondition(a); err != nil {
+		return nil, err
+	}
 	m, err := b.store.registry.handlers[e.Kind](a, e.Command)
 	if err == nil {
 		err = b.store.registry.checkCreated(a)

@@ -12,6 +12,8 @@ import (
 // The change feed is one row for each batch in local_changes: a line "REVISION VERB name" for each change, under the
 // batch's last revision. Batches differ between controllers, but the lines do not.
 
+const feedQuery = `SELECT idx, lines FROM local_changes WHERE idx > ? AND instr(lines, ?) > 0 ORDER BY idx`
+
 func appendChanges(feed []byte, changes []Change) []byte {
 	for _, c := range changes {
 		if c.Verb != Signalled {
@@ -54,8 +56,7 @@ func (s *Store) Changes(ctx context.Context, prefix string, since uint64, limit 
 		err := feed.read(ctx, q, `SELECT idx, touched FROM audit WHERE idx > ? AND instr(touched, ?) > 0 ORDER BY idx`,
 			parseTouched)
 		if err == nil && hasFeed(ctx, q) {
-			err = feed.read(ctx, q, `SELECT idx, lines FROM local_changes WHERE idx > ? AND instr(lines, ?) > 0 ORDER BY idx`,
-				parseFeed)
+			err = feed.read(ctx, q, feedQuery, parseFeed)
 		}
 		changes = feed.changes
 		return err
@@ -83,23 +84,27 @@ func (f *feedReader) read(ctx context.Context, q Querier, query string, parse fu
 		return err
 	}
 	defer rows.Close()
-	below := f.prefix == "" || strings.HasSuffix(f.prefix, "/")
 	for len(f.changes) < f.limit && rows.Next() {
 		var index uint64
 		var lines string
 		if err := rows.Scan(&index, &lines); err != nil {
 			return err
 		}
-		for _, c := range parse(lines, index) {
-			if n := len(f.changes); n >= f.limit && c.Revision != f.changes[n-1].Revision {
-				break
-			}
-			if c.Revision > f.since && (c.Resource == f.prefix || below && strings.HasPrefix(c.Resource, f.prefix)) {
-				f.changes = append(f.changes, c)
-			}
-		}
+		f.add(parse(lines, index))
 	}
 	return rows.Err()
+}
+
+func (f *feedReader) add(changes []Change) {
+	below := f.prefix == "" || strings.HasSuffix(f.prefix, "/")
+	for _, c := range changes {
+		if n := len(f.changes); n >= f.limit && c.Revision != f.changes[n-1].Revision {
+			break
+		}
+		if c.Revision > f.since && (c.Resource == f.prefix || below && strings.HasPrefix(c.Resource, f.prefix)) {
+			f.changes = append(f.changes, c)
+		}
+	}
 }
 
 func parseFeed(lines string, _ uint64) (out []Change) {

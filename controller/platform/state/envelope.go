@@ -62,7 +62,7 @@ func NewEnvelope(p Proposal, now time.Time) (*clusterv1.Envelope, error) {
 		Version: envelopeVersion, Id: id, Deadline: timestamppb.New(now.Add(min(timeout, MaxDeadline))),
 		Tenant: p.Tenant, Zone: p.Zone, Actor: p.Actor, CorrelationId: p.CorrelationID, Reason: p.Reason,
 		Kind: Kind(p.Command), KindVersion: kindVersion, Command: body, RequestSha256: p.Request,
-		Source: clip.Bytes(p.Source, 64), Resource: clip.Bytes(p.Resource, 512), Sealed: p.Sealed,
+		Source: clip.Bytes(p.Source, 64), Resource: clip.Bytes(p.Resource, 512), Sealed: p.Sealed, Precondition: p.Precondition,
 	}
 	return e, checkBounds(e)
 }

@@ -200,6 +200,8 @@ type Proposal struct {
 	Sealed []byte
 	// Source is the caller's IP address, and Resource is what its request named. rest.Log sets both for the audit event.
 	Source, Resource string
+	// Precondition, if not nil, gets the command refused with Changed if its resource was touched after its revision.
+	Precondition *clusterv1.Precondition
 	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.
 	Timeout time.Duration
 	// Whole means that the caller needs only the reply. Propose may then return before the effect is readable on this

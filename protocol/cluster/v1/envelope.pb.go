@@ -56,7 +56,9 @@ type Envelope struct {
 	// IP address of the caller, for the audit event.
 	Source string `protobuf:"bytes,120,opt,name=source,proto3" json:"source,omitempty"`
 	// Resource that the caller's request named. The audit event uses it if the command changes nothing.
-	Resource      string `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
+	Resource string `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
+	// Apply ignores it until schema 9450 is in force.
+	Precondition  *Precondition `protobuf:"bytes,122,opt,name=precondition,proto3" json:"precondition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -210,6 +212,66 @@ func (x *Envelope) GetResource() string {
 	return ""
 }
 
+func (x *Envelope) GetPrecondition() *Precondition {
+	if x != nil {
+		return x.Precondition
+	}
+	return nil
+}
+
+// Precondition makes Apply refuse a command if a resource has changed after a revision.
+type Precondition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Resource      string                 `protobuf:"bytes,1,opt,name=resource,proto3" json:"resource,omitempty"`
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Precondition) Reset() {
+	*x = Precondition{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Precondition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Precondition) ProtoMessage() {}
+
+func (x *Precondition) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Precondition.ProtoReflect.Descriptor instead.
+func (*Precondition) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Precondition) GetResource() string {
+	if x != nil {
+		return x.Resource
+	}
+	return ""
+}
+
+func (x *Precondition) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 // Outcome is what Apply answers: a reply or a fault, never both.
 type Outcome struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -226,7 +288,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -238,7 +300,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -251,7 +313,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Outcome) GetReply() []byte {
@@ -302,7 +364,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +376,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +389,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Fault) GetCode() uint32 {
@@ -369,7 +431,7 @@ type TermStart struct {
 
 func (x *TermStart) Reset() {
 	*x = TermStart{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +443,7 @@ func (x *TermStart) String() string {
 func (*TermStart) ProtoMessage() {}
 
 func (x *TermStart) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +456,7 @@ func (x *TermStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TermStart.ProtoReflect.Descriptor instead.
 func (*TermStart) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TermStart) GetTerm() uint64 {
@@ -420,7 +482,7 @@ type Marker struct {
 
 func (x *Marker) Reset() {
 	*x = Marker{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +494,7 @@ func (x *Marker) String() string {
 func (*Marker) ProtoMessage() {}
 
 func (x *Marker) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +507,7 @@ func (x *Marker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marker.ProtoReflect.Descriptor instead.
 func (*Marker) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
 }
 
 // Empty is the reply of commands that have nothing to say.
@@ -457,7 +519,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +531,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +544,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
 }
 
 // ChangeSchema brings one migration or alteration into force, at the same index on every controller. The leader
@@ -498,7 +560,7 @@ type ChangeSchema struct {
 
 func (x *ChangeSchema) Reset() {
 	*x = ChangeSchema{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +572,7 @@ func (x *ChangeSchema) String() string {
 func (*ChangeSchema) ProtoMessage() {}
 
 func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +585,7 @@ func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchema.ProtoReflect.Descriptor instead.
 func (*ChangeSchema) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ChangeSchema) GetNumber() uint32 {
@@ -553,7 +615,7 @@ type SchemaChanged struct {
 
 func (x *SchemaChanged) Reset() {
 	*x = SchemaChanged{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -565,7 +627,7 @@ func (x *SchemaChanged) String() string {
 func (*SchemaChanged) ProtoMessage() {}
 
 func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -578,7 +640,7 @@ func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChanged.ProtoReflect.Descriptor instead.
 func (*SchemaChanged) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SchemaChanged) GetDone() bool {
@@ -599,7 +661,7 @@ var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xf6\x04\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xb8\x05\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -618,7 +680,11 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\x06sealed\x18\r \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\bR\x06sealed\x12-\n" +
 	"\x0erequest_sha256\x18\x0e \x01(\fB\x06\xea\xe0\x18\x02\b R\rrequestSha256\x12\x1e\n" +
 	"\x06source\x18x \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06source\x12#\n" +
-	"\bresource\x18y \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\"\xb8\x01\n" +
+	"\bresource\x18y \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\x12@\n" +
+	"\fprecondition\x18z \x01(\v2\x1c.csm.cluster.v1.PreconditionR\fprecondition\"O\n" +
+	"\fPrecondition\x12#\n" +
+	"\bresource\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\"\xb8\x01\n" +
 	"\aOutcome\x12\x1e\n" +
 	"\x05reply\x18\x01 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80@R\x05reply\x12+\n" +
 	"\x05fault\x18\x02 \x01(\v2\x15.csm.cluster.v1.FaultR\x05fault\x12\x14\n" +
@@ -654,28 +720,30 @@ func file_cluster_v1_envelope_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_envelope_proto_rawDescData
 }
 
-var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_v1_envelope_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: csm.cluster.v1.Envelope
-	(*Outcome)(nil),               // 1: csm.cluster.v1.Outcome
-	(*Fault)(nil),                 // 2: csm.cluster.v1.Fault
-	(*TermStart)(nil),             // 3: csm.cluster.v1.TermStart
-	(*Marker)(nil),                // 4: csm.cluster.v1.Marker
-	(*Empty)(nil),                 // 5: csm.cluster.v1.Empty
-	(*ChangeSchema)(nil),          // 6: csm.cluster.v1.ChangeSchema
-	(*SchemaChanged)(nil),         // 7: csm.cluster.v1.SchemaChanged
-	(*timestamppb.Timestamp)(nil), // 8: google.protobuf.Timestamp
+	(*Precondition)(nil),          // 1: csm.cluster.v1.Precondition
+	(*Outcome)(nil),               // 2: csm.cluster.v1.Outcome
+	(*Fault)(nil),                 // 3: csm.cluster.v1.Fault
+	(*TermStart)(nil),             // 4: csm.cluster.v1.TermStart
+	(*Marker)(nil),                // 5: csm.cluster.v1.Marker
+	(*Empty)(nil),                 // 6: csm.cluster.v1.Empty
+	(*ChangeSchema)(nil),          // 7: csm.cluster.v1.ChangeSchema
+	(*SchemaChanged)(nil),         // 8: csm.cluster.v1.SchemaChanged
+	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
 }
 var file_cluster_v1_envelope_proto_depIdxs = []int32{
-	8, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
-	8, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
-	2, // 2: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
-	8, // 3: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	9, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
+	9, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
+	1, // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
+	3, // 3: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
+	9, // 4: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_envelope_proto_init() }
@@ -689,7 +757,7 @@ func file_cluster_v1_envelope_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_envelope_proto_rawDesc), len(file_cluster_v1_envelope_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -79,8 +79,7 @@ type (
 	updateRequest struct {
 		TrustRulePath
 		rest.Created
-		IfMatch string `header:"If-Match" doc:"the rule's etag, to refuse if it has changed"`
-		Body    TrustRuleBody
+		Body TrustRuleBody
 	}
 	deleteRequest struct {
 		TrustRulePath
@@ -206,9 +205,6 @@ func (s *api) update(ctx context.Context, in *updateRequest) (*rest.One[TrustRul
 	old, err := s.rules.Get(ctx, in.name())
 	if err != nil {
 		return nil, err
-	}
-	if in.IfMatch != "" && in.IfMatch != "*" && in.IfMatch != rest.Etag(old.Revision) {
-		return nil, trustrule.Changed(old.Name)
 	}
 	if err := s.checkHoldsRightsOf(ctx, old.Name); err != nil {
 		return nil, err

@@ -51,7 +51,7 @@ type (
 
 func (s api) connectionRoutes() {
 	rest.Handle(s.API, operation("getDatabase", http.MethodGet, "/database", "Get CSM's login to a ring and the status of its roles"),
-		"database:get", func(ctx context.Context, in *getRequest) (*rest.Body[Database], error) {
+		"database:get", func(ctx context.Context, in *getRequest) (*rest.One[Database], error) {
 			return s.database(ctx, in.Name())
 		})
 	rest.Handle(s.API, operation("connectDatabase", http.MethodPost, "/database:connect", "Create CSM's login to a ring"),
@@ -80,7 +80,7 @@ func (s api) describeDisconnect(ctx context.Context, c *rest.Call, p *plan.Plan)
 	return err
 }
 
-func (s api) database(ctx context.Context, cluster string) (*rest.Body[Database], error) {
+func (s api) database(ctx context.Context, cluster string) (*rest.One[Database], error) {
 	c, err := s.db.Connection(ctx, cluster)
 	if err != nil {
 		return nil, err
@@ -100,10 +100,10 @@ func (s api) database(ctx context.Context, cluster string) (*rest.Body[Database]
 	} else if c.Status.Login == "" {
 		d.State = "unchecked"
 	}
-	return &rest.Body[Database]{Body: d}, nil
+	return &rest.One[Database]{Body: d}, nil
 }
 
-func (s api) connect(ctx context.Context, in *connectRequest) (*rest.Body[Database], error) {
+func (s api) connect(ctx context.Context, in *connectRequest) (*rest.One[Database], error) {
 	present, err := s.db.Connection(ctx, in.Name())
 	if err != nil && !fault.HasReason(err, database.NotConnected) {
 		return nil, err
@@ -125,7 +125,7 @@ func (s api) connect(ctx context.Context, in *connectRequest) (*rest.Body[Databa
 	return s.database(ctx, in.Name())
 }
 
-func (s api) check(ctx context.Context, in *changeRequest) (*rest.Body[Database], error) {
+func (s api) check(ctx context.Context, in *changeRequest) (*rest.One[Database], error) {
 	if err := s.db.SyncGroups(ctx, in.Name()); err != nil {
 		return nil, err
 	}

@@ -97,7 +97,7 @@ type (
 
 func (s api) settingsRoutes() {
 	rest.Handle(s.API, operation("getPushSettings", http.MethodGet, "/pushSettings", "Get how the controllers log in over SSH"),
-		"pushSettings:get", func(ctx context.Context, in *clusterRead) (*rest.Body[PushSettings], error) {
+		"pushSettings:get", func(ctx context.Context, in *clusterRead) (*rest.One[PushSettings], error) {
 			return s.settings(ctx, in.Name())
 		})
 	rest.Handle(s.API, operation("updatePushSettings", http.MethodPost, "/pushSettings:update", "Set how the controllers log in over SSH"),
@@ -109,7 +109,7 @@ func (s api) settingsRoutes() {
 	s.Dangerous(rest.Danger{Effects: []string{"the SSH key in the keyring is deleted"}}, "deletePushSettings")
 }
 
-func (s api) updateSettings(ctx context.Context, in *withBody[PushSettingsChange]) (*rest.Body[PushSettings], error) {
+func (s api) updateSettings(ctx context.Context, in *withBody[PushSettingsChange]) (*rest.One[PushSettings], error) {
 	if err := s.Lookup(ctx, in.Name()); err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (s api) updateSettings(ctx context.Context, in *withBody[PushSettingsChange
 	return s.settings(ctx, in.Name())
 }
 
-func (s api) settings(ctx context.Context, cluster string) (*rest.Body[PushSettings], error) {
+func (s api) settings(ctx context.Context, cluster string) (*rest.One[PushSettings], error) {
 	x, err := push.ReadSettings(ctx, s.pusher.Store, cluster)
 	if err != nil {
 		return nil, err
@@ -137,5 +137,5 @@ func (s api) settings(ctx context.Context, cluster string) (*rest.Body[PushSetti
 	for _, h := range x.Jumps {
 		v.JumpHosts = append(v.JumpHosts, SSHHost(h))
 	}
-	return &rest.Body[PushSettings]{Body: v}, nil
+	return &rest.One[PushSettings]{Body: v}, nil
 }

@@ -202,18 +202,10 @@ func (s *api) rolloutVerb(verb, summary string) {
 		func(ctx context.Context, in *struct {
 			RolloutPath
 			rest.Created
-			IfMatch string `header:"If-Match" doc:"etag that the rollout must still have"`
-			Body    struct {
+			Body struct {
 				Reason string `json:"reason" minLength:"1" maxLength:"1024"`
 			}
 		}) (*rest.One[Rollout], error) {
-			r, err := s.Rollouts.Get(ctx, in.name())
-			if err != nil {
-				return nil, err
-			}
-			if in.IfMatch != "" && in.IfMatch != "*" && in.IfMatch != rest.Etag(r.Revision) {
-				return nil, fault.New(fault.Stale, "etag", "the rollout changed since you read it").Do("read it again, then decide")
-			}
 			if err := rest.Effect(s.Rollouts.Set(ctx, in.name(), verb, in.Body.Reason, rest.Actor(ctx))); err != nil {
 				return nil, err
 			}

@@ -32,7 +32,7 @@ type ComplianceSettings struct {
 	NeedsApproval bool   `json:"needsApproval" doc:"each remediation needs a second person, so none runs automatically"`
 }
 
-type settingsResponse = rest.Body[ComplianceSettings]
+type settingsResponse = rest.One[ComplianceSettings]
 
 func (s *service) settings(ctx context.Context, tenant string) (*settingsResponse, error) {
 	if err := s.checkTenant(ctx, tenant); err != nil {

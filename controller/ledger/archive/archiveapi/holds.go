@@ -54,6 +54,15 @@ type (
 		rest.Created
 		Body NewLegalHold
 	}
+	systemHoldRead struct {
+		Hold string `path:"hold" maxLength:"63" example:"case-2027-14"`
+		rest.Read
+	}
+	tenantHoldRead struct {
+		rest.TenantPath
+		Hold string `path:"hold" maxLength:"63" example:"case-2027-14"`
+		rest.Read
+	}
 	systemRelease struct {
 		Hold string `path:"hold" maxLength:"63" example:"case-2027-14"`
 		rest.Created
@@ -84,6 +93,14 @@ func (s api) holdRoutes() {
 	op = s.Watchable(rest.Filtered(operation("listLegalHolds", http.MethodGet, tenantHolds, "List the legal holds of a tenant")))
 	rest.Handle(s.API, op, "legalHold:list", func(ctx context.Context, in *tenantList) (*rest.PageOutput[LegalHold], error) {
 		return s.listHolds(ctx, in.Tenant, in.List)
+	})
+	op = operation("getSystemLegalHold", http.MethodGet, systemHolds+"/{hold}", "Get a legal hold of the system")
+	rest.Handle(s.API, op, "legalHold:list", func(ctx context.Context, in *systemHoldRead) (*rest.One[LegalHold], error) {
+		return s.oneHold(ctx, "", in.Hold)
+	})
+	op = operation("getLegalHold", http.MethodGet, tenantHolds+"/{hold}", "Get a legal hold of a tenant")
+	rest.Handle(s.API, op, "legalHold:list", func(ctx context.Context, in *tenantHoldRead) (*rest.One[LegalHold], error) {
+		return s.oneHold(ctx, in.Tenant, in.Hold)
 	})
 	op = operation("placeSystemLegalHold", http.MethodPost, systemHolds, "Place a legal hold on the system and all tenants")
 	op.DefaultStatus = http.StatusCreated
@@ -125,7 +142,11 @@ func (s api) place(ctx context.Context, tenant string, body NewLegalHold) (*rest
 		state.Proposal{Command: cmd, Actor: rest.Actor(ctx), Tenant: tenant, Reason: body.Reason}); err != nil {
 		return nil, err
 	}
-	h, err := s.archive.Hold(ctx, tenant, body.ID)
+	return s.oneHold(ctx, tenant, body.ID)
+}
+
+func (s api) oneHold(ctx context.Context, tenant, id string) (*rest.One[LegalHold], error) {
+	h, err := s.archive.Hold(ctx, tenant, id)
 	return &rest.One[LegalHold]{ETag: rest.Etag(h.Revision), Body: holdOf(h)}, err
 }
 

@@ -127,14 +127,10 @@ func (s *api) checkRules(ctx context.Context, channel string, rules *[]ChannelRu
 func (s *api) updateChannel(ctx context.Context, in *struct {
 	ChannelPath
 	rest.Created
-	IfMatch string `header:"If-Match" doc:"the channel's etag, to refuse if it has changed"`
-	Body    ChannelChange
+	Body ChannelChange
 }) (*rest.One[Channel], error) {
 	old, err := s.notifier.Get(ctx, rest.Target(ctx))
 	if err != nil {
-		return nil, err
-	}
-	if err := checkETag(in.IfMatch, old.Name, old.Revision); err != nil {
 		return nil, err
 	}
 	if err := s.checkRules(ctx, old.Name, in.Body.Rules); err != nil {

@@ -17,7 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -122,14 +121,6 @@ func listPrefix(ctx context.Context) string {
 		return target + "/"
 	}
 	return "tenants/"
-}
-
-func checkETag(ifMatch, name string, revision uint64) error {
-	if ifMatch == "" || ifMatch == "*" || ifMatch == rest.Etag(revision) {
-		return nil
-	}
-	return fault.New(fault.Stale, "etag", "%s has changed since you read it",
-		name).Do("read it again, then repeat the change")
 }
 
 // replace sets a field if the request has a value for it.

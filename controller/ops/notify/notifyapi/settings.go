@@ -84,14 +84,10 @@ func (s *api) settings(ctx context.Context) (*rest.One[NotificationSettings], er
 
 func (s *api) updateSettings(ctx context.Context, in *struct {
 	rest.Created
-	IfMatch string `header:"If-Match" doc:"the settings' etag, to refuse if they have changed"`
-	Body    NotificationSettingsChange
+	Body NotificationSettingsChange
 }) (*rest.One[NotificationSettings], error) {
 	settings, err := s.notifier.Settings(ctx)
 	if err != nil {
-		return nil, err
-	}
-	if err := checkETag(in.IfMatch, notify.SettingsName, settings.Revision); err != nil {
 		return nil, err
 	}
 	if err := in.Body.applyTo(&settings); err != nil {

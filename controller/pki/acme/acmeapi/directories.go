@@ -85,8 +85,7 @@ type (
 	updateRequest struct {
 		AcmeDirectoryPath
 		rest.Created
-		IfMatch string `header:"If-Match" doc:"the directory's etag, to refuse if it has changed"`
-		Body    AcmeDirectoryBody
+		Body AcmeDirectoryBody
 	}
 	deleteRequest struct {
 		AcmeDirectoryPath
@@ -131,9 +130,6 @@ func (s *api) directoryRoutes() {
 		old, err := s.read.Directory(ctx, in.name())
 		if err != nil {
 			return nil, err
-		}
-		if in.IfMatch != "" && in.IfMatch != "*" && in.IfMatch != rest.Etag(old.Revision) {
-			return nil, acme.Changed(old.Name)
 		}
 		return s.setDirectory(ctx, old, in.Body)
 	})

@@ -319,6 +319,8 @@ func (s *api) issuers(base string, tags []string) {
 			}
 			return rest.Paged(ctx, s.API, in.List, issuerOf, func(string) ([]authority.Issuer, string, error) { return a.Issuers, "", nil })
 		})
+	rest.Handle(s.API, huma.Operation{OperationID: "getIssuer", Method: http.MethodGet, Path: base + "/{authority}/issuers/{issuer}",
+		Tags: tags, Summary: "Get an issuer"}, "issuer:list", s.getIssuer)
 	rest.Handle(s.API, huma.Operation{OperationID: "createIssuer", Method: http.MethodPost,
 		Path: base + "/{authority}/issuers", Tags: tags, DefaultStatus: http.StatusCreated,
 		Summary: "Create an issuing CA for a region"}, "issuer:create",
@@ -379,13 +381,25 @@ func (s *api) issuers(base string, tags []string) {
 			if err := rest.Effect(s.Authorities.SetState(ctx, name, authority.Retired, rest.Actor(ctx), in.Body.Reason)); err != nil {
 				return nil, err
 			}
-			i, err := s.Authorities.Issuer(ctx, name)
-			if err != nil {
-				return nil, err
-			}
-			out := issuerOf(*i)
-			return &rest.One[Issuer]{ETag: out.ETag, Body: out}, nil
+			return s.oneIssuer(ctx, name)
 		})
+}
+
+func (s *api) getIssuer(ctx context.Context, in *struct {
+	AuthorityPath
+	Issuer string `path:"issuer" maxLength:"63"`
+	rest.Read
+}) (*rest.One[Issuer], error) {
+	return s.oneIssuer(ctx, resource.Issuer(in.name(), in.Issuer))
+}
+
+func (s *api) oneIssuer(ctx context.Context, name string) (*rest.One[Issuer], error) {
+	i, err := s.Authorities.Issuer(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	out := issuerOf(*i)
+	return &rest.One[Issuer]{ETag: out.ETag, Body: out}, nil
 }
 
 // pemOutput is a bare PEM document.
