@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Module returns the tables and commands of this package (migrations 500 to 559, 1110 and 1350). Higher packages pass
@@ -39,6 +40,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
 			{Number: schemaForget, Opens: "removal of nodes and clusters"},
 			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
+			{Number: schemaUpdateCluster, Opens: "changing a cluster's Cassandra name and region (csm cluster update)"},
 		},
 		TenantData: tenantData,
 		Commands: func(r *state.Registry) {
@@ -60,6 +62,8 @@ func Module(asked ...move.Gates) state.Module {
 			state.Handle(r, applyCycleLinks)
 			state.Handle(r, applyAskHealth)
 			state.HandleSince(r, schemaForget, g.applyForget)
+			state.HandleSince(r, schemaUpdateCluster, applyUpdateCluster)
+			r.Audit(&clusterv1.UpdateCluster{}, ClusterUpdated)
 			trust.RegisterCommands(r)
 		},
 	}

@@ -20,7 +20,7 @@ components:
         maxLength: 128
         type: string
     If-Match:
-      description: etag that the rollout must still have
+      description: ETag that the resource must still have; 412 if it has changed
       in: header
       name: If-Match
       schema:
@@ -2421,6 +2421,17 @@ components:
         - signatures
         - issuers
       type: object
+    AuthorityChange:
+      additionalProperties: false
+      properties:
+        displayName:
+          description: existing certificates keep their subjects
+          examples:
+            - Payments
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+      type: object
     Backup:
       additionalProperties: false
       properties:
@@ -3704,6 +3715,24 @@ components:
         - updateTime
         - revision
       type: object
+    ClusterChange:
+      additionalProperties: false
+      properties:
+        cassandraName:
+          description: cluster_name of cassandra.yaml
+          examples:
+            - Prod EU
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        region:
+          description: prefer issuers of this region; empty for none
+          examples:
+            - eu
+          maxLength: 63
+          type: string
+          x-csm-zero-differs: true
+      type: object
     ComplianceChoices:
       additionalProperties: false
       properties:
@@ -4769,6 +4798,33 @@ components:
         - createTime
         - revision
         - role
+      type: object
+    DatabaseRoleChange:
+      additionalProperties: false
+      properties:
+        grants:
+          items:
+            $ref: '#/components/schemas/DataGrant'
+          type: array
+          x-csm-zero-differs: true
+        identities:
+          items:
+            type: string
+          type: array
+          x-csm-zero-differs: true
+        login:
+          type: boolean
+          x-csm-zero-differs: true
+        memberOf:
+          items:
+            type: string
+          type: array
+          x-csm-zero-differs: true
+        owner:
+          examples:
+            - user:alice
+          type: string
+          x-csm-zero-differs: true
       type: object
     DayEstimate:
       additionalProperties: false
@@ -16568,6 +16624,16 @@ components:
         - regions
         - reason
       type: object
+    TenantChange:
+      additionalProperties: false
+      properties:
+        displayName:
+          examples:
+            - ACME payments
+          maxLength: 200
+          type: string
+          x-csm-zero-differs: true
+      type: object
     TenantExport:
       additionalProperties: false
       properties:
@@ -17415,6 +17481,22 @@ components:
         - hasPassword
         - mfa
       type: object
+    UserChange:
+      additionalProperties: false
+      properties:
+        displayName:
+          examples:
+            - Ada Lovelace
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        email:
+          examples:
+            - ada@example.org
+          maxLength: 254
+          type: string
+          x-csm-zero-differs: true
+      type: object
     Vault:
       additionalProperties: false
       properties:
@@ -18146,6 +18228,8 @@ paths:
   /v1/account:beginTotp:
     post:
       operationId: beginTotp
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -18185,6 +18269,8 @@ paths:
   /v1/account:beginWebauthn:
     post:
       operationId: beginWebauthn
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -18224,6 +18310,8 @@ paths:
   /v1/account:changePassword:
     post:
       operationId: changeOwnPassword
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -18267,6 +18355,8 @@ paths:
   /v1/account:confirmTotp:
     post:
       operationId: confirmTotp
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -18315,6 +18405,8 @@ paths:
   /v1/account:confirmWebauthn:
     post:
       operationId: confirmWebauthn
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -18364,6 +18456,8 @@ paths:
   /v1/account:newRecoveryCodes:
     post:
       operationId: newRecoveryCodes
+      parameters:
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -19685,6 +19779,7 @@ paths:
         - $ref: '#/components/parameters/rotation'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -19738,6 +19833,7 @@ paths:
       operationId: planRetireSystemRotation
       parameters:
         - $ref: '#/components/parameters/rotation'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -19783,6 +19879,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -19841,6 +19938,7 @@ paths:
         - $ref: '#/components/parameters/rotation'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -19899,6 +19997,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -20132,6 +20231,7 @@ paths:
         - $ref: '#/components/parameters/backup'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "202":
           content:
@@ -20397,6 +20497,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -20444,6 +20545,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -20494,6 +20596,7 @@ paths:
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -20537,11 +20640,7 @@ paths:
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the channel's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -20805,6 +20904,7 @@ paths:
         - $ref: '#/components/parameters/controller'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -20862,6 +20962,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -20916,6 +21017,7 @@ paths:
         - $ref: '#/components/parameters/controller'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -21007,6 +21109,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -21329,6 +21432,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/drill'
         - $ref: '#/components/parameters/run'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -21750,6 +21854,7 @@ paths:
         - $ref: '#/components/parameters/job'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -21797,6 +21902,7 @@ paths:
         - $ref: '#/components/parameters/job'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -22240,6 +22346,44 @@ paths:
       tags:
         - retention
       x-csm-permission: legalHold:place
+  /v1/system/legalHolds/{hold}:
+    get:
+      operationId: getSystemLegalHold
+      parameters:
+        - $ref: '#/components/parameters/hold'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LegalHold'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a legal hold of the system
+      tags:
+        - retention
+      x-csm-permission: legalHold:list
   /v1/system/legalHolds/{hold}:release:
     post:
       operationId: releaseSystemLegalHold
@@ -22249,6 +22393,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -22336,11 +22481,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the settings' etag, to refuse if they have changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -22510,6 +22651,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -22565,6 +22707,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -22888,6 +23031,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "204":
           description: No Content
@@ -22928,11 +23072,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the role's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -23435,6 +23575,7 @@ paths:
         - $ref: '#/components/parameters/token'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -23487,6 +23628,7 @@ paths:
       operationId: testToken
       parameters:
         - $ref: '#/components/parameters/token'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -23677,6 +23819,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -23889,6 +24032,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -23939,6 +24083,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -23986,6 +24131,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -24033,6 +24179,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -24082,6 +24229,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -24132,6 +24280,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -24187,6 +24336,7 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -24227,6 +24377,61 @@ paths:
       tags:
         - users
       x-csm-permission: user:unlock
+  /v1/system/users/{user}:update:
+    post:
+      operationId: updateUser
+      parameters:
+        - $ref: '#/components/parameters/user'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/UserChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/User'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change a local user's name or e-mail address
+      tags:
+        - users
+      x-csm-permission: user:update
   /v1/system/vaults:
     get:
       operationId: listVaults
@@ -24309,6 +24514,7 @@ paths:
         - $ref: '#/components/parameters/controller'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -24964,6 +25170,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -25299,11 +25506,7 @@ paths:
         - $ref: '#/components/parameters/acmeDirectory'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the directory's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -25552,6 +25755,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -25598,11 +25802,7 @@ paths:
         - $ref: '#/components/parameters/application'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the application's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -25698,6 +25898,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -25846,6 +26047,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -25904,6 +26106,7 @@ paths:
         - $ref: '#/components/parameters/approval'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -25959,6 +26162,7 @@ paths:
         - $ref: '#/components/parameters/approval'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -26553,6 +26757,46 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:create
+  /v1/tenants/{tenant}/authorities/{authority}/issuers/{issuer}:
+    get:
+      operationId: getIssuer
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/issuer'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Issuer'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get an issuer
+      tags:
+        - authorities
+      x-csm-permission: issuer:list
   /v1/tenants/{tenant}/authorities/{authority}/issuers/{issuer}/crls:
     get:
       description: Every controller builds them from the state. Lists that are due are built first.
@@ -26703,6 +26947,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -26764,6 +27009,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -26826,6 +27072,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -26974,6 +27221,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27036,6 +27284,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27091,6 +27340,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27171,6 +27421,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27230,6 +27481,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27292,6 +27544,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27346,6 +27599,62 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:sign
+  /v1/tenants/{tenant}/authorities/{authority}:update:
+    post:
+      operationId: updateAuthority
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/AuthorityChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Authority'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change the display name of an authority
+      tags:
+        - authorities
+      x-csm-permission: authority:update
   /v1/tenants/{tenant}/bundles:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -27526,6 +27835,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27583,6 +27893,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27640,6 +27951,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27700,6 +28012,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -27965,6 +28278,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -28011,6 +28325,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/certificate'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -28094,6 +28409,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -28152,6 +28468,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -28701,6 +29018,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -28755,6 +29073,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -28812,6 +29131,7 @@ paths:
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -28862,11 +29182,7 @@ paths:
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the channel's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -29204,6 +29520,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -29430,6 +29747,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -29480,6 +29798,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -29632,6 +29951,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Database'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -29664,6 +29987,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -29718,6 +30042,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -29725,6 +30050,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Database'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -29762,6 +30091,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -29776,6 +30106,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Database'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -29815,6 +30149,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -29861,6 +30196,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -30028,6 +30364,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -30110,6 +30447,63 @@ paths:
       tags:
         - database roles
       x-csm-permission: databaseRole:get
+  /v1/tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}:update:
+    post:
+      operationId: updateDatabaseRole
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/databaseRole'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/DatabaseRoleChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/DatabaseRole'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change a Cassandra role, and wait up to 20 s for the ring
+      tags:
+        - database roles
+      x-csm-permission: databaseRole:update
   /v1/tenants/{tenant}/clusters/{cluster}/gateways:
     get:
       operationId: listGateways
@@ -30214,6 +30608,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -30332,6 +30727,7 @@ paths:
         - $ref: '#/components/parameters/gateway'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -30624,6 +31020,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -30686,6 +31083,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -30746,6 +31144,7 @@ paths:
         - $ref: '#/components/parameters/migration'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -30805,6 +31204,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31144,6 +31544,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31204,6 +31605,7 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31258,6 +31660,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31314,6 +31717,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31374,6 +31778,7 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31428,6 +31833,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31487,6 +31893,7 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31540,13 +31947,9 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: etag that the node must still have
-          in: header
-          name: If-Match
-          schema:
-            type: string
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31605,6 +32008,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31665,13 +32069,9 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: etag that the node must still have
-          in: header
-          name: If-Match
-          schema:
-            type: string
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31733,6 +32133,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31794,6 +32195,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -31964,6 +32366,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -32051,6 +32454,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -32102,6 +32506,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/PushSettings'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -32131,6 +32539,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -32145,6 +32554,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/PushSettings'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -32287,6 +32700,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -32739,9 +33153,9 @@ paths:
         - $ref: '#/components/parameters/rollout'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -32896,9 +33310,9 @@ paths:
         - $ref: '#/components/parameters/rollout'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -32959,9 +33373,9 @@ paths:
         - $ref: '#/components/parameters/rollout'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - $ref: '#/components/parameters/If-Match'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33127,6 +33541,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -33245,6 +33660,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33300,6 +33716,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33359,6 +33776,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33417,6 +33835,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33478,6 +33897,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33539,6 +33959,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33590,6 +34011,62 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:unfreeze
+  /v1/tenants/{tenant}/clusters/{cluster}:update:
+    post:
+      operationId: updateCluster
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ClusterChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Cluster'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change the Cassandra name or the region of a cluster
+      tags:
+        - clusters
+      x-csm-permission: cluster:update
   /v1/tenants/{tenant}/complianceProfiles:
     get:
       operationId: listComplianceProfiles
@@ -33641,6 +34118,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -33724,6 +34202,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33784,6 +34263,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ComplianceSettings'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -33812,6 +34295,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -33819,6 +34303,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ComplianceSettings'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -33857,6 +34345,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -33879,6 +34368,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ChangePlan'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -34203,6 +34696,7 @@ paths:
         - $ref: '#/components/parameters/finding'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -34260,6 +34754,7 @@ paths:
         - $ref: '#/components/parameters/finding'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -34319,6 +34814,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -34369,6 +34865,7 @@ paths:
         - $ref: '#/components/parameters/finding'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -34712,6 +35209,7 @@ paths:
         - $ref: '#/components/parameters/job'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -34760,6 +35258,7 @@ paths:
         - $ref: '#/components/parameters/job'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -34901,6 +35400,45 @@ paths:
       tags:
         - retention
       x-csm-permission: legalHold:place
+  /v1/tenants/{tenant}/legalHolds/{hold}:
+    get:
+      operationId: getLegalHold
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/hold'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LegalHold'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a legal hold of a tenant
+      tags:
+        - retention
+      x-csm-permission: legalHold:list
   /v1/tenants/{tenant}/legalHolds/{hold}:release:
     post:
       operationId: releaseLegalHold
@@ -34912,6 +35450,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -35191,6 +35730,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/rule'
         - $ref: '#/components/parameters/version'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -35241,6 +35781,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/rule'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -35894,6 +36435,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -35948,6 +36490,7 @@ paths:
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36011,6 +36554,7 @@ paths:
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36279,6 +36823,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36339,6 +36884,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36471,6 +37017,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36847,6 +37394,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "204":
           description: No Content
@@ -36894,11 +37442,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the role's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -37094,6 +37638,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -37215,6 +37760,7 @@ paths:
         - $ref: '#/components/parameters/scan'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "202":
           content:
@@ -37542,6 +38088,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/rule'
         - $ref: '#/components/parameters/version'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -37592,6 +38139,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/rule'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -37882,6 +38430,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38095,6 +38644,7 @@ paths:
         - $ref: '#/components/parameters/rotation'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38150,6 +38700,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/trustDomain'
         - $ref: '#/components/parameters/rotation'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -38197,6 +38748,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38260,6 +38812,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38323,6 +38876,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38385,6 +38939,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38602,6 +39157,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -38687,11 +39243,7 @@ paths:
         - $ref: '#/components/parameters/trustRule'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: the rule's etag, to refuse if it has changed
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38753,6 +39305,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38812,6 +39365,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38865,6 +39419,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -38910,6 +39465,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -38970,6 +39526,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39027,6 +39584,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39082,11 +39640,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
-        - description: etag that the tenant must still have
-          in: header
-          name: If-Match
-          schema:
-            type: string
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39144,6 +39698,7 @@ paths:
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39199,6 +39754,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39259,6 +39815,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -39310,6 +39867,61 @@ paths:
       tags:
         - tenants
       x-csm-permission: tenant:unfreeze
+  /v1/tenants/{tenant}:update:
+    post:
+      operationId: updateTenant
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/TenantChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Tenant'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change the display name of a tenant
+      tags:
+        - tenants
+      x-csm-permission: tenant:update
   /v1/version:
     get:
       operationId: version

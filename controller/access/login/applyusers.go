@@ -1,10 +1,12 @@
 package login
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -13,11 +15,22 @@ import (
 // passwordHistory is how many passwords cannot be chosen again, the current one included (PCI DSS 8.3.7).
 const passwordHistory = 4
 
+// maxLocalUsers does not count the users of directories and identity providers, whose logins must not fail.
+const maxLocalUsers = 10_000
+
 func applyCreateUser(a *state.Apply, c *clusterv1.CreateUser) (*clusterv1.Empty, error) {
 	if old, err := loadUser(a.Context(), a.Querier(), c.Id); err == nil {
 		return nil, userExists(old)
 	} else if !fault.Is(err, fault.NotFound) {
 		return nil, err
+	}
+	var count int
+	if err := a.QueryRow(`SELECT count(*) FROM login_users WHERE source = ?`, Local).Scan(&count); err != nil {
+		return nil, err
+	}
+	if count >= maxLocalUsers && a.InForce(schemaUpdateUser) {
+		return nil, fault.New(fault.Exhausted, "too-many-users", "there are %d local users, which is the limit", count).
+			Do("delete some first, or let people log in through a directory")
 	}
 	u := User{ID: c.Id, Source: Local, Username: c.Username}
 	_, err := a.Exec(`INSERT INTO login_users (id, uid, source, username, display_name, email, password_hashes,
@@ -28,6 +41,21 @@ func applyCreateUser(a *state.Apply, c *clusterv1.CreateUser) (*clusterv1.Empty,
 	a.Touch(state.Created, u.Name())
 	record(a, userCreated, u)
 	return &clusterv1.Empty{}, err
+}
+
+func applyUpdateUser(a *state.Apply, c *clusterv1.UpdateUser) (*clusterv1.Empty, error) {
+	u, err := loadUser(a.Context(), a.Querier(), c.Id)
+	if err != nil {
+		return nil, err
+	}
+	if err := u.checkLocal("a changeable name and e-mail address"); err != nil {
+		return nil, err
+	}
+	displayName, email := *cmp.Or(c.DisplayName, &u.DisplayName), *cmp.Or(c.Email, &u.Email)
+	a.Record(about(userUpdated, u).Changed(events.Values{"displayName": u.DisplayName, "email": u.Email},
+		events.Values{"displayName": displayName, "email": email}))
+	a.Touch(state.Signalled, credentialsChanged) // cached callers hold their user
+	return &clusterv1.Empty{}, updateUser(a, u.ID, `display_name = ?, email = ?,`, displayName, email)
 }
 
 func userExists(u User) error {

@@ -27,7 +27,8 @@ var (
 
 	userCreated = declare("user.create", events.Low, true,
 		"A local user was created, or a user of another source logged in for the first time.")
-	userSynced = declare("user.sync", events.Low, true,
+	userUpdated = declare("user.update", events.Low, true, "The display name or the e-mail address of a local user changed.")
+	userSynced  = declare("user.sync", events.Low, true,
 		"A directory or identity provider reported other groups or names for a user.")
 	userDisabled    = declare("user.disable", events.Low, true, "A user was disabled by an administrator, or for inactivity.")
 	userEnabled     = declare("user.enable", events.Medium, true, "A disabled user was enabled.")

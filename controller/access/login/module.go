@@ -14,6 +14,9 @@ const schemaLogins = 920
 // schemaKeepAdministrator is the alteration since which a disabled user does not count as an administrator.
 const schemaKeepAdministrator = 1360
 
+// schemaUpdateUser is the alteration since which local users can be changed, and their number is limited.
+const schemaUpdateUser = 9452
+
 // The collections of this package, as prefixes of resource names.
 const (
 	UserPrefix     = "system/users/"
@@ -125,11 +128,13 @@ type Hooks struct {
 // Module returns this package's tables and commands for the state machine.
 func Module(hooks Hooks) state.Module {
 	return state.Module{
-		Name:        "login",
-		Migrations:  []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
-		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"}},
+		Name:       "login",
+		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
+		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"},
+			{Number: schemaUpdateUser, Opens: "changing a user's name and e-mail address (csm user update)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaLogins, applyCreateUser)
+			state.HandleSince(r, schemaUpdateUser, applyUpdateUser)
 			state.HandleSince(r, schemaLogins, applySyncUser)
 			state.HandleSince(r, schemaLogins, hooks.changeUser)
 			state.HandleSince(r, schemaLogins, applySetPassword)
@@ -145,6 +150,7 @@ func Module(hooks Hooks) state.Module {
 			state.HandleSince(r, schemaLogins, applyAPIKeyUse)
 			state.HandleSince(r, schemaLogins, applyAddTokenKey)
 			state.HandleSince(r, schemaLogins, applyPrune)
+			r.Audit(&clusterv1.UpdateUser{}, userUpdated)
 			// The Service reports refused logins itself, so that a flood of them is summarised.
 			r.Routine(&clusterv1.StartSession{}, &clusterv1.RecordLoginFailure{}, &clusterv1.RefreshSession{},
 				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{})

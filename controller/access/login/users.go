@@ -33,9 +33,8 @@ func (s *Service) CreateUser(ctx context.Context, n NewUser, actor string) (User
 	if err := username.Check(Local, name); err != nil {
 		return User{}, err
 	}
-	if address, err := mail.ParseAddress(n.Email); n.Email != "" && (err != nil || address.Address != n.Email) {
-		return User{}, fault.New(fault.Invalid, "bad-email", "%.80q is not an e-mail address", n.Email).
-			Do("write it like ada@example.org")
+	if err := checkEmail(n.Email); err != nil {
+		return User{}, err
 	}
 	c := &clusterv1.CreateUser{Uid: uuid.NewString(), Id: username.ID(Local, name), Username: name,
 		DisplayName: oneLine(n.DisplayName), Email: n.Email, Temporary: n.Temporary}
@@ -60,6 +59,27 @@ func (s *Service) CreateUser(ctx context.Context, n NewUser, actor string) (User
 		return User{}, userExists(u)
 	}
 	return u, err
+}
+
+// UpdateUser changes the display name and the e-mail address of a local user. nil keeps a value.
+func (s *Service) UpdateUser(ctx context.Context, id string, displayName, email *string, actor string) error {
+	c := &clusterv1.UpdateUser{Id: id, Email: email}
+	if err := checkEmail(c.GetEmail()); err != nil {
+		return err
+	}
+	if displayName != nil {
+		c.DisplayName = new(oneLine(*displayName))
+	}
+	_, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor, Command: c})
+	return err
+}
+
+// checkEmail accepts a bare address, or none.
+func checkEmail(email string) error {
+	if address, err := mail.ParseAddress(email); email != "" && (err != nil || address.Address != email) {
+		return fault.New(fault.Invalid, "bad-email", "%.80q is not an e-mail address", email).Do("write it like ada@example.org")
+	}
+	return nil
 }
 
 // hashNew checks a new password against the policy and the user's earlier passwords, and hashes it.

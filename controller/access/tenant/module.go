@@ -16,6 +16,7 @@ const (
 	schemaTables = 910
 	// schemaTenants gives each existing tenant a row. From then on the table is the only source.
 	schemaTenants = 911
+	schemaUpdate  = 9451
 
 	// changed is signalled whenever a row of tenants changes.
 	changed = "system/tenants"
@@ -63,14 +64,17 @@ func Module() state.Module {
 			{Number: schemaTenants, SQL: `INSERT INTO tenants (id, create_ms) ` + implied,
 				Opens: "creating, suspending and deleting tenants, and their quotas"},
 			{Number: state.ThoroughDeletion, Opens: "deleting a tenant also deletes its imports, rollouts, rotations, freezes and approval rules"},
+			{Number: schemaUpdate, Opens: "changing a tenant's display name (csm tenant update)"},
 		},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaTenants, applyCreate)
 			state.HandleSince(r, schemaTenants, applyQuota)
+			state.HandleSince(r, schemaUpdate, applyUpdate)
 			state.HandleSince(r, schemaTenants, func(a *state.Apply, c *clusterv1.SetTenantState) (*clusterv1.Empty, error) {
 				return &clusterv1.Empty{}, applyState(a, c)
 			})
 			r.Audit(&clusterv1.CreateTenant{}, eventCreate)
+			r.Audit(&clusterv1.UpdateTenant{}, eventUpdate)
 			r.Audit(&clusterv1.SetTenantQuota{}, eventQuota)
 			r.Audit(&clusterv1.SetTenantState{}, eventState)
 			r.OnCreate(checkCreation)

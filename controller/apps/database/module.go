@@ -93,14 +93,17 @@ var Events = []events.Type{eventConnect, eventDisconnect, eventGroups, eventSet,
 // Module returns the tables and commands.
 func Module() state.Module {
 	return state.Module{
-		Name:       "database",
-		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"}},
+		Name:        "database",
+		Migrations:  []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"}},
+		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applyConnect)
 			state.HandleSince(r, Schema, applyDisconnect)
 			state.HandleSince(r, Schema, applySurvey)
 			state.HandleSince(r, Schema, applyRoles)
 			state.HandleSince(r, Schema, applyReports)
+			state.HandleSince(r, schemaUpdateRole, applyUpdateRole)
+			r.Audit(&clusterv1.UpdateDatabaseRole{}, eventSet)
 			r.Audit(&clusterv1.ConnectDatabase{}, eventConnect)
 			r.Audit(&clusterv1.DisconnectDatabase{}, eventDisconnect)
 			r.Audit(&clusterv1.SetDatabaseRoles{}, eventSet)

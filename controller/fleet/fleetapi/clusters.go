@@ -119,6 +119,7 @@ func (s *api) clusters() {
 			out := clusterOf(c)
 			return &rest.One[Cluster]{ETag: out.ETag, Body: out}, err
 		})
+	s.updateCluster(tags)
 	s.clusterVerb("freezeCluster", "freeze", "Stop all changes on the nodes of a cluster",
 		func(ctx context.Context, name string, w rest.Why) error {
 			return s.Fleet.Freeze(ctx, name, w.Reason, w.Until, rest.Actor(ctx))

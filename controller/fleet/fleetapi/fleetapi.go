@@ -34,7 +34,7 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions,
-		Events:      []events.Type{record.AlarmRaised, agentapi.Denied},
+		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
 			{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}

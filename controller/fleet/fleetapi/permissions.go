@@ -3,8 +3,9 @@ package fleetapi
 import "github.com/cassandra-security-manager/csm/controller/platform/rest"
 
 var permissions = rest.Permissions{
-	"cluster:list cluster:get cluster:listClients":                  rest.Readers,
-	"cluster:checkHealth cluster:checkReadiness":                    rest.Readers,
+	"cluster:list cluster:get cluster:listClients": rest.Readers,
+	"cluster:checkHealth cluster:checkReadiness":   rest.Readers,
+	"cluster:update": rest.Operator,
 	"cluster:create cluster:onboard cluster:release cluster:forget": rest.Operator,
 	"cluster:askHealth cluster:freeze cluster:unfreeze":             rest.SecurityOfficer | rest.Operator,
 	"cluster:growTrust":                                       rest.SecurityOfficer,

@@ -158,6 +158,26 @@ func errNoToken(name string) error {
 	return fault.New(fault.NotFound, "no-token", "there is no join token %.300q", name)
 }
 
+// maxTokens bounds the join tokens of one cluster that can still be used.
+const maxTokens = 10_000
+
+var tokenLimit = state.Alteration{Number: 9457, Opens: "a limit on the join tokens of a cluster",
+	SQL: `CREATE INDEX node_tokens_usable ON node_tokens (cluster, expires_ms) WHERE revoked = 0 AND used < uses`}
+
+func checkTokenLimit(a *state.Apply, cluster string) error {
+	if !a.InForce(tokenLimit.Number) {
+		return nil
+	}
+	var n int
+	err := a.QueryRow(`SELECT count(*) FROM node_tokens WHERE cluster = ? AND expires_ms > ? AND revoked = 0 AND used < uses`,
+		cluster, a.Now.UnixMilli()).Scan(&n)
+	if err == nil && n >= maxTokens {
+		return fault.New(fault.Exhausted, "too-many-tokens", "%s has %d usable join tokens, which is the limit", resource.Short(cluster), n).
+			Do("revoke some, or wait until they expire")
+	}
+	return err
+}
+
 func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*clusterv1.Empty, error) {
 	var n int
 	if err := a.QueryRow(`SELECT count(*) FROM clusters WHERE name = ?`, c.Cluster).Scan(&n); err != nil {
@@ -165,6 +185,9 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 	}
 	if n == 0 {
 		return nil, record.NoCluster(c.Cluster)
+	}
+	if err := checkTokenLimit(a, c.Cluster); err != nil {
+		return nil, err
 	}
 	node, now := c.Cluster+"/nodes/"+c.Node, a.Now.UnixMilli()
 	if err := ensureTokenNode(a, c, node); err != nil {

@@ -22,6 +22,11 @@ type NewTenant struct {
 	Regions     []string     `json:"regions,omitempty" maxItems:"16" doc:"bind the tenant to these regions; default: none"`
 }
 
+// TenantChange changes a tenant. A field that is left out keeps its value.
+type TenantChange struct {
+	DisplayName *string `json:"displayName,omitempty" maxLength:"200" example:"ACME payments"`
+}
+
 // TenantReason is the body of a request that changes a tenant's state.
 type TenantReason struct {
 	Reason string `json:"reason" minLength:"1" maxLength:"1024" example:"contract ended" doc:"the tenant's users see it"`
@@ -40,6 +45,7 @@ func post(id, verb, summary string) huma.Operation {
 func (s *api) changes() {
 	rest.Handle(s.API, huma.Operation{OperationID: "createTenant", Method: http.MethodPost, Path: "/v1/tenants", Tags: tags,
 		DefaultStatus: http.StatusCreated, Summary: "Create a tenant"}, "tenant:create", s.create)
+	rest.Handle(s.API, post("updateTenant", "update", "Change the display name of a tenant"), "tenant:update", s.update)
 	rest.Handle(s.API, post("setTenantQuota", "setQuota", "Replace the quota and rate limit of a tenant"), "tenant:setQuota", s.setQuota)
 	s.stateVerb("suspend", tenant.Suspended, "Suspend a tenant: refuse its changes and application certificates; its nodes still renew")
 	s.stateVerb("resume", tenant.Active, "End the suspension of a tenant")
@@ -70,6 +76,17 @@ func (s *api) create(ctx context.Context, in *struct {
 		return nil, err
 	}
 	return s.one(ctx, b.ID)
+}
+
+func (s *api) update(ctx context.Context, in *struct {
+	rest.TenantPath
+	rest.Created
+	Body TenantChange
+}) (*rest.One[Tenant], error) {
+	if err := s.tenants.Update(ctx, in.Tenant, in.Body.DisplayName, rest.Actor(ctx)); err != nil {
+		return nil, err
+	}
+	return s.one(ctx, in.Tenant)
 }
 
 func (s *api) setQuota(ctx context.Context, in *struct {

@@ -38,6 +38,7 @@ var permissions = rest.Permissions{
 	"tenant:suspend tenant:resume":  rest.SecurityOfficer,
 	"tenant:export":                 rest.Auditor,
 	"tenant:create tenant:setQuota": rest.AdministratorOnly,
+	"tenant:update":                 rest.AdministratorOnly,
 	"tenant:delete tenant:shred":    rest.AdministratorOnly,
 }
 

@@ -36,6 +36,7 @@ func Module() state.Module {
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
 			{Number: schemaCertified, Opens: "CAs that sign other CAs"},
 			{Number: schemaSecondKeyChoice, Opens: "hybrid roots with ML-DSA-87 (csm ca create --second-key)"},
+			{Number: schemaUpdate, Opens: "changing a CA's display name (csm ca update)"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, createAuthority)
@@ -47,6 +48,8 @@ func Module() state.Module {
 			state.HandleSince(r, CrossCertificates, addCross)
 			state.HandleSince(r, CrossCertificates, removeCross)
 			state.HandleSince(r, schemaCRLFloors, raiseCRLNumber)
+			state.HandleSince(r, schemaUpdate, updateAuthority)
+			r.Audit(&clusterv1.UpdateAuthority{}, Updated)
 		},
 		TenantData: []state.TenantData{{Tables: "authorities issuers cross_certificates crl_floors vault_parents named_responders",
 			Readable: "CAs: names, certificates and public keys", Kept: "another tenant may hold the same CA; see retireTenant"}},

@@ -444,6 +444,10 @@ type Authority struct {
 	Warnings      []string          `json:"warnings,omitzero"` // only in the answer that creates it
 }
 
+type AuthorityChange struct {
+	DisplayName *string `json:"displayName,omitzero"` // existing certificates keep their subjects
+}
+
 type Backup struct {
 	Controller string      `json:"controller"` // that wrote it
 	CreateTime time.Time   `json:"createTime"`
@@ -796,6 +800,11 @@ type Cluster struct {
 	UpdateTime    time.Time         `json:"updateTime"`
 }
 
+type ClusterChange struct {
+	CassandraName *string `json:"cassandraName,omitzero"` // cluster_name of cassandra.yaml
+	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
+}
+
 type ComplianceChoices struct {
 	Automatic []string `json:"automatic"` // actions that run unasked: renew, rollout, revoke
 	Budget    int      `json:"budget"`    // automatic remediations in 24 hours
@@ -1075,6 +1084,14 @@ type DatabaseRole struct {
 	Role        string      `json:"role"`               // name in Cassandra; capitals count
 	Source      string      `json:"source"`             // (known values: file, group, api, bundle)
 	State       string      `json:"state"`              // (known values: pending, active, ending, ended)
+}
+
+type DatabaseRoleChange struct {
+	Grants     *[]DataGrant `json:"grants,omitzero"`
+	Identities *[]string    `json:"identities,omitzero"`
+	Login      *bool        `json:"login,omitzero"`
+	MemberOf   *[]string    `json:"memberOf,omitzero"`
+	Owner      *string      `json:"owner,omitzero"`
 }
 
 type DayEstimate struct {
@@ -3706,6 +3723,10 @@ type TenantBinding struct {
 	Regions []string `json:"regions"` // all regions of the tenant; empty to remove the binding
 }
 
+type TenantChange struct {
+	DisplayName *string `json:"displayName,omitzero"`
+}
+
 type TenantExport struct {
 	ExportTime time.Time    `json:"exportTime"`
 	Parts      []ExportPart `json:"parts"`    // a collection comes before the collections of its items
@@ -3941,6 +3962,11 @@ type User struct {
 	UID               string    `json:"uid"`
 	UpdateTime        time.Time `json:"updateTime"`
 	Username          string    `json:"username"`
+}
+
+type UserChange struct {
+	DisplayName *string `json:"displayName,omitzero"`
+	Email       *string `json:"email,omitzero"`
 }
 
 type Vault struct {

@@ -268,6 +268,59 @@ func (x *CreateAuthority) GetKeyProtection() string {
 	return ""
 }
 
+// UpdateAuthority changes the fields that are present.
+type UpdateAuthority struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	DisplayName   *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateAuthority) Reset() {
+	*x = UpdateAuthority{}
+	mi := &file_cluster_v1_authority_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateAuthority) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateAuthority) ProtoMessage() {}
+
+func (x *UpdateAuthority) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_authority_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateAuthority.ProtoReflect.Descriptor instead.
+func (*UpdateAuthority) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_authority_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *UpdateAuthority) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateAuthority) GetDisplayName() string {
+	if x != nil && x.DisplayName != nil {
+		return *x.DisplayName
+	}
+	return ""
+}
+
 // CreateIssuer adds an issuing CA to an authority.
 type CreateIssuer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -279,7 +332,7 @@ type CreateIssuer struct {
 
 func (x *CreateIssuer) Reset() {
 	*x = CreateIssuer{}
-	mi := &file_cluster_v1_authority_proto_msgTypes[2]
+	mi := &file_cluster_v1_authority_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -291,7 +344,7 @@ func (x *CreateIssuer) String() string {
 func (*CreateIssuer) ProtoMessage() {}
 
 func (x *CreateIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_authority_proto_msgTypes[2]
+	mi := &file_cluster_v1_authority_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -304,7 +357,7 @@ func (x *CreateIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateIssuer.ProtoReflect.Descriptor instead.
 func (*CreateIssuer) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_authority_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_authority_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateIssuer) GetAuthority() string {
@@ -332,7 +385,7 @@ type SetIssuerState struct {
 
 func (x *SetIssuerState) Reset() {
 	*x = SetIssuerState{}
-	mi := &file_cluster_v1_authority_proto_msgTypes[3]
+	mi := &file_cluster_v1_authority_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -344,7 +397,7 @@ func (x *SetIssuerState) String() string {
 func (*SetIssuerState) ProtoMessage() {}
 
 func (x *SetIssuerState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_authority_proto_msgTypes[3]
+	mi := &file_cluster_v1_authority_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -357,7 +410,7 @@ func (x *SetIssuerState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetIssuerState.ProtoReflect.Descriptor instead.
 func (*SetIssuerState) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_authority_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_authority_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SetIssuerState) GetIssuer() string {
@@ -403,7 +456,11 @@ const file_cluster_v1_authority_proto_rawDesc = "" +
 	"\talgorithm\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\talgorithm\x120\n" +
 	"\x04root\x18\x06 \x01(\v2\x1c.csm.cluster.v1.IssuerRecordR\x04root\x12*\n" +
 	"\ftrust_domain\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vtrustDomain\x12-\n" +
-	"\x0ekey_protection\x18\b \x01(\tB\x06\xea\xe0\x18\x02\b R\rkeyProtection\"k\n" +
+	"\x0ekey_protection\x18\b \x01(\tB\x06\xea\xe0\x18\x02\b R\rkeyProtection\"p\n" +
+	"\x0fUpdateAuthority\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12/\n" +
+	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x00R\vdisplayName\x88\x01\x01B\x0f\n" +
+	"\r_display_name\"k\n" +
 	"\fCreateIssuer\x12%\n" +
 	"\tauthority\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tauthority\x124\n" +
 	"\x06issuer\x18\x02 \x01(\v2\x1c.csm.cluster.v1.IssuerRecordR\x06issuer\"O\n" +
@@ -423,12 +480,13 @@ func file_cluster_v1_authority_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_authority_proto_rawDescData
 }
 
-var file_cluster_v1_authority_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_cluster_v1_authority_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_cluster_v1_authority_proto_goTypes = []any{
 	(*IssuerRecord)(nil),    // 0: csm.cluster.v1.IssuerRecord
 	(*CreateAuthority)(nil), // 1: csm.cluster.v1.CreateAuthority
-	(*CreateIssuer)(nil),    // 2: csm.cluster.v1.CreateIssuer
-	(*SetIssuerState)(nil),  // 3: csm.cluster.v1.SetIssuerState
+	(*UpdateAuthority)(nil), // 2: csm.cluster.v1.UpdateAuthority
+	(*CreateIssuer)(nil),    // 3: csm.cluster.v1.CreateIssuer
+	(*SetIssuerState)(nil),  // 4: csm.cluster.v1.SetIssuerState
 }
 var file_cluster_v1_authority_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.CreateAuthority.root:type_name -> csm.cluster.v1.IssuerRecord
@@ -445,13 +503,14 @@ func file_cluster_v1_authority_proto_init() {
 	if File_cluster_v1_authority_proto != nil {
 		return
 	}
+	file_cluster_v1_authority_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_authority_proto_rawDesc), len(file_cluster_v1_authority_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

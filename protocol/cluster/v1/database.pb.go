@@ -317,6 +317,61 @@ func (x *DatabaseRoleChange) GetReason() string {
 	return ""
 }
 
+// UpdateDatabaseRole replaces the definition of a live role whose source is "api".
+type UpdateDatabaseRole struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Full name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// JSON of the role.
+	Spec          []byte `protobuf:"bytes,2,opt,name=spec,proto3" json:"spec,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateDatabaseRole) Reset() {
+	*x = UpdateDatabaseRole{}
+	mi := &file_cluster_v1_database_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateDatabaseRole) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateDatabaseRole) ProtoMessage() {}
+
+func (x *UpdateDatabaseRole) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_database_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateDatabaseRole.ProtoReflect.Descriptor instead.
+func (*UpdateDatabaseRole) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *UpdateDatabaseRole) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateDatabaseRole) GetSpec() []byte {
+	if x != nil {
+		return x.Spec
+	}
+	return nil
+}
+
 // ReportDatabaseRoles records what the leader found on a ring.
 type ReportDatabaseRoles struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -328,7 +383,7 @@ type ReportDatabaseRoles struct {
 
 func (x *ReportDatabaseRoles) Reset() {
 	*x = ReportDatabaseRoles{}
-	mi := &file_cluster_v1_database_proto_msgTypes[4]
+	mi := &file_cluster_v1_database_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -340,7 +395,7 @@ func (x *ReportDatabaseRoles) String() string {
 func (*ReportDatabaseRoles) ProtoMessage() {}
 
 func (x *ReportDatabaseRoles) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[4]
+	mi := &file_cluster_v1_database_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -353,7 +408,7 @@ func (x *ReportDatabaseRoles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDatabaseRoles.ProtoReflect.Descriptor instead.
 func (*ReportDatabaseRoles) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ReportDatabaseRoles) GetCluster() string {
@@ -384,7 +439,7 @@ type DatabaseRoleReport struct {
 
 func (x *DatabaseRoleReport) Reset() {
 	*x = DatabaseRoleReport{}
-	mi := &file_cluster_v1_database_proto_msgTypes[5]
+	mi := &file_cluster_v1_database_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +451,7 @@ func (x *DatabaseRoleReport) String() string {
 func (*DatabaseRoleReport) ProtoMessage() {}
 
 func (x *DatabaseRoleReport) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[5]
+	mi := &file_cluster_v1_database_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +464,7 @@ func (x *DatabaseRoleReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DatabaseRoleReport.ProtoReflect.Descriptor instead.
 func (*DatabaseRoleReport) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *DatabaseRoleReport) GetRole() string {
@@ -456,7 +511,7 @@ type ReportDatabase struct {
 
 func (x *ReportDatabase) Reset() {
 	*x = ReportDatabase{}
-	mi := &file_cluster_v1_database_proto_msgTypes[6]
+	mi := &file_cluster_v1_database_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -468,7 +523,7 @@ func (x *ReportDatabase) String() string {
 func (*ReportDatabase) ProtoMessage() {}
 
 func (x *ReportDatabase) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[6]
+	mi := &file_cluster_v1_database_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -481,7 +536,7 @@ func (x *ReportDatabase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDatabase.ProtoReflect.Descriptor instead.
 func (*ReportDatabase) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReportDatabase) GetCluster() string {
@@ -529,7 +584,7 @@ type RecordAccessRequest struct {
 
 func (x *RecordAccessRequest) Reset() {
 	*x = RecordAccessRequest{}
-	mi := &file_cluster_v1_database_proto_msgTypes[7]
+	mi := &file_cluster_v1_database_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +596,7 @@ func (x *RecordAccessRequest) String() string {
 func (*RecordAccessRequest) ProtoMessage() {}
 
 func (x *RecordAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[7]
+	mi := &file_cluster_v1_database_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +609,7 @@ func (x *RecordAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAccessRequest.ProtoReflect.Descriptor instead.
 func (*RecordAccessRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *RecordAccessRequest) GetName() string {
@@ -622,7 +677,7 @@ type StartAccessReview struct {
 
 func (x *StartAccessReview) Reset() {
 	*x = StartAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	mi := &file_cluster_v1_database_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +689,7 @@ func (x *StartAccessReview) String() string {
 func (*StartAccessReview) ProtoMessage() {}
 
 func (x *StartAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[8]
+	mi := &file_cluster_v1_database_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +702,7 @@ func (x *StartAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAccessReview.ProtoReflect.Descriptor instead.
 func (*StartAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StartAccessReview) GetName() string {
@@ -700,7 +755,7 @@ type DecideAccessReview struct {
 
 func (x *DecideAccessReview) Reset() {
 	*x = DecideAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	mi := &file_cluster_v1_database_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +767,7 @@ func (x *DecideAccessReview) String() string {
 func (*DecideAccessReview) ProtoMessage() {}
 
 func (x *DecideAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[9]
+	mi := &file_cluster_v1_database_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +780,7 @@ func (x *DecideAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideAccessReview.ProtoReflect.Descriptor instead.
 func (*DecideAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DecideAccessReview) GetName() string {
@@ -773,7 +828,7 @@ type CloseAccessReview struct {
 
 func (x *CloseAccessReview) Reset() {
 	*x = CloseAccessReview{}
-	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	mi := &file_cluster_v1_database_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +840,7 @@ func (x *CloseAccessReview) String() string {
 func (*CloseAccessReview) ProtoMessage() {}
 
 func (x *CloseAccessReview) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_database_proto_msgTypes[10]
+	mi := &file_cluster_v1_database_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +853,7 @@ func (x *CloseAccessReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseAccessReview.ProtoReflect.Descriptor instead.
 func (*CloseAccessReview) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_database_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_database_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CloseAccessReview) GetName() string {
@@ -833,7 +888,10 @@ const file_cluster_v1_database_proto_rawDesc = "" +
 	"\x04spec\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x04spec\x12\x1f\n" +
 	"\x06holder\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06holder\x12\x1b\n" +
 	"\texpire_ms\x18\x05 \x01(\x03R\bexpireMs\x12\x1f\n" +
-	"\x06reason\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"\x7f\n" +
+	"\x06reason\x18\x06 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\"O\n" +
+	"\x12UpdateDatabaseRole\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x1c\n" +
+	"\x04spec\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x04spec\"\x7f\n" +
 	"\x13ReportDatabaseRoles\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12E\n" +
 	"\areports\x18\x02 \x03(\v2\".csm.cluster.v1.DatabaseRoleReportB\a\xea\xe0\x18\x03\x10\xe8\aR\areports\"\x91\x01\n" +
@@ -887,23 +945,24 @@ func file_cluster_v1_database_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_database_proto_rawDescData
 }
 
-var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_cluster_v1_database_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_cluster_v1_database_proto_goTypes = []any{
 	(*ConnectDatabase)(nil),     // 0: csm.cluster.v1.ConnectDatabase
 	(*DisconnectDatabase)(nil),  // 1: csm.cluster.v1.DisconnectDatabase
 	(*SetDatabaseRoles)(nil),    // 2: csm.cluster.v1.SetDatabaseRoles
 	(*DatabaseRoleChange)(nil),  // 3: csm.cluster.v1.DatabaseRoleChange
-	(*ReportDatabaseRoles)(nil), // 4: csm.cluster.v1.ReportDatabaseRoles
-	(*DatabaseRoleReport)(nil),  // 5: csm.cluster.v1.DatabaseRoleReport
-	(*ReportDatabase)(nil),      // 6: csm.cluster.v1.ReportDatabase
-	(*RecordAccessRequest)(nil), // 7: csm.cluster.v1.RecordAccessRequest
-	(*StartAccessReview)(nil),   // 8: csm.cluster.v1.StartAccessReview
-	(*DecideAccessReview)(nil),  // 9: csm.cluster.v1.DecideAccessReview
-	(*CloseAccessReview)(nil),   // 10: csm.cluster.v1.CloseAccessReview
+	(*UpdateDatabaseRole)(nil),  // 4: csm.cluster.v1.UpdateDatabaseRole
+	(*ReportDatabaseRoles)(nil), // 5: csm.cluster.v1.ReportDatabaseRoles
+	(*DatabaseRoleReport)(nil),  // 6: csm.cluster.v1.DatabaseRoleReport
+	(*ReportDatabase)(nil),      // 7: csm.cluster.v1.ReportDatabase
+	(*RecordAccessRequest)(nil), // 8: csm.cluster.v1.RecordAccessRequest
+	(*StartAccessReview)(nil),   // 9: csm.cluster.v1.StartAccessReview
+	(*DecideAccessReview)(nil),  // 10: csm.cluster.v1.DecideAccessReview
+	(*CloseAccessReview)(nil),   // 11: csm.cluster.v1.CloseAccessReview
 }
 var file_cluster_v1_database_proto_depIdxs = []int32{
 	3, // 0: csm.cluster.v1.SetDatabaseRoles.changes:type_name -> csm.cluster.v1.DatabaseRoleChange
-	5, // 1: csm.cluster.v1.ReportDatabaseRoles.reports:type_name -> csm.cluster.v1.DatabaseRoleReport
+	6, // 1: csm.cluster.v1.ReportDatabaseRoles.reports:type_name -> csm.cluster.v1.DatabaseRoleReport
 	2, // [2:2] is the sub-list for method output_type
 	2, // [2:2] is the sub-list for method input_type
 	2, // [2:2] is the sub-list for extension type_name
@@ -922,7 +981,7 @@ func file_cluster_v1_database_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_database_proto_rawDesc), len(file_cluster_v1_database_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

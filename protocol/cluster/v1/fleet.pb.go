@@ -116,6 +116,67 @@ func (x *CreateCluster) GetAnchors() [][]byte {
 	return nil
 }
 
+// UpdateCluster changes the fields that are present.
+type UpdateCluster struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	CassandraName *string                `protobuf:"bytes,2,opt,name=cassandra_name,json=cassandraName,proto3,oneof" json:"cassandra_name,omitempty"`
+	Region        *string                `protobuf:"bytes,3,opt,name=region,proto3,oneof" json:"region,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateCluster) Reset() {
+	*x = UpdateCluster{}
+	mi := &file_cluster_v1_fleet_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateCluster) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateCluster) ProtoMessage() {}
+
+func (x *UpdateCluster) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_fleet_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateCluster.ProtoReflect.Descriptor instead.
+func (*UpdateCluster) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *UpdateCluster) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateCluster) GetCassandraName() string {
+	if x != nil && x.CassandraName != nil {
+		return *x.CassandraName
+	}
+	return ""
+}
+
+func (x *UpdateCluster) GetRegion() string {
+	if x != nil && x.Region != nil {
+		return *x.Region
+	}
+	return ""
+}
+
 // GrowTrust adds anchors to a cluster's trust domain and asks each of its stores to move. It never removes one.
 type GrowTrust struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -127,7 +188,7 @@ type GrowTrust struct {
 
 func (x *GrowTrust) Reset() {
 	*x = GrowTrust{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[1]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -139,7 +200,7 @@ func (x *GrowTrust) String() string {
 func (*GrowTrust) ProtoMessage() {}
 
 func (x *GrowTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[1]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -152,7 +213,7 @@ func (x *GrowTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrowTrust.ProtoReflect.Descriptor instead.
 func (*GrowTrust) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GrowTrust) GetCluster() string {
@@ -194,7 +255,7 @@ type CreateNodeToken struct {
 
 func (x *CreateNodeToken) Reset() {
 	*x = CreateNodeToken{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[2]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +267,7 @@ func (x *CreateNodeToken) String() string {
 func (*CreateNodeToken) ProtoMessage() {}
 
 func (x *CreateNodeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[2]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +280,7 @@ func (x *CreateNodeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateNodeToken.ProtoReflect.Descriptor instead.
 func (*CreateNodeToken) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateNodeToken) GetCluster() string {
@@ -302,7 +363,7 @@ type RevokeNodeToken struct {
 
 func (x *RevokeNodeToken) Reset() {
 	*x = RevokeNodeToken{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[3]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +375,7 @@ func (x *RevokeNodeToken) String() string {
 func (*RevokeNodeToken) ProtoMessage() {}
 
 func (x *RevokeNodeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[3]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +388,7 @@ func (x *RevokeNodeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeNodeToken.ProtoReflect.Descriptor instead.
 func (*RevokeNodeToken) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *RevokeNodeToken) GetName() string {
@@ -359,7 +420,7 @@ type JoinNode struct {
 
 func (x *JoinNode) Reset() {
 	*x = JoinNode{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[4]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -371,7 +432,7 @@ func (x *JoinNode) String() string {
 func (*JoinNode) ProtoMessage() {}
 
 func (x *JoinNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[4]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -384,7 +445,7 @@ func (x *JoinNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinNode.ProtoReflect.Descriptor instead.
 func (*JoinNode) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *JoinNode) GetTokenSha256() []byte {
@@ -458,7 +519,7 @@ type JoinNodeReply struct {
 
 func (x *JoinNodeReply) Reset() {
 	*x = JoinNodeReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[5]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +531,7 @@ func (x *JoinNodeReply) String() string {
 func (*JoinNodeReply) ProtoMessage() {}
 
 func (x *JoinNodeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[5]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +544,7 @@ func (x *JoinNodeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinNodeReply.ProtoReflect.Descriptor instead.
 func (*JoinNodeReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JoinNodeReply) GetNode() string {
@@ -541,7 +602,7 @@ type AgentConnected struct {
 
 func (x *AgentConnected) Reset() {
 	*x = AgentConnected{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[6]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +614,7 @@ func (x *AgentConnected) String() string {
 func (*AgentConnected) ProtoMessage() {}
 
 func (x *AgentConnected) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[6]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +627,7 @@ func (x *AgentConnected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentConnected.ProtoReflect.Descriptor instead.
 func (*AgentConnected) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AgentConnected) GetReport() *AgentReported {
@@ -613,7 +674,7 @@ type AgentReported struct {
 
 func (x *AgentReported) Reset() {
 	*x = AgentReported{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[7]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -625,7 +686,7 @@ func (x *AgentReported) String() string {
 func (*AgentReported) ProtoMessage() {}
 
 func (x *AgentReported) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[7]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -638,7 +699,7 @@ func (x *AgentReported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReported.ProtoReflect.Descriptor instead.
 func (*AgentReported) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AgentReported) GetUid() string {
@@ -714,7 +775,7 @@ type AskHealth struct {
 
 func (x *AskHealth) Reset() {
 	*x = AskHealth{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[8]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -726,7 +787,7 @@ func (x *AskHealth) String() string {
 func (*AskHealth) ProtoMessage() {}
 
 func (x *AskHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[8]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -739,7 +800,7 @@ func (x *AskHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskHealth.ProtoReflect.Descriptor instead.
 func (*AskHealth) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AskHealth) GetCluster() string {
@@ -759,7 +820,7 @@ type AskedHealth struct {
 
 func (x *AskedHealth) Reset() {
 	*x = AskedHealth{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[9]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +832,7 @@ func (x *AskedHealth) String() string {
 func (*AskedHealth) ProtoMessage() {}
 
 func (x *AskedHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[9]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +845,7 @@ func (x *AskedHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskedHealth.ProtoReflect.Descriptor instead.
 func (*AskedHealth) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AskedHealth) GetLook() uint64 {
@@ -809,7 +870,7 @@ type AgentReportedReply struct {
 
 func (x *AgentReportedReply) Reset() {
 	*x = AgentReportedReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[10]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -821,7 +882,7 @@ func (x *AgentReportedReply) String() string {
 func (*AgentReportedReply) ProtoMessage() {}
 
 func (x *AgentReportedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[10]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -834,7 +895,7 @@ func (x *AgentReportedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentReportedReply.ProtoReflect.Descriptor instead.
 func (*AgentReportedReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AgentReportedReply) GetNode() string {
@@ -877,7 +938,7 @@ type AgentDisconnected struct {
 
 func (x *AgentDisconnected) Reset() {
 	*x = AgentDisconnected{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[11]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -889,7 +950,7 @@ func (x *AgentDisconnected) String() string {
 func (*AgentDisconnected) ProtoMessage() {}
 
 func (x *AgentDisconnected) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[11]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -902,7 +963,7 @@ func (x *AgentDisconnected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentDisconnected.ProtoReflect.Descriptor instead.
 func (*AgentDisconnected) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AgentDisconnected) GetUid() string {
@@ -941,7 +1002,7 @@ type SetAgentState struct {
 
 func (x *SetAgentState) Reset() {
 	*x = SetAgentState{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[12]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1014,7 @@ func (x *SetAgentState) String() string {
 func (*SetAgentState) ProtoMessage() {}
 
 func (x *SetAgentState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[12]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1027,7 @@ func (x *SetAgentState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAgentState.ProtoReflect.Descriptor instead.
 func (*SetAgentState) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetAgentState) GetNode() string {
@@ -1008,7 +1069,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[13]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1020,7 +1081,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[13]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1033,7 +1094,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Forget) GetName() string {
@@ -1062,7 +1123,7 @@ type ReplaceNode struct {
 
 func (x *ReplaceNode) Reset() {
 	*x = ReplaceNode{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[14]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1135,7 @@ func (x *ReplaceNode) String() string {
 func (*ReplaceNode) ProtoMessage() {}
 
 func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[14]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1148,7 @@ func (x *ReplaceNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceNode.ProtoReflect.Descriptor instead.
 func (*ReplaceNode) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReplaceNode) GetToken() *CreateNodeToken {
@@ -1117,7 +1178,7 @@ type RequestRenewal struct {
 
 func (x *RequestRenewal) Reset() {
 	*x = RequestRenewal{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[15]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1129,7 +1190,7 @@ func (x *RequestRenewal) String() string {
 func (*RequestRenewal) ProtoMessage() {}
 
 func (x *RequestRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[15]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1142,7 +1203,7 @@ func (x *RequestRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRenewal.ProtoReflect.Descriptor instead.
 func (*RequestRenewal) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RequestRenewal) GetNode() string {
@@ -1177,7 +1238,7 @@ type RequestRenewalReply struct {
 
 func (x *RequestRenewalReply) Reset() {
 	*x = RequestRenewalReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[16]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1250,7 @@ func (x *RequestRenewalReply) String() string {
 func (*RequestRenewalReply) ProtoMessage() {}
 
 func (x *RequestRenewalReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[16]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1263,7 @@ func (x *RequestRenewalReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRenewalReply.ProtoReflect.Descriptor instead.
 func (*RequestRenewalReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RequestRenewalReply) GetGeneration() uint64 {
@@ -1231,7 +1292,7 @@ type CycleLinks struct {
 
 func (x *CycleLinks) Reset() {
 	*x = CycleLinks{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1304,7 @@ func (x *CycleLinks) String() string {
 func (*CycleLinks) ProtoMessage() {}
 
 func (x *CycleLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[17]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1317,7 @@ func (x *CycleLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CycleLinks.ProtoReflect.Descriptor instead.
 func (*CycleLinks) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CycleLinks) GetNode() string {
@@ -1284,7 +1345,7 @@ type CycleLinksReply struct {
 
 func (x *CycleLinksReply) Reset() {
 	*x = CycleLinksReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1357,7 @@ func (x *CycleLinksReply) String() string {
 func (*CycleLinksReply) ProtoMessage() {}
 
 func (x *CycleLinksReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[18]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1370,7 @@ func (x *CycleLinksReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CycleLinksReply.ProtoReflect.Descriptor instead.
 func (*CycleLinksReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CycleLinksReply) GetGeneration() uint64 {
@@ -1337,7 +1398,7 @@ type SetNodeNames struct {
 
 func (x *SetNodeNames) Reset() {
 	*x = SetNodeNames{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1410,7 @@ func (x *SetNodeNames) String() string {
 func (*SetNodeNames) ProtoMessage() {}
 
 func (x *SetNodeNames) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[19]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1423,7 @@ func (x *SetNodeNames) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNodeNames.ProtoReflect.Descriptor instead.
 func (*SetNodeNames) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetNodeNames) GetNode() string {
@@ -1394,7 +1455,7 @@ type ClaimMove struct {
 
 func (x *ClaimMove) Reset() {
 	*x = ClaimMove{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1467,7 @@ func (x *ClaimMove) String() string {
 func (*ClaimMove) ProtoMessage() {}
 
 func (x *ClaimMove) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[20]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1480,7 @@ func (x *ClaimMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMove.ProtoReflect.Descriptor instead.
 func (*ClaimMove) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ClaimMove) GetClaim() string {
@@ -1461,7 +1522,7 @@ type ClaimMoveReply struct {
 
 func (x *ClaimMoveReply) Reset() {
 	*x = ClaimMoveReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1534,7 @@ func (x *ClaimMoveReply) String() string {
 func (*ClaimMoveReply) ProtoMessage() {}
 
 func (x *ClaimMoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[21]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1547,7 @@ func (x *ClaimMoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveReply.ProtoReflect.Descriptor instead.
 func (*ClaimMoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{21}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClaimMoveReply) GetClaim() string {
@@ -1524,7 +1585,7 @@ type CompleteMove struct {
 
 func (x *CompleteMove) Reset() {
 	*x = CompleteMove{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1597,7 @@ func (x *CompleteMove) String() string {
 func (*CompleteMove) ProtoMessage() {}
 
 func (x *CompleteMove) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[22]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1610,7 @@ func (x *CompleteMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteMove.ProtoReflect.Descriptor instead.
 func (*CompleteMove) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{22}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CompleteMove) GetUid() string {
@@ -1642,7 +1703,7 @@ type AskProofs struct {
 
 func (x *AskProofs) Reset() {
 	*x = AskProofs{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1715,7 @@ func (x *AskProofs) String() string {
 func (*AskProofs) ProtoMessage() {}
 
 func (x *AskProofs) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[23]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1728,7 @@ func (x *AskProofs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskProofs.ProtoReflect.Descriptor instead.
 func (*AskProofs) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{23}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AskProofs) GetUid() string {
@@ -1746,7 +1807,7 @@ type AskProofsReply struct {
 
 func (x *AskProofsReply) Reset() {
 	*x = AskProofsReply{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1819,7 @@ func (x *AskProofsReply) String() string {
 func (*AskProofsReply) ProtoMessage() {}
 
 func (x *AskProofsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[24]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1832,7 @@ func (x *AskProofsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskProofsReply.ProtoReflect.Descriptor instead.
 func (*AskProofsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{24}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AskProofsReply) GetProber() string {
@@ -1809,7 +1870,7 @@ type RecordProof struct {
 
 func (x *RecordProof) Reset() {
 	*x = RecordProof{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +1882,7 @@ func (x *RecordProof) String() string {
 func (*RecordProof) ProtoMessage() {}
 
 func (x *RecordProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[25]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +1895,7 @@ func (x *RecordProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProof.ProtoReflect.Descriptor instead.
 func (*RecordProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{25}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RecordProof) GetTask() string {
@@ -1879,7 +1940,7 @@ type SetFreeze struct {
 
 func (x *SetFreeze) Reset() {
 	*x = SetFreeze{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +1952,7 @@ func (x *SetFreeze) String() string {
 func (*SetFreeze) ProtoMessage() {}
 
 func (x *SetFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[26]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +1965,7 @@ func (x *SetFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFreeze.ProtoReflect.Descriptor instead.
 func (*SetFreeze) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{26}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SetFreeze) GetScope() string {
@@ -1945,7 +2006,7 @@ type AlarmFreeze struct {
 
 func (x *AlarmFreeze) Reset() {
 	*x = AlarmFreeze{}
-	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1957,7 +2018,7 @@ func (x *AlarmFreeze) String() string {
 func (*AlarmFreeze) ProtoMessage() {}
 
 func (x *AlarmFreeze) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_fleet_proto_msgTypes[27]
+	mi := &file_cluster_v1_fleet_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1970,7 +2031,7 @@ func (x *AlarmFreeze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlarmFreeze.ProtoReflect.Descriptor instead.
 func (*AlarmFreeze) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{27}
+	return file_cluster_v1_fleet_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AlarmFreeze) GetScope() string {
@@ -1992,7 +2053,13 @@ const file_cluster_v1_fleet_proto_rawDesc = "" +
 	"\tauthority\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\x12\x1e\n" +
 	"\x06region\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x06region\x12$\n" +
 	"\aanchors\x18\x06 \x03(\fB\n" +
-	"\xea\xe0\x18\x06\b\x80\x80\x04\x10@R\aanchors\"T\n" +
+	"\xea\xe0\x18\x06\b\x80\x80\x04\x10@R\aanchors\"\xa4\x01\n" +
+	"\rUpdateCluster\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x123\n" +
+	"\x0ecassandra_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x00R\rcassandraName\x88\x01\x01\x12#\n" +
+	"\x06region\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?H\x01R\x06region\x88\x01\x01B\x11\n" +
+	"\x0f_cassandra_nameB\t\n" +
+	"\a_region\"T\n" +
 	"\tGrowTrust\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12$\n" +
 	"\aanchors\x18\x02 \x03(\fB\n" +
@@ -2154,54 +2221,55 @@ func file_cluster_v1_fleet_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_fleet_proto_rawDescData
 }
 
-var file_cluster_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_cluster_v1_fleet_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_cluster_v1_fleet_proto_goTypes = []any{
 	(*CreateCluster)(nil),       // 0: csm.cluster.v1.CreateCluster
-	(*GrowTrust)(nil),           // 1: csm.cluster.v1.GrowTrust
-	(*CreateNodeToken)(nil),     // 2: csm.cluster.v1.CreateNodeToken
-	(*RevokeNodeToken)(nil),     // 3: csm.cluster.v1.RevokeNodeToken
-	(*JoinNode)(nil),            // 4: csm.cluster.v1.JoinNode
-	(*JoinNodeReply)(nil),       // 5: csm.cluster.v1.JoinNodeReply
-	(*AgentConnected)(nil),      // 6: csm.cluster.v1.AgentConnected
-	(*AgentReported)(nil),       // 7: csm.cluster.v1.AgentReported
-	(*AskHealth)(nil),           // 8: csm.cluster.v1.AskHealth
-	(*AskedHealth)(nil),         // 9: csm.cluster.v1.AskedHealth
-	(*AgentReportedReply)(nil),  // 10: csm.cluster.v1.AgentReportedReply
-	(*AgentDisconnected)(nil),   // 11: csm.cluster.v1.AgentDisconnected
-	(*SetAgentState)(nil),       // 12: csm.cluster.v1.SetAgentState
-	(*Forget)(nil),              // 13: csm.cluster.v1.Forget
-	(*ReplaceNode)(nil),         // 14: csm.cluster.v1.ReplaceNode
-	(*RequestRenewal)(nil),      // 15: csm.cluster.v1.RequestRenewal
-	(*RequestRenewalReply)(nil), // 16: csm.cluster.v1.RequestRenewalReply
-	(*CycleLinks)(nil),          // 17: csm.cluster.v1.CycleLinks
-	(*CycleLinksReply)(nil),     // 18: csm.cluster.v1.CycleLinksReply
-	(*SetNodeNames)(nil),        // 19: csm.cluster.v1.SetNodeNames
-	(*ClaimMove)(nil),           // 20: csm.cluster.v1.ClaimMove
-	(*ClaimMoveReply)(nil),      // 21: csm.cluster.v1.ClaimMoveReply
-	(*CompleteMove)(nil),        // 22: csm.cluster.v1.CompleteMove
-	(*AskProofs)(nil),           // 23: csm.cluster.v1.AskProofs
-	(*AskProofsReply)(nil),      // 24: csm.cluster.v1.AskProofsReply
-	(*RecordProof)(nil),         // 25: csm.cluster.v1.RecordProof
-	(*SetFreeze)(nil),           // 26: csm.cluster.v1.SetFreeze
-	(*AlarmFreeze)(nil),         // 27: csm.cluster.v1.AlarmFreeze
-	(*v1.Names)(nil),            // 28: csm.agent.v1.Names
-	(*Fault)(nil),               // 29: csm.cluster.v1.Fault
-	(*v1.ClaimMoveRequest)(nil), // 30: csm.agent.v1.ClaimMoveRequest
-	(v1.MoveOutcome)(0),         // 31: csm.agent.v1.MoveOutcome
-	(*v1.Proof)(nil),            // 32: csm.agent.v1.Proof
-	(*v1.Port)(nil),             // 33: csm.agent.v1.Port
+	(*UpdateCluster)(nil),       // 1: csm.cluster.v1.UpdateCluster
+	(*GrowTrust)(nil),           // 2: csm.cluster.v1.GrowTrust
+	(*CreateNodeToken)(nil),     // 3: csm.cluster.v1.CreateNodeToken
+	(*RevokeNodeToken)(nil),     // 4: csm.cluster.v1.RevokeNodeToken
+	(*JoinNode)(nil),            // 5: csm.cluster.v1.JoinNode
+	(*JoinNodeReply)(nil),       // 6: csm.cluster.v1.JoinNodeReply
+	(*AgentConnected)(nil),      // 7: csm.cluster.v1.AgentConnected
+	(*AgentReported)(nil),       // 8: csm.cluster.v1.AgentReported
+	(*AskHealth)(nil),           // 9: csm.cluster.v1.AskHealth
+	(*AskedHealth)(nil),         // 10: csm.cluster.v1.AskedHealth
+	(*AgentReportedReply)(nil),  // 11: csm.cluster.v1.AgentReportedReply
+	(*AgentDisconnected)(nil),   // 12: csm.cluster.v1.AgentDisconnected
+	(*SetAgentState)(nil),       // 13: csm.cluster.v1.SetAgentState
+	(*Forget)(nil),              // 14: csm.cluster.v1.Forget
+	(*ReplaceNode)(nil),         // 15: csm.cluster.v1.ReplaceNode
+	(*RequestRenewal)(nil),      // 16: csm.cluster.v1.RequestRenewal
+	(*RequestRenewalReply)(nil), // 17: csm.cluster.v1.RequestRenewalReply
+	(*CycleLinks)(nil),          // 18: csm.cluster.v1.CycleLinks
+	(*CycleLinksReply)(nil),     // 19: csm.cluster.v1.CycleLinksReply
+	(*SetNodeNames)(nil),        // 20: csm.cluster.v1.SetNodeNames
+	(*ClaimMove)(nil),           // 21: csm.cluster.v1.ClaimMove
+	(*ClaimMoveReply)(nil),      // 22: csm.cluster.v1.ClaimMoveReply
+	(*CompleteMove)(nil),        // 23: csm.cluster.v1.CompleteMove
+	(*AskProofs)(nil),           // 24: csm.cluster.v1.AskProofs
+	(*AskProofsReply)(nil),      // 25: csm.cluster.v1.AskProofsReply
+	(*RecordProof)(nil),         // 26: csm.cluster.v1.RecordProof
+	(*SetFreeze)(nil),           // 27: csm.cluster.v1.SetFreeze
+	(*AlarmFreeze)(nil),         // 28: csm.cluster.v1.AlarmFreeze
+	(*v1.Names)(nil),            // 29: csm.agent.v1.Names
+	(*Fault)(nil),               // 30: csm.cluster.v1.Fault
+	(*v1.ClaimMoveRequest)(nil), // 31: csm.agent.v1.ClaimMoveRequest
+	(v1.MoveOutcome)(0),         // 32: csm.agent.v1.MoveOutcome
+	(*v1.Proof)(nil),            // 33: csm.agent.v1.Proof
+	(*v1.Port)(nil),             // 34: csm.agent.v1.Port
 }
 var file_cluster_v1_fleet_proto_depIdxs = []int32{
-	28, // 0: csm.cluster.v1.CreateNodeToken.names:type_name -> csm.agent.v1.Names
-	29, // 1: csm.cluster.v1.JoinNodeReply.refused:type_name -> csm.cluster.v1.Fault
-	7,  // 2: csm.cluster.v1.AgentConnected.report:type_name -> csm.cluster.v1.AgentReported
-	2,  // 3: csm.cluster.v1.ReplaceNode.token:type_name -> csm.cluster.v1.CreateNodeToken
-	28, // 4: csm.cluster.v1.SetNodeNames.names:type_name -> csm.agent.v1.Names
-	30, // 5: csm.cluster.v1.ClaimMove.request:type_name -> csm.agent.v1.ClaimMoveRequest
-	31, // 6: csm.cluster.v1.CompleteMove.outcome:type_name -> csm.agent.v1.MoveOutcome
-	32, // 7: csm.cluster.v1.CompleteMove.proofs:type_name -> csm.agent.v1.Proof
-	33, // 8: csm.cluster.v1.AskProofs.ports:type_name -> csm.agent.v1.Port
-	32, // 9: csm.cluster.v1.RecordProof.proof:type_name -> csm.agent.v1.Proof
+	29, // 0: csm.cluster.v1.CreateNodeToken.names:type_name -> csm.agent.v1.Names
+	30, // 1: csm.cluster.v1.JoinNodeReply.refused:type_name -> csm.cluster.v1.Fault
+	8,  // 2: csm.cluster.v1.AgentConnected.report:type_name -> csm.cluster.v1.AgentReported
+	3,  // 3: csm.cluster.v1.ReplaceNode.token:type_name -> csm.cluster.v1.CreateNodeToken
+	29, // 4: csm.cluster.v1.SetNodeNames.names:type_name -> csm.agent.v1.Names
+	31, // 5: csm.cluster.v1.ClaimMove.request:type_name -> csm.agent.v1.ClaimMoveRequest
+	32, // 6: csm.cluster.v1.CompleteMove.outcome:type_name -> csm.agent.v1.MoveOutcome
+	33, // 7: csm.cluster.v1.CompleteMove.proofs:type_name -> csm.agent.v1.Proof
+	34, // 8: csm.cluster.v1.AskProofs.ports:type_name -> csm.agent.v1.Port
+	33, // 9: csm.cluster.v1.RecordProof.proof:type_name -> csm.agent.v1.Proof
 	10, // [10:10] is the sub-list for method output_type
 	10, // [10:10] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
@@ -2215,13 +2283,14 @@ func file_cluster_v1_fleet_proto_init() {
 		return
 	}
 	file_cluster_v1_envelope_proto_init()
+	file_cluster_v1_fleet_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_fleet_proto_rawDesc), len(file_cluster_v1_fleet_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,7 +84,7 @@ func (x ChangeUser_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeUser_Action.Descriptor instead.
 func (ChangeUser_Action) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{4, 0}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5, 0}
 }
 
 // AwaitRevocationRequest names the log entry of a revocation.
@@ -264,6 +264,67 @@ func (x *CreateUser) GetTemporary() bool {
 	return false
 }
 
+// UpdateUser changes the fields of a local user that are present.
+type UpdateUser struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	DisplayName   *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
+	Email         *string                `protobuf:"bytes,3,opt,name=email,proto3,oneof" json:"email,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateUser) Reset() {
+	*x = UpdateUser{}
+	mi := &file_cluster_v1_login_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateUser) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateUser) ProtoMessage() {}
+
+func (x *UpdateUser) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateUser.ProtoReflect.Descriptor instead.
+func (*UpdateUser) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *UpdateUser) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *UpdateUser) GetDisplayName() string {
+	if x != nil && x.DisplayName != nil {
+		return *x.DisplayName
+	}
+	return ""
+}
+
+func (x *UpdateUser) GetEmail() string {
+	if x != nil && x.Email != nil {
+		return *x.Email
+	}
+	return ""
+}
+
 // SyncUser creates or updates the user of a directory or identity provider.
 type SyncUser struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -282,7 +343,7 @@ type SyncUser struct {
 
 func (x *SyncUser) Reset() {
 	*x = SyncUser{}
-	mi := &file_cluster_v1_login_proto_msgTypes[3]
+	mi := &file_cluster_v1_login_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -294,7 +355,7 @@ func (x *SyncUser) String() string {
 func (*SyncUser) ProtoMessage() {}
 
 func (x *SyncUser) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[3]
+	mi := &file_cluster_v1_login_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -307,7 +368,7 @@ func (x *SyncUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncUser.ProtoReflect.Descriptor instead.
 func (*SyncUser) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SyncUser) GetUid() string {
@@ -377,7 +438,7 @@ type ChangeUser struct {
 
 func (x *ChangeUser) Reset() {
 	*x = ChangeUser{}
-	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	mi := &file_cluster_v1_login_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -389,7 +450,7 @@ func (x *ChangeUser) String() string {
 func (*ChangeUser) ProtoMessage() {}
 
 func (x *ChangeUser) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	mi := &file_cluster_v1_login_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -402,7 +463,7 @@ func (x *ChangeUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeUser.ProtoReflect.Descriptor instead.
 func (*ChangeUser) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ChangeUser) GetId() string {
@@ -435,7 +496,7 @@ type SetUserPassword struct {
 
 func (x *SetUserPassword) Reset() {
 	*x = SetUserPassword{}
-	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	mi := &file_cluster_v1_login_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +508,7 @@ func (x *SetUserPassword) String() string {
 func (*SetUserPassword) ProtoMessage() {}
 
 func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	mi := &file_cluster_v1_login_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +521,7 @@ func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserPassword.ProtoReflect.Descriptor instead.
 func (*SetUserPassword) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetUserPassword) GetId() string {
@@ -513,7 +574,7 @@ type RecordLoginFailure struct {
 
 func (x *RecordLoginFailure) Reset() {
 	*x = RecordLoginFailure{}
-	mi := &file_cluster_v1_login_proto_msgTypes[6]
+	mi := &file_cluster_v1_login_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +586,7 @@ func (x *RecordLoginFailure) String() string {
 func (*RecordLoginFailure) ProtoMessage() {}
 
 func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[6]
+	mi := &file_cluster_v1_login_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +599,7 @@ func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLoginFailure.ProtoReflect.Descriptor instead.
 func (*RecordLoginFailure) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RecordLoginFailure) GetId() string {
@@ -597,7 +658,7 @@ type AddUserFactor struct {
 
 func (x *AddUserFactor) Reset() {
 	*x = AddUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[7]
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +670,7 @@ func (x *AddUserFactor) String() string {
 func (*AddUserFactor) ProtoMessage() {}
 
 func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[7]
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +683,7 @@ func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddUserFactor.ProtoReflect.Descriptor instead.
 func (*AddUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AddUserFactor) GetUser() string {
@@ -694,7 +755,7 @@ type RemoveUserFactor struct {
 
 func (x *RemoveUserFactor) Reset() {
 	*x = RemoveUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -706,7 +767,7 @@ func (x *RemoveUserFactor) String() string {
 func (*RemoveUserFactor) ProtoMessage() {}
 
 func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -719,7 +780,7 @@ func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveUserFactor.ProtoReflect.Descriptor instead.
 func (*RemoveUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RemoveUserFactor) GetUser() string {
@@ -755,7 +816,7 @@ type CreateLoginLink struct {
 
 func (x *CreateLoginLink) Reset() {
 	*x = CreateLoginLink{}
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +828,7 @@ func (x *CreateLoginLink) String() string {
 func (*CreateLoginLink) ProtoMessage() {}
 
 func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +841,7 @@ func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLoginLink.ProtoReflect.Descriptor instead.
 func (*CreateLoginLink) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateLoginLink) GetUser() string {
@@ -818,7 +879,7 @@ type FactorProof struct {
 
 func (x *FactorProof) Reset() {
 	*x = FactorProof{}
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -830,7 +891,7 @@ func (x *FactorProof) String() string {
 func (*FactorProof) ProtoMessage() {}
 
 func (x *FactorProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -843,7 +904,7 @@ func (x *FactorProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FactorProof.ProtoReflect.Descriptor instead.
 func (*FactorProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FactorProof) GetId() string {
@@ -893,7 +954,7 @@ type StartSession struct {
 
 func (x *StartSession) Reset() {
 	*x = StartSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +966,7 @@ func (x *StartSession) String() string {
 func (*StartSession) ProtoMessage() {}
 
 func (x *StartSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +979,7 @@ func (x *StartSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSession.ProtoReflect.Descriptor instead.
 func (*StartSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *StartSession) GetId() string {
@@ -1030,7 +1091,7 @@ type RefreshSession struct {
 
 func (x *RefreshSession) Reset() {
 	*x = RefreshSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1103,7 @@ func (x *RefreshSession) String() string {
 func (*RefreshSession) ProtoMessage() {}
 
 func (x *RefreshSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1116,7 @@ func (x *RefreshSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSession.ProtoReflect.Descriptor instead.
 func (*RefreshSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RefreshSession) GetId() string {
@@ -1111,7 +1172,7 @@ type RefreshSessionReply struct {
 
 func (x *RefreshSessionReply) Reset() {
 	*x = RefreshSessionReply{}
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1123,7 +1184,7 @@ func (x *RefreshSessionReply) String() string {
 func (*RefreshSessionReply) ProtoMessage() {}
 
 func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1136,7 +1197,7 @@ func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSessionReply.ProtoReflect.Descriptor instead.
 func (*RefreshSessionReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RefreshSessionReply) GetGeneration() uint64 {
@@ -1165,7 +1226,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1238,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1251,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *EndSession) GetId() string {
@@ -1223,7 +1284,7 @@ type CreateAPIKey struct {
 
 func (x *CreateAPIKey) Reset() {
 	*x = CreateAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1235,7 +1296,7 @@ func (x *CreateAPIKey) String() string {
 func (*CreateAPIKey) ProtoMessage() {}
 
 func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1248,7 +1309,7 @@ func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAPIKey.ProtoReflect.Descriptor instead.
 func (*CreateAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreateAPIKey) GetId() string {
@@ -1310,7 +1371,7 @@ type DeleteAPIKey struct {
 
 func (x *DeleteAPIKey) Reset() {
 	*x = DeleteAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1383,7 @@ func (x *DeleteAPIKey) String() string {
 func (*DeleteAPIKey) ProtoMessage() {}
 
 func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1396,7 @@ func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAPIKey.ProtoReflect.Descriptor instead.
 func (*DeleteAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteAPIKey) GetId() string {
@@ -1355,7 +1416,7 @@ type RecordAPIKeyUse struct {
 
 func (x *RecordAPIKeyUse) Reset() {
 	*x = RecordAPIKeyUse{}
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1428,7 @@ func (x *RecordAPIKeyUse) String() string {
 func (*RecordAPIKeyUse) ProtoMessage() {}
 
 func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1441,7 @@ func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAPIKeyUse.ProtoReflect.Descriptor instead.
 func (*RecordAPIKeyUse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RecordAPIKeyUse) GetIds() []string {
@@ -1407,7 +1468,7 @@ type AddTokenKey struct {
 
 func (x *AddTokenKey) Reset() {
 	*x = AddTokenKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1419,7 +1480,7 @@ func (x *AddTokenKey) String() string {
 func (*AddTokenKey) ProtoMessage() {}
 
 func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1432,7 +1493,7 @@ func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenKey.ProtoReflect.Descriptor instead.
 func (*AddTokenKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AddTokenKey) GetId() string {
@@ -1481,7 +1542,7 @@ type PruneLogins struct {
 
 func (x *PruneLogins) Reset() {
 	*x = PruneLogins{}
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1554,7 @@ func (x *PruneLogins) String() string {
 func (*PruneLogins) ProtoMessage() {}
 
 func (x *PruneLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1567,7 @@ func (x *PruneLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLogins.ProtoReflect.Descriptor instead.
 func (*PruneLogins) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PruneLogins) GetUnusedMs() int64 {
@@ -1532,7 +1593,14 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\fdisplay_name\x18\x04 \x01(\tR\vdisplayName\x12\x14\n" +
 	"\x05email\x18\x05 \x01(\tR\x05email\x12#\n" +
 	"\rpassword_hash\x18\x06 \x01(\tR\fpasswordHash\x12\x1c\n" +
-	"\ttemporary\x18\a \x01(\bR\ttemporary\"\xe9\x01\n" +
+	"\ttemporary\x18\a \x01(\bR\ttemporary\"\x95\x01\n" +
+	"\n" +
+	"UpdateUser\x12\x17\n" +
+	"\x02id\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x02id\x12/\n" +
+	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x00R\vdisplayName\x88\x01\x01\x12\"\n" +
+	"\x05email\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x01R\x05email\x88\x01\x01B\x0f\n" +
+	"\r_display_nameB\b\n" +
+	"\x06_email\"\xe9\x01\n" +
 	"\bSyncUser\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
@@ -1667,33 +1735,34 @@ func file_cluster_v1_login_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_v1_login_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_cluster_v1_login_proto_goTypes = []any{
 	(ChangeUser_Action)(0),          // 0: csm.cluster.v1.ChangeUser.Action
 	(*AwaitRevocationRequest)(nil),  // 1: csm.cluster.v1.AwaitRevocationRequest
 	(*AwaitRevocationResponse)(nil), // 2: csm.cluster.v1.AwaitRevocationResponse
 	(*CreateUser)(nil),              // 3: csm.cluster.v1.CreateUser
-	(*SyncUser)(nil),                // 4: csm.cluster.v1.SyncUser
-	(*ChangeUser)(nil),              // 5: csm.cluster.v1.ChangeUser
-	(*SetUserPassword)(nil),         // 6: csm.cluster.v1.SetUserPassword
-	(*RecordLoginFailure)(nil),      // 7: csm.cluster.v1.RecordLoginFailure
-	(*AddUserFactor)(nil),           // 8: csm.cluster.v1.AddUserFactor
-	(*RemoveUserFactor)(nil),        // 9: csm.cluster.v1.RemoveUserFactor
-	(*CreateLoginLink)(nil),         // 10: csm.cluster.v1.CreateLoginLink
-	(*FactorProof)(nil),             // 11: csm.cluster.v1.FactorProof
-	(*StartSession)(nil),            // 12: csm.cluster.v1.StartSession
-	(*RefreshSession)(nil),          // 13: csm.cluster.v1.RefreshSession
-	(*RefreshSessionReply)(nil),     // 14: csm.cluster.v1.RefreshSessionReply
-	(*EndSession)(nil),              // 15: csm.cluster.v1.EndSession
-	(*CreateAPIKey)(nil),            // 16: csm.cluster.v1.CreateAPIKey
-	(*DeleteAPIKey)(nil),            // 17: csm.cluster.v1.DeleteAPIKey
-	(*RecordAPIKeyUse)(nil),         // 18: csm.cluster.v1.RecordAPIKeyUse
-	(*AddTokenKey)(nil),             // 19: csm.cluster.v1.AddTokenKey
-	(*PruneLogins)(nil),             // 20: csm.cluster.v1.PruneLogins
+	(*UpdateUser)(nil),              // 4: csm.cluster.v1.UpdateUser
+	(*SyncUser)(nil),                // 5: csm.cluster.v1.SyncUser
+	(*ChangeUser)(nil),              // 6: csm.cluster.v1.ChangeUser
+	(*SetUserPassword)(nil),         // 7: csm.cluster.v1.SetUserPassword
+	(*RecordLoginFailure)(nil),      // 8: csm.cluster.v1.RecordLoginFailure
+	(*AddUserFactor)(nil),           // 9: csm.cluster.v1.AddUserFactor
+	(*RemoveUserFactor)(nil),        // 10: csm.cluster.v1.RemoveUserFactor
+	(*CreateLoginLink)(nil),         // 11: csm.cluster.v1.CreateLoginLink
+	(*FactorProof)(nil),             // 12: csm.cluster.v1.FactorProof
+	(*StartSession)(nil),            // 13: csm.cluster.v1.StartSession
+	(*RefreshSession)(nil),          // 14: csm.cluster.v1.RefreshSession
+	(*RefreshSessionReply)(nil),     // 15: csm.cluster.v1.RefreshSessionReply
+	(*EndSession)(nil),              // 16: csm.cluster.v1.EndSession
+	(*CreateAPIKey)(nil),            // 17: csm.cluster.v1.CreateAPIKey
+	(*DeleteAPIKey)(nil),            // 18: csm.cluster.v1.DeleteAPIKey
+	(*RecordAPIKeyUse)(nil),         // 19: csm.cluster.v1.RecordAPIKeyUse
+	(*AddTokenKey)(nil),             // 20: csm.cluster.v1.AddTokenKey
+	(*PruneLogins)(nil),             // 21: csm.cluster.v1.PruneLogins
 }
 var file_cluster_v1_login_proto_depIdxs = []int32{
 	0,  // 0: csm.cluster.v1.ChangeUser.action:type_name -> csm.cluster.v1.ChangeUser.Action
-	11, // 1: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
+	12, // 1: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
 	1,  // 2: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
 	2,  // 3: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
 	3,  // [3:4] is the sub-list for method output_type
@@ -1708,13 +1777,14 @@ func file_cluster_v1_login_proto_init() {
 	if File_cluster_v1_login_proto != nil {
 		return
 	}
+	file_cluster_v1_login_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_login_proto_rawDesc), len(file_cluster_v1_login_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

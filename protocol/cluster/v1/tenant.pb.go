@@ -171,6 +171,59 @@ func (x *CreateTenant) GetRegions() []string {
 	return nil
 }
 
+// UpdateTenant changes the fields that are present.
+type UpdateTenant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	DisplayName   *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateTenant) Reset() {
+	*x = UpdateTenant{}
+	mi := &file_cluster_v1_tenant_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateTenant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateTenant) ProtoMessage() {}
+
+func (x *UpdateTenant) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_tenant_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateTenant.ProtoReflect.Descriptor instead.
+func (*UpdateTenant) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *UpdateTenant) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *UpdateTenant) GetDisplayName() string {
+	if x != nil && x.DisplayName != nil {
+		return *x.DisplayName
+	}
+	return ""
+}
+
 // SetTenantQuota replaces the quota of a tenant.
 type SetTenantQuota struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -182,7 +235,7 @@ type SetTenantQuota struct {
 
 func (x *SetTenantQuota) Reset() {
 	*x = SetTenantQuota{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[2]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +247,7 @@ func (x *SetTenantQuota) String() string {
 func (*SetTenantQuota) ProtoMessage() {}
 
 func (x *SetTenantQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[2]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -207,7 +260,7 @@ func (x *SetTenantQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantQuota.ProtoReflect.Descriptor instead.
 func (*SetTenantQuota) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetTenantQuota) GetTenant() string {
@@ -236,7 +289,7 @@ type SetTenantState struct {
 
 func (x *SetTenantState) Reset() {
 	*x = SetTenantState{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[3]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -248,7 +301,7 @@ func (x *SetTenantState) String() string {
 func (*SetTenantState) ProtoMessage() {}
 
 func (x *SetTenantState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[3]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -261,7 +314,7 @@ func (x *SetTenantState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTenantState.ProtoReflect.Descriptor instead.
 func (*SetTenantState) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SetTenantState) GetTenant() string {
@@ -293,7 +346,7 @@ type SetApprovalRules struct {
 
 func (x *SetApprovalRules) Reset() {
 	*x = SetApprovalRules{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[4]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +358,7 @@ func (x *SetApprovalRules) String() string {
 func (*SetApprovalRules) ProtoMessage() {}
 
 func (x *SetApprovalRules) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[4]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +371,7 @@ func (x *SetApprovalRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetApprovalRules.ProtoReflect.Descriptor instead.
 func (*SetApprovalRules) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SetApprovalRules) GetTenant() string {
@@ -378,7 +431,7 @@ type RequestApproval struct {
 
 func (x *RequestApproval) Reset() {
 	*x = RequestApproval{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[5]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -390,7 +443,7 @@ func (x *RequestApproval) String() string {
 func (*RequestApproval) ProtoMessage() {}
 
 func (x *RequestApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[5]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -403,7 +456,7 @@ func (x *RequestApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestApproval.ProtoReflect.Descriptor instead.
 func (*RequestApproval) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RequestApproval) GetName() string {
@@ -486,7 +539,7 @@ type ApprovalRequested struct {
 
 func (x *ApprovalRequested) Reset() {
 	*x = ApprovalRequested{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[6]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -498,7 +551,7 @@ func (x *ApprovalRequested) String() string {
 func (*ApprovalRequested) ProtoMessage() {}
 
 func (x *ApprovalRequested) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[6]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -511,7 +564,7 @@ func (x *ApprovalRequested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRequested.ProtoReflect.Descriptor instead.
 func (*ApprovalRequested) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ApprovalRequested) GetName() string {
@@ -535,7 +588,7 @@ type DecideApproval struct {
 
 func (x *DecideApproval) Reset() {
 	*x = DecideApproval{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[7]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +600,7 @@ func (x *DecideApproval) String() string {
 func (*DecideApproval) ProtoMessage() {}
 
 func (x *DecideApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[7]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +613,7 @@ func (x *DecideApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideApproval.ProtoReflect.Descriptor instead.
 func (*DecideApproval) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *DecideApproval) GetName() string {
@@ -601,7 +654,7 @@ type BeginApproval struct {
 
 func (x *BeginApproval) Reset() {
 	*x = BeginApproval{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[8]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -613,7 +666,7 @@ func (x *BeginApproval) String() string {
 func (*BeginApproval) ProtoMessage() {}
 
 func (x *BeginApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[8]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -626,7 +679,7 @@ func (x *BeginApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginApproval.ProtoReflect.Descriptor instead.
 func (*BeginApproval) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BeginApproval) GetName() string {
@@ -648,7 +701,7 @@ type FinishApproval struct {
 
 func (x *FinishApproval) Reset() {
 	*x = FinishApproval{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[9]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +713,7 @@ func (x *FinishApproval) String() string {
 func (*FinishApproval) ProtoMessage() {}
 
 func (x *FinishApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[9]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +726,7 @@ func (x *FinishApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishApproval.ProtoReflect.Descriptor instead.
 func (*FinishApproval) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FinishApproval) GetName() string {
@@ -699,7 +752,7 @@ type ExpireApprovals struct {
 
 func (x *ExpireApprovals) Reset() {
 	*x = ExpireApprovals{}
-	mi := &file_cluster_v1_tenant_proto_msgTypes[10]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +764,7 @@ func (x *ExpireApprovals) String() string {
 func (*ExpireApprovals) ProtoMessage() {}
 
 func (x *ExpireApprovals) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_tenant_proto_msgTypes[10]
+	mi := &file_cluster_v1_tenant_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +777,7 @@ func (x *ExpireApprovals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApprovals.ProtoReflect.Descriptor instead.
 func (*ExpireApprovals) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_tenant_proto_rawDescGZIP(), []int{11}
 }
 
 var File_cluster_v1_tenant_proto protoreflect.FileDescriptor
@@ -742,7 +795,11 @@ const file_cluster_v1_tenant_proto_rawDesc = "" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12*\n" +
 	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\vdisplayName\x121\n" +
 	"\x05quota\x18\x03 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\x12\"\n" +
-	"\aregions\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b?\x10\x10R\aregions\"[\n" +
+	"\aregions\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b?\x10\x10R\aregions\"p\n" +
+	"\fUpdateTenant\x12\x1e\n" +
+	"\x06tenant\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x06tenant\x12/\n" +
+	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\xa0\x06H\x00R\vdisplayName\x88\x01\x01B\x0f\n" +
+	"\r_display_name\"[\n" +
 	"\x0eSetTenantQuota\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x121\n" +
 	"\x05quota\x18\x02 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\">\n" +
@@ -793,19 +850,20 @@ func file_cluster_v1_tenant_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_tenant_proto_rawDescData
 }
 
-var file_cluster_v1_tenant_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_cluster_v1_tenant_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_cluster_v1_tenant_proto_goTypes = []any{
 	(*TenantQuota)(nil),       // 0: csm.cluster.v1.TenantQuota
 	(*CreateTenant)(nil),      // 1: csm.cluster.v1.CreateTenant
-	(*SetTenantQuota)(nil),    // 2: csm.cluster.v1.SetTenantQuota
-	(*SetTenantState)(nil),    // 3: csm.cluster.v1.SetTenantState
-	(*SetApprovalRules)(nil),  // 4: csm.cluster.v1.SetApprovalRules
-	(*RequestApproval)(nil),   // 5: csm.cluster.v1.RequestApproval
-	(*ApprovalRequested)(nil), // 6: csm.cluster.v1.ApprovalRequested
-	(*DecideApproval)(nil),    // 7: csm.cluster.v1.DecideApproval
-	(*BeginApproval)(nil),     // 8: csm.cluster.v1.BeginApproval
-	(*FinishApproval)(nil),    // 9: csm.cluster.v1.FinishApproval
-	(*ExpireApprovals)(nil),   // 10: csm.cluster.v1.ExpireApprovals
+	(*UpdateTenant)(nil),      // 2: csm.cluster.v1.UpdateTenant
+	(*SetTenantQuota)(nil),    // 3: csm.cluster.v1.SetTenantQuota
+	(*SetTenantState)(nil),    // 4: csm.cluster.v1.SetTenantState
+	(*SetApprovalRules)(nil),  // 5: csm.cluster.v1.SetApprovalRules
+	(*RequestApproval)(nil),   // 6: csm.cluster.v1.RequestApproval
+	(*ApprovalRequested)(nil), // 7: csm.cluster.v1.ApprovalRequested
+	(*DecideApproval)(nil),    // 8: csm.cluster.v1.DecideApproval
+	(*BeginApproval)(nil),     // 9: csm.cluster.v1.BeginApproval
+	(*FinishApproval)(nil),    // 10: csm.cluster.v1.FinishApproval
+	(*ExpireApprovals)(nil),   // 11: csm.cluster.v1.ExpireApprovals
 }
 var file_cluster_v1_tenant_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.CreateTenant.quota:type_name -> csm.cluster.v1.TenantQuota
@@ -822,13 +880,14 @@ func file_cluster_v1_tenant_proto_init() {
 	if File_cluster_v1_tenant_proto != nil {
 		return
 	}
+	file_cluster_v1_tenant_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_tenant_proto_rawDesc), len(file_cluster_v1_tenant_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

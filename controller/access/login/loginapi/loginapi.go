@@ -22,7 +22,7 @@ var permissions = rest.Permissions{
 	"user:list user:get session:list apiKey:list signingKey:list":                     rest.SecurityOfficer | rest.Auditor,
 	"user:unlock session:revoke apiKey:delete signingKey:rotate":                      rest.SecurityOfficer,
 	"user:create user:disable user:enable user:delete user:setPassword user:resetMfa": rest.AdministratorOnly,
-	"user:createLoginLink apiKey:create":                                              rest.AdministratorOnly,
+	"user:update user:createLoginLink apiKey:create":                                  rest.AdministratorOnly,
 }
 
 type api struct {

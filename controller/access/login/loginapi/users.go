@@ -118,6 +118,8 @@ func (s *api) users() {
 		})
 	rest.Handle(s.API, created(op(http.MethodPost, usersPath, "createUser", "Create a local user")), "user:create",
 		s.createUser)
+	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:update", "updateUser", "Change a local user's name or e-mail address"),
+		"user:update", s.updateUser)
 	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:setPassword", "setUserPassword",
 		"Set a user's password, and end the user's sessions"),
 		"user:setPassword", s.setPassword)
@@ -185,6 +187,23 @@ func (s *api) createUser(ctx context.Context, in *struct {
 	u, err := s.logins.CreateUser(ctx, login.NewUser{Username: b.Username, DisplayName: b.DisplayName, Email: b.Email,
 		Password: b.Password, Temporary: b.Temporary}, rest.Actor(ctx))
 	return &rest.One[User]{ETag: rest.Etag(u.Revision), Body: s.userOf(u)}, err
+}
+
+// UserChange changes a local user. A field that is left out keeps its value, and an empty one is cleared.
+type UserChange struct {
+	DisplayName *string `json:"displayName,omitempty" maxLength:"256" example:"Ada Lovelace"`
+	Email       *string `json:"email,omitempty" maxLength:"254" example:"ada@example.org"`
+}
+
+func (s *api) updateUser(ctx context.Context, in *struct {
+	UserPath
+	rest.Created
+	Body UserChange
+}) (*rest.One[User], error) {
+	if err := s.logins.UpdateUser(ctx, in.User, in.Body.DisplayName, in.Body.Email, rest.Actor(ctx)); err != nil {
+		return nil, err
+	}
+	return s.userDetails(ctx, in.User)
 }
 
 func (s *api) setPassword(ctx context.Context, in *struct {

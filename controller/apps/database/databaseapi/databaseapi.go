@@ -13,10 +13,10 @@ import (
 )
 
 var permissions = rest.Permissions{
-	"database:get databaseRole:list databaseRole:get":     rest.Readers,
-	"database:plan database:check":                        rest.SecurityOfficer | rest.Operator,
-	"database:connect database:disconnect database:apply": rest.SecurityOfficer | rest.Operator,
-	"databaseRole:create databaseRole:delete":             rest.SecurityOfficer | rest.Operator,
+	"database:get databaseRole:list databaseRole:get":             rest.Readers,
+	"database:plan database:check":                                rest.SecurityOfficer | rest.Operator,
+	"database:connect database:disconnect database:apply":         rest.SecurityOfficer | rest.Operator,
+	"databaseRole:create databaseRole:update databaseRole:delete": rest.SecurityOfficer | rest.Operator,
 }
 
 type api struct {

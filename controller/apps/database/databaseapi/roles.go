@@ -1,6 +1,7 @@
 package databaseapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -16,6 +17,20 @@ type DatabaseRole database.Role
 
 // NewDatabaseRole is a role that belongs to no file.
 type NewDatabaseRole roles.Spec
+
+// DatabaseRoleChange changes a role that belongs to no file. A field that is left out keeps its value. A list replaces the old one.
+type DatabaseRoleChange struct {
+	Login      *bool              `json:"login,omitempty"`
+	Identities *[]string          `json:"identities,omitempty"`
+	MemberOf   *[]string          `json:"memberOf,omitempty"`
+	Grants     *[]roles.DataGrant `json:"grants,omitempty"`
+	Owner      *string            `json:"owner,omitempty" example:"user:alice"`
+}
+
+func (c DatabaseRoleChange) applyTo(s *roles.Spec) {
+	s.Login, s.Owner, s.Grants = *cmp.Or(c.Login, &s.Login), *cmp.Or(c.Owner, &s.Owner), *cmp.Or(c.Grants, &s.Grants)
+	s.Identities, s.MemberOf = *cmp.Or(c.Identities, &s.Identities), *cmp.Or(c.MemberOf, &s.MemberOf)
+}
 
 // RolePath is the path of a role.
 type RolePath struct {
@@ -40,6 +55,11 @@ type (
 		RolePath
 		rest.Read
 	}
+	updateRoleRequest struct {
+		RolePath
+		rest.Created
+		Body DatabaseRoleChange
+	}
 	deleteRoleRequest struct {
 		RolePath
 		rest.Created
@@ -63,6 +83,11 @@ func (s api) roleRoutes() {
 			return nil, err
 		}
 		return oneRole(s.db.Await(ctx, in.Name(), in.Body.Name))
+	})
+
+	op = operation("updateDatabaseRole", http.MethodPost, one+":update", "Change a Cassandra role, and wait up to 20 s for the ring")
+	rest.Handle(s.API, op, "databaseRole:update", func(ctx context.Context, in *updateRoleRequest) (*rest.One[DatabaseRole], error) {
+		return oneRole(s.db.Update(ctx, in.name(), in.Body.applyTo, rest.Actor(ctx)))
 	})
 
 	rest.Handle(s.API, operation("deleteDatabaseRole", http.MethodDelete, one, "End a Cassandra role, and wait up to 20 s for the proof"),

@@ -203,6 +203,7 @@ func (s *api) authorities() {
 			return one(ctx, "system/authorities/"+in.Authority)
 		})
 	s.createAuthority(base, tags)
+	s.updateAuthority(base, tags)
 	s.issuers(base, tags)
 	s.crls(base, tags)
 	s.chains(base, tags)

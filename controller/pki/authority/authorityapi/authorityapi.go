@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -35,7 +36,7 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose,
+	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose, Events: []events.Type{authority.Updated},
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, ByTenant: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},

@@ -166,8 +166,8 @@ func GetAuditLog() Request[api.AuditLog] {
 
 // ProveAuditConsistencyQuery holds the query parameters of ProveAuditConsistency.
 type ProveAuditConsistencyQuery struct {
-	From int `query:"from"`
-	To   int `query:"to"`
+	From int `query:"from" required:"true"`
+	To   int `query:"to" required:"true"`
 }
 
 // ProveAuditConsistency: Prove that a checkpoint extends an earlier one.
@@ -177,8 +177,8 @@ func ProveAuditConsistency(query ProveAuditConsistencyQuery) Request[api.AuditPr
 
 // ProveAuditInclusionQuery holds the query parameters of ProveAuditInclusion.
 type ProveAuditInclusionQuery struct {
-	Seq  int `query:"seq"`
-	Size int `query:"size"`
+	Seq  int `query:"seq" required:"true"`
+	Size int `query:"size" required:"true"`
 }
 
 // ProveAuditInclusion: Prove that a checkpoint covers an event.
@@ -193,7 +193,7 @@ func ListAuditEntries() Request[Page[api.AuditEntry]] {
 
 // GetCustodyQuery holds the query parameters of GetCustody.
 type GetCustodyQuery struct {
-	Name string `query:"name"`
+	Name string `query:"name" required:"true"`
 }
 
 // GetCustody: Get the chain of custody of a key or certificate.
@@ -204,7 +204,7 @@ func GetCustody(query GetCustodyQuery) Request[api.AuditCustody] {
 // ExportAuditEntriesQuery holds the query parameters of ExportAuditEntries.
 type ExportAuditEntriesQuery struct {
 	From   int    `query:"from"`
-	To     int    `query:"to"`
+	To     int    `query:"to" required:"true"`
 	Tenant string `query:"tenant"`
 }
 
@@ -513,6 +513,11 @@ func PlaceSystemLegalHold(body api.NewLegalHold) Request[api.LegalHold] {
 	return request[api.LegalHold]("POST", target{path: "system/legalHolds"}, body, nil)
 }
 
+// GetSystemLegalHold: Get a legal hold of the system.
+func GetSystemLegalHold(name string) Request[api.LegalHold] {
+	return request[api.LegalHold]("GET", named(name, "", "system/legalHolds/{hold}"), nil, nil)
+}
+
 // ReleaseSystemLegalHold: Release a legal hold of the system.
 func ReleaseSystemLegalHold(name string, body api.HoldRelease) Request[Empty] {
 	return request[Empty]("POST", named(name, ":release", "system/legalHolds/{hold}"), body, nil)
@@ -743,6 +748,11 @@ func UnlockUser(name string) Request[api.User] {
 	return request[api.User]("POST", named(name, ":unlock", "system/users/{user}"), nil, nil)
 }
 
+// UpdateUser: Change a local user's name or e-mail address.
+func UpdateUser(name string, body api.UserChange) Request[api.User] {
+	return request[api.User]("POST", named(name, ":update", "system/users/{user}"), body, nil)
+}
+
 // ListVaults: List the state of Vault as each controller sees it.
 func ListVaults() Request[Page[api.Vault]] {
 	return request[Page[api.Vault]]("GET", target{path: "system/vaults"}, nil, nil)
@@ -940,7 +950,7 @@ func ListTenantAuditEntries(name string) Request[Page[api.AuditEntry]] {
 
 // GetTenantCustodyQuery holds the query parameters of GetTenantCustody.
 type GetTenantCustodyQuery struct {
-	Name string `query:"name"`
+	Name string `query:"name" required:"true"`
 }
 
 // GetTenantCustody: Get the chain of custody of a tenant's key or certificate.
@@ -986,6 +996,11 @@ func ListIssuers(name string) Request[Page[api.Issuer]] {
 // CreateIssuer: Create an issuing CA for a region.
 func CreateIssuer(name string, body api.CreateIssuerRequest) Request[api.Issuer] {
 	return request[api.Issuer]("POST", named(name, "/issuers", "tenants/{tenant}/authorities/{authority}"), body, nil)
+}
+
+// GetIssuer: Get an issuer.
+func GetIssuer(name string) Request[api.Issuer] {
+	return request[api.Issuer]("GET", named(name, "", "tenants/{tenant}/authorities/{authority}/issuers/{issuer}"), nil, nil)
 }
 
 // ListCRLsQuery holds the query parameters of ListCRLs.
@@ -1066,6 +1081,11 @@ func InstallIssuer(name string, body api.InstallIssuerRequest) Request[api.Issue
 // SignCA: Sign the certificate of another CA for its request (CSR).
 func SignCA(name string, body api.SignCARequest) Request[api.CertifiedCA] {
 	return request[api.CertifiedCA]("POST", named(name, ":sign", "tenants/{tenant}/authorities/{authority}"), body, nil)
+}
+
+// UpdateAuthority: Change the display name of an authority.
+func UpdateAuthority(name string, body api.AuthorityChange) Request[api.Authority] {
+	return request[api.Authority]("POST", named(name, ":update", "tenants/{tenant}/authorities/{authority}"), body, nil)
 }
 
 // ListBundlesQuery holds the query parameters of ListBundles.
@@ -1181,7 +1201,7 @@ func RevokeCertificates(name string, body api.RevokeManyBody) Request[api.Revoke
 
 // SearchCertificatesQuery holds the query parameters of SearchCertificates.
 type SearchCertificatesQuery struct {
-	Query string `query:"query"`
+	Query string `query:"query" required:"true"`
 }
 
 // SearchCertificates: Search certificates by name, serial number or fingerprint.
@@ -1357,6 +1377,11 @@ func DeleteDatabaseRole(name string) Request[api.DatabaseRole] {
 // GetDatabaseRole: Get a Cassandra role with its drift and proofs.
 func GetDatabaseRole(name string) Request[api.DatabaseRole] {
 	return request[api.DatabaseRole]("GET", named(name, "", "tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}"), nil, nil)
+}
+
+// UpdateDatabaseRole: Change a Cassandra role, and wait up to 20 s for the ring.
+func UpdateDatabaseRole(name string, body api.DatabaseRoleChange) Request[api.DatabaseRole] {
+	return request[api.DatabaseRole]("POST", named(name, ":update", "tenants/{tenant}/clusters/{cluster}/databaseRoles/{databaseRole}"), body, nil)
 }
 
 // ListGateways: List gateways.
@@ -1694,6 +1719,11 @@ func UnfreezeCluster(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":unfreeze", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// UpdateCluster: Change the Cassandra name or the region of a cluster.
+func UpdateCluster(name string, body api.ClusterChange) Request[api.Cluster] {
+	return request[api.Cluster]("POST", named(name, ":update", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // ListComplianceProfiles: List the built-in profiles and the tenant's own.
 func ListComplianceProfiles(name string) Request[Page[api.ComplianceProfile]] {
 	return request[Page[api.ComplianceProfile]]("GET", named(name, "/complianceProfiles", "tenants/{tenant}"), nil, nil)
@@ -1852,6 +1882,11 @@ func PlaceLegalHold(name string, body api.NewLegalHold) Request[api.LegalHold] {
 	return request[api.LegalHold]("POST", named(name, "/legalHolds", "tenants/{tenant}", "system"), body, nil)
 }
 
+// GetLegalHold: Get a legal hold of a tenant.
+func GetLegalHold(name string) Request[api.LegalHold] {
+	return request[api.LegalHold]("GET", named(name, "", "tenants/{tenant}/legalHolds/{hold}", "system/legalHolds/{hold}"), nil, nil)
+}
+
 // ReleaseLegalHold: Release a legal hold of a tenant.
 func ReleaseLegalHold(name string, body api.HoldRelease) Request[Empty] {
 	return request[Empty]("POST", named(name, ":release", "tenants/{tenant}/legalHolds/{hold}", "system/legalHolds/{hold}"), body, nil)
@@ -1975,7 +2010,7 @@ func SaveReport(name string, body api.ReportDefinition) Request[api.Report] {
 
 // PreviewReportQuery holds the query parameters of PreviewReport.
 type PreviewReportQuery struct {
-	Source  string   `query:"source"`
+	Source  string   `query:"source" required:"true"`
 	Columns []string `query:"columns"`
 	GroupBy string   `query:"groupBy"`
 	Sum     string   `query:"sum"`
@@ -2301,6 +2336,11 @@ func SuspendTenant(name string, body api.TenantReason) Request[api.Tenant] {
 // UnfreezeTenant: Lift the freeze of a tenant; other freezes above and below it stay.
 func UnfreezeTenant(name string, body api.Why) Request[api.Tenant] {
 	return request[api.Tenant]("POST", named(name, ":unfreeze", "tenants/{tenant}"), body, nil)
+}
+
+// UpdateTenant: Change the display name of a tenant.
+func UpdateTenant(name string, body api.TenantChange) Request[api.Tenant] {
+	return request[api.Tenant]("POST", named(name, ":update", "tenants/{tenant}"), body, nil)
 }
 
 // Version: Get the version of the controller that answers.

@@ -494,6 +494,11 @@ func (m Methods) PlaceSystemLegalHold(ctx context.Context, body NewLegalHold, op
 	return callJSON[LegalHold](ctx, m, "POST", "/v1/system/legalHolds", body, opts)
 }
 
+// GetSystemLegalHold: Get a legal hold of the system.
+func (m Methods) GetSystemLegalHold(ctx context.Context, hold string, opts ...option.Option) (*LegalHold, error) {
+	return callJSON[LegalHold](ctx, m, "GET", fillPath("/v1/system/legalHolds/%s", hold), nil, opts)
+}
+
 // ReleaseSystemLegalHold: Release a legal hold of the system.
 func (m Methods) ReleaseSystemLegalHold(ctx context.Context, hold string, body HoldRelease, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/system/legalHolds/%s:release", hold), body, opts)
@@ -712,6 +717,11 @@ func (m Methods) SetUserPassword(ctx context.Context, user string, body SetUserP
 // UnlockUser: Unlock a user after failed logins.
 func (m Methods) UnlockUser(ctx context.Context, user string, opts ...option.Option) (*User, error) {
 	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:unlock", user), nil, opts)
+}
+
+// UpdateUser: Change a local user's name or e-mail address.
+func (m Methods) UpdateUser(ctx context.Context, user string, body UserChange, opts ...option.Option) (*User, error) {
+	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:update", user), body, opts)
 }
 
 // ListVaults: List the state of Vault as each controller sees it.
@@ -954,6 +964,11 @@ func (m Methods) CreateIssuer(ctx context.Context, tenant, authority string, bod
 	return callJSON[Issuer](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s/issuers", tenant, authority), body, opts)
 }
 
+// GetIssuer: Get an issuer.
+func (m Methods) GetIssuer(ctx context.Context, tenant, authority, issuer string, opts ...option.Option) (*Issuer, error) {
+	return callJSON[Issuer](ctx, m, "GET", fillPath("/v1/tenants/%s/authorities/%s/issuers/%s", tenant, authority, issuer), nil, opts)
+}
+
 // ListCRLs: List the revocation lists of an issuer. For option.Query: completeOnly.
 func (m Methods) ListCRLs(ctx context.Context, tenant, authority, issuer string, opts ...option.Option) (*CRLs, error) {
 	return callJSON[CRLs](ctx, m, "GET", fillPath("/v1/tenants/%s/authorities/%s/issuers/%s/crls", tenant, authority, issuer), nil, opts)
@@ -1022,6 +1037,11 @@ func (m Methods) InstallIssuer(ctx context.Context, tenant, authority string, bo
 // SignCA: Sign the certificate of another CA for its request (CSR).
 func (m Methods) SignCA(ctx context.Context, tenant, authority string, body SignCARequest, opts ...option.Option) (*CertifiedCA, error) {
 	return callJSON[CertifiedCA](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:sign", tenant, authority), body, opts)
+}
+
+// UpdateAuthority: Change the display name of an authority.
+func (m Methods) UpdateAuthority(ctx context.Context, tenant, authority string, body AuthorityChange, opts ...option.Option) (*Authority, error) {
+	return callJSON[Authority](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:update", tenant, authority), body, opts)
 }
 
 // ListBundles: List bundles. For option.Query: application, cluster.
@@ -1292,6 +1312,11 @@ func (m Methods) DeleteDatabaseRole(ctx context.Context, tenant, cluster, databa
 // GetDatabaseRole: Get a Cassandra role with its drift and proofs.
 func (m Methods) GetDatabaseRole(ctx context.Context, tenant, cluster, databaseRole string, opts ...option.Option) (*DatabaseRole, error) {
 	return callJSON[DatabaseRole](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s", tenant, cluster, databaseRole), nil, opts)
+}
+
+// UpdateDatabaseRole: Change a Cassandra role, and wait up to 20 s for the ring.
+func (m Methods) UpdateDatabaseRole(ctx context.Context, tenant, cluster, databaseRole string, body DatabaseRoleChange, opts ...option.Option) (*DatabaseRole, error) {
+	return callJSON[DatabaseRole](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/databaseRoles/%s:update", tenant, cluster, databaseRole), body, opts)
 }
 
 // ListGateways: List gateways.
@@ -1629,6 +1654,11 @@ func (m Methods) UnfreezeCluster(ctx context.Context, tenant, cluster string, bo
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:unfreeze", tenant, cluster), body, opts)
 }
 
+// UpdateCluster: Change the Cassandra name or the region of a cluster.
+func (m Methods) UpdateCluster(ctx context.Context, tenant, cluster string, body ClusterChange, opts ...option.Option) (*Cluster, error) {
+	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:update", tenant, cluster), body, opts)
+}
+
 // ListComplianceProfiles: List the built-in profiles and the tenant's own.
 func (m Methods) ListComplianceProfiles(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[ComplianceProfile, error] {
 	return callPages[ComplianceProfile](ctx, m, "GET", fillPath("/v1/tenants/%s/complianceProfiles", tenant), nil, opts)
@@ -1767,6 +1797,11 @@ func (m Methods) ListLegalHolds(ctx context.Context, tenant string, opts ...opti
 // PlaceLegalHold: Place a legal hold on a tenant.
 func (m Methods) PlaceLegalHold(ctx context.Context, tenant string, body NewLegalHold, opts ...option.Option) (*LegalHold, error) {
 	return callJSON[LegalHold](ctx, m, "POST", fillPath("/v1/tenants/%s/legalHolds", tenant), body, opts)
+}
+
+// GetLegalHold: Get a legal hold of a tenant.
+func (m Methods) GetLegalHold(ctx context.Context, tenant, hold string, opts ...option.Option) (*LegalHold, error) {
+	return callJSON[LegalHold](ctx, m, "GET", fillPath("/v1/tenants/%s/legalHolds/%s", tenant, hold), nil, opts)
 }
 
 // ReleaseLegalHold: Release a legal hold of a tenant.
@@ -2197,6 +2232,11 @@ func (m Methods) SuspendTenant(ctx context.Context, tenant string, body TenantRe
 // UnfreezeTenant: Lift the freeze of a tenant; other freezes above and below it stay.
 func (m Methods) UnfreezeTenant(ctx context.Context, tenant string, body Why, opts ...option.Option) (*Tenant, error) {
 	return callJSON[Tenant](ctx, m, "POST", fillPath("/v1/tenants/%s:unfreeze", tenant), body, opts)
+}
+
+// UpdateTenant: Change the display name of a tenant.
+func (m Methods) UpdateTenant(ctx context.Context, tenant string, body TenantChange, opts ...option.Option) (*Tenant, error) {
+	return callJSON[Tenant](ctx, m, "POST", fillPath("/v1/tenants/%s:update", tenant), body, opts)
 }
 
 // Version: Get the version of the controller that answers.
