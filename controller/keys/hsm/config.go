@@ -47,7 +47,7 @@ type TokenConfig struct {
 	Timeout time.Duration `yaml:"timeout"`
 }
 
-// Check tells what is wrong with the section.
+// Check adds the section's errors to p.
 func (c Config) Check(p *config.Problems) {
 	names := map[string]bool{}
 	for i, t := range c.Tokens {
@@ -85,8 +85,9 @@ func (c Config) Check(p *config.Problems) {
 	}
 }
 
-// pin reads the PIN. It trims what an editor adds, because a token locks after a few wrong PINs.
-func (t TokenConfig) pin() ([]byte, error) {
+// readPIN reads the configured PIN. It trims a byte order mark and trailing newlines, because a token locks after a few
+// wrong PINs.
+func (t TokenConfig) readPIN() ([]byte, error) {
 	if t.Custodians {
 		return nil, &wire.Problem{Class: wire.Locked, Text: "waits for its custodians: csm hsm activate"}
 	}

@@ -13,7 +13,7 @@ import (
 // HandIn accepts one custodian's share of the PIN. actor identifies the custodian. The token opens once there are
 // enough shares.
 func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need int, err error) {
-	t, h, err := s.one(name)
+	t, h, err := s.findToken(name)
 	switch {
 	case t == nil:
 		return 0, 0, err
@@ -31,11 +31,11 @@ func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need
 	if err != nil {
 		return 0, 0, err
 	}
-	s.use(Use{Token: name, Operation: fmt.Sprintf("share %d", have), Purpose: keyring.Purpose{Actor: actor}})
+	s.notifyObservers(Use{Token: name, Operation: fmt.Sprintf("share %d", have), Purpose: keyring.Purpose{Actor: actor}})
 	if pin != nil {
 		select {
 		case t.activate <- pin:
-		default: // it is being opened
+		default: // an activation is already pending
 		}
 	}
 	return have, share.Need, nil

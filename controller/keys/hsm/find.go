@@ -16,10 +16,10 @@ import (
 
 var _ keyring.Finder = (*Tokens)(nil)
 
-// maxPublics bounds the public keys that a key is tried against: each try is a signature.
+// maxPublics limits the public keys that a private key is tried against, because each try costs a signature.
 const maxPublics = 16
 
-// Find looks for the private key of a PKCS#11 URI, in the tokens of this controller and then in those of the others.
+// Find looks for the private key that a PKCS#11 URI names, first in this controller's tokens and then in those of the others.
 func (s *Tokens) Find(ctx context.Context, uri string, among []crypto.PublicKey) (crypto.PublicKey, []byte, error) {
 	if len(among) > maxPublics {
 		return nil, nil, fault.New(fault.Invalid, "long-chain", "the chain has more than %d certificates", maxPublics).
@@ -48,17 +48,17 @@ func (s *Tokens) Find(ctx context.Context, uri string, among []crypto.PublicKey)
 	return among[i], key.ID, nil
 }
 
-// FindHere is Find in the tokens of this controller alone. It fails with reason "no-such-key" when none has such a key.
+// FindHere is like Find, for this controller's tokens only. It fails with reason "no-such-key" if none has the key.
 func (s *Tokens) FindHere(ctx context.Context, text string, publics [][]byte) (wire.Key, error) {
 	uri, err := keyuri.Parse(text)
 	if err != nil {
 		return wire.Key{}, err
 	}
-	failed := fault.New(fault.NotFound, "no-such-key", "no token that is ready holds the private key of this URI%s", s.states()).
+	failed := fault.New(fault.NotFound, "no-such-key", "no token that is ready holds the private key of this URI%s", s.statesText()).
 		Do("compare the URI with `csm hsm list -o wide` and `csm hsm keys TOKEN`")
 	r := wire.FindRequest{ID: []byte(uri.ID), Label: uri.Object, Publics: publics}
 	for _, t := range s.tokens {
-		h := t.usable(nil)
+		h := t.helperFor(nil)
 		if h == nil || !uri.MatchesToken(h.info.Label, h.info.Serial, h.info.Manufacturer, h.info.Model) {
 			continue
 		}
@@ -66,9 +66,9 @@ func (s *Tokens) FindHere(ctx context.Context, text string, publics [][]byte) (w
 		var out wire.Found
 		err := t.call(ctx, h, "Find", r, &out, openTimeout)
 		if err == nil {
-			err = t.judge(h, out.Key.Public, out.Problem)
+			err = t.recordResult(h, out.Key.Public, out.Problem)
 		}
-		s.use(Use{Token: t.cfg.Name, Operation: "find", Purpose: keyring.PurposeOf(ctx), Public: out.Key.Public,
+		s.notifyObservers(Use{Token: t.cfg.Name, Operation: "find", Purpose: keyring.PurposeOf(ctx), Public: out.Key.Public,
 			Took: time.Since(began), Err: err})
 		switch {
 		case err == nil:

@@ -18,11 +18,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// helper is a running csm-pkcs11 with one open token. After any doubtful result it is killed and replaced.
+// helper is a running csm-pkcs11 process with one open token. It is killed and replaced whenever its state is in doubt.
 type helper struct {
 	info wire.Opened
 	cmd  *exec.Cmd
-	// lines to the process. The first opens the token; each of the others takes one call at a time.
+	// lines are the connections to the process. The first opens the token; each of the others carries one call at a time.
 	lines []*wire.Line
 	// idle holds the idle lines, one for each concurrent call. Calls wait here, where they can still be cancelled.
 	idle chan *wire.Line
@@ -34,7 +34,7 @@ type helper struct {
 	held sync.Map
 }
 
-// helperProgram finds csm-pkcs11 beside this program, where packages install it, or on the path.
+// helperProgram finds csm-pkcs11 next to this program, where packages install it, or else in PATH.
 func helperProgram() (string, error) {
 	const name = "csm-pkcs11"
 	if self, err := os.Executable(); err == nil {
@@ -51,8 +51,8 @@ func helperProgram() (string, error) {
 	return path, nil
 }
 
-// start runs a helper and opens the token in it.
-func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*helper, error) {
+// startHelper starts a helper and opens the token in it.
+func startHelper(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*helper, error) {
 	program, err := helperProgram()
 	if err != nil {
 		return nil, err
@@ -64,18 +64,18 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 		}
 	}()
 	for range 1 + cfg.Sessions {
-		if err := h.connect(); err != nil {
-			h.hangUp()
+		if err := h.addLine(); err != nil {
+			h.closeLines()
 			return nil, fault.Wrap(err, fault.Internal, "hsm-helper", "no pipe for csm-pkcs11")
 		}
 	}
-	h.cmd.Env = environment(os.Environ(), p.Environment, cfg.Environment)
+	h.cmd.Env = helperEnv(os.Environ(), p.Environment, cfg.Environment)
 	said, err := h.cmd.StderrPipe()
 	if err == nil {
 		err = h.cmd.Start()
 	}
 	if err != nil {
-		h.hangUp()
+		h.closeLines()
 		return nil, fault.Wrap(err, fault.Unavailable, "hsm-helper", "%s cannot be started", program).
 			Do("check that it is installed and may be executed")
 	}
@@ -84,15 +84,16 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 			log.Warn("the PKCS#11 module says", "text", clip.Bytes(lines.Text(), 500))
 		}
 		err := h.cmd.Wait()
-		h.end(fault.New(fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended: %v", err).Do("its log may say more; it is started again"))
+		h.kill(fault.New(fault.Unavailable, "hsm-helper-ended", "csm-pkcs11 ended: %v",
+			err).Do("its log may say more; it is started again"))
 	}()
 	r := p.Request(wire.OpenRequest{Module: cfg.Module, Label: cfg.Label, Serial: cfg.Serial, PIN: pin, Sessions: cfg.Sessions})
-	if err := h.ask(h.lines[0], "Open", r, &h.info, openTimeout); err != nil {
-		h.end(err)
+	if err := h.roundTrip(h.lines[0], "Open", r, &h.info, openTimeout); err != nil {
+		h.kill(err)
 		return nil, err
 	}
 	if h.info.Problem != nil {
-		h.end(h.info.Problem)
+		h.kill(h.info.Problem)
 		return nil, h.info.Problem
 	}
 	h.idle = make(chan *wire.Line, h.info.Sessions)
@@ -102,8 +103,9 @@ func start(cfg TokenConfig, pin []byte, p profile.Profile, log *slog.Logger) (*h
 	return h, nil
 }
 
-// connect makes a line: two pipes whose other ends the helper inherits, in the order of wire.Requests and wire.Answers.
-func (h *helper) connect() error {
+// addLine creates the two pipes of a line. The helper inherits their other ends, in the order of wire.Requests and
+// wire.Answers.
+func (h *helper) addLine() error {
 	theirIn, in, err := os.Pipe()
 	if err != nil {
 		return err
@@ -119,18 +121,18 @@ func (h *helper) connect() error {
 	return nil
 }
 
-func (h *helper) hangUp() {
+func (h *helper) closeLines() {
 	for _, l := range h.lines {
 		_ = l.Close() // it may be closed already
 	}
 }
 
-// openTimeout bounds loading the library and the login: clients of network HSMs connect meanwhile.
+// openTimeout limits the time to load the library and log in, which includes connecting to a network HSM.
 const openTimeout = 30 * time.Second
 
-// environment returns the library's environment: the profile's values, then the configuration's. It has no secret of
-// the controller.
-func environment(own []string, over ...[]string) []string {
+// helperEnv returns the helper's environment: own without the variables that may lead to the controller's secrets,
+// followed by the overrides in order.
+func helperEnv(own []string, over ...[]string) []string {
 	out := slices.DeleteFunc(slices.Clone(own), func(e string) bool {
 		return strings.HasPrefix(e, "CSM_") || strings.HasPrefix(e, "CREDENTIALS_DIRECTORY=") || strings.HasPrefix(e, "NOTIFY_SOCKET=")
 	})
@@ -140,19 +142,19 @@ func environment(own []string, over ...[]string) []string {
 	return out
 }
 
-// end kills the process, which is the only way to end a call that hangs in the library. It keeps the first reason.
-func (h *helper) end(why error) {
+// kill kills the process, which is the only way to end a call that hangs in the library. Only the first reason is kept.
+func (h *helper) kill(why error) {
 	h.once.Do(func() {
 		h.why = why
 		close(h.gone)
-		_ = h.cmd.Process.Kill() // it may have ended already
-		h.hangUp()
+		_ = h.cmd.Process.Kill() // it may have exited already
+		h.closeLines()
 	})
 }
 
-// ask makes one call and waits for the answer until timeout. It cannot be cancelled earlier, because the token would
-// keep working.
-func (h *helper) ask(l *wire.Line, method string, in, out any, timeout time.Duration) error {
+// roundTrip makes one call and waits for the answer until timeout. It cannot be cancelled earlier, because the token
+// would keep working.
+func (h *helper) roundTrip(l *wire.Line, method string, in, out any, timeout time.Duration) error {
 	err := l.Call(method, in, out, timeout)
 	if err == nil {
 		return nil

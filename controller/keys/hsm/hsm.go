@@ -1,8 +1,7 @@
 // Package hsm signs with keys that never leave an HSM. It keeps this controller's tokens open, spreads signatures over
 // those that hold the key, and asks other controllers if none does.
-//
-// It never exports a key, and it tries a PIN only once. Every signature that it returns has been verified against the
-// requested public key.
+// It never exports a key, and it does not repeat a refused PIN. It verifies every signature against the requested
+// public key before returning it.
 package hsm
 
 import (
@@ -37,30 +36,30 @@ type Tokens struct {
 	lost func(token string) bool
 	// ownKeys lists the keys that CSM has in tokens.
 	ownKeys func(context.Context) ([]keyring.HeldKey, error)
-	// observers hear of each operation.
+	// observers are called after each operation.
 	observers []func(Use)
-	// encoded caches the results of encode by key pointer. The keyring keeps one pointer for each key.
+	// encoded caches the results of encodePublic by key pointer. The keyring keeps one pointer for each key.
 	encoded sync.Map
 
 	mu sync.Mutex
 	// change is closed and replaced when a token becomes usable or unusable.
 	change chan struct{}
-	// unreached holds the public keys that no token or controller could use recently.
+	// unreached maps a public key to the last time that no token or controller could use it.
 	unreached map[string]time.Time
 }
 
-// Peers are the other controllers. Package hsmapi reaches them over the port between controllers.
+// Peers gives access to the tokens of other controllers. Package hsmapi implements it.
 type Peers interface {
-	// Sign has another controller sign with one of its own tokens.
+	// Sign asks another controller to sign with one of its own tokens.
 	Sign(ctx context.Context, r wire.SignRequest) ([]byte, error)
 	// Generate asks another controller, in the given region if it is not empty, to generate a key. It fails with reason
 	// "no-token" if none has a token.
 	Generate(ctx context.Context, region string, r wire.GenerateRequest) (wire.Generated, error)
-	// Find has other controllers look for a key in their own tokens. It fails with reason "no-such-key" when none has it.
+	// Find asks other controllers to look for a key in their own tokens. It fails with reason "no-such-key" if none has it.
 	Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error)
 }
 
-// New returns the tokens of a checked configuration. Run opens them.
+// New returns the tokens of c, which must have passed Check. Run opens them.
 func New(c Config, log *slog.Logger) (*Tokens, error) {
 	s := &Tokens{log: log, lost: func(string) bool { return false }, change: make(chan struct{}), unreached: map[string]time.Time{}}
 	for _, cfg := range c.Tokens {
@@ -68,7 +67,7 @@ func New(c Config, log *slog.Logger) (*Tokens, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.tokens = append(s.tokens, newToken(cfg, p, log, s.changed))
+		s.tokens = append(s.tokens, newToken(cfg, p, log, s.notifyChange))
 	}
 	return s, nil
 }
@@ -89,7 +88,7 @@ func (s *Tokens) KnowKeys(list func(context.Context) ([]keyring.HeldKey, error))
 // Drill sets the function by which a drill simulates lost tokens. Call it before the tokens are used.
 func (s *Tokens) Drill(lost func(token string) bool) { s.lost = lost }
 
-// Run keeps the tokens open until the context ends.
+// Run keeps the tokens open until ctx is done.
 func (s *Tokens) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for _, t := range s.tokens {
@@ -100,34 +99,36 @@ func (s *Tokens) Run(ctx context.Context) error {
 	return nil
 }
 
-func (s *Tokens) changed() {
+func (s *Tokens) notifyChange() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.change)
 	s.change = make(chan struct{})
 }
 
-// patience is how long a signature waits for a token to come back. Requests to controllers last at most 30 s.
-const patience = 8 * time.Second
+// recoveryWait is how long a signature waits for a token to recover. Requests to controllers last at most 30 s.
+const recoveryWait = 8 * time.Second
 
-// Sign signs a digest with a key in a token. It uses a local token, then another controller, then the first token that
-// recovers within a few seconds. Several tokens may hold the key, which its public half identifies. The reference is
-// the key's CKA_ID, followed by the encrypted key if the token only seals it. A post-quantum key signs a whole message.
+// Sign signs a digest with a key in a token. It tries the local tokens, then other controllers, and then waits up to
+// recoveryWait for a token to recover. The public key identifies the key, which several tokens may hold.
+//
+// reference is the key's CKA_ID, followed by the encrypted key if the token only seals it. For a post-quantum key,
+// digest is the whole message.
 func (s *Tokens) Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, recoveryWait)
 	defer cancel()
 	for {
 		change := s.nextChange()
 		sig, err := s.SignNow(ctx, public, reference, digest, opts)
-		if err == nil || !mayHeal(err) || !wait(ctx, change) {
+		if err == nil || !mayHeal(err) || !waitForChange(ctx, change) {
 			return sig, err
 		}
 	}
 }
 
-// SignNow is Sign without waiting for a token that comes back.
+// SignNow is like Sign, but does not wait for a token to recover.
 func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	spki, err := s.encode(public)
+	spki, err := s.encodePublic(public)
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "bad-key", "the public key cannot be encoded")
 	}
@@ -141,18 +142,18 @@ func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference
 	if err != nil && s.peers != nil {
 		other, elsewhere := s.peers.Sign(tracing.Outgoing(ctx), r)
 		switch {
-		case elsewhere == nil && verify(public, r, other):
+		case elsewhere == nil && verifySignature(public, r, other):
 			sig, err = other, nil
-		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"): // they say more
+		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"): // the peer's error is more specific
 			err = elsewhere
 		}
 	}
-	s.remember(string(spki), err == nil)
+	s.setReached(string(spki), err == nil)
 	return sig, err
 }
 
-// encode returns the SubjectPublicKeyInfo of a key.
-func (s *Tokens) encode(public crypto.PublicKey) ([]byte, error) {
+// encodePublic returns the SubjectPublicKeyInfo of a key.
+func (s *Tokens) encodePublic(public crypto.PublicKey) ([]byte, error) {
 	ec, ok := public.(*ecdsa.PublicKey)
 	if !ok {
 		return certificate.EncodePublicKey(public)
@@ -173,8 +174,9 @@ func (s *Tokens) nextChange() <-chan struct{} {
 	return s.change
 }
 
-// wait returns after a local change, or after a pause for changes elsewhere. It returns false if ctx has ended.
-func wait(ctx context.Context, change <-chan struct{}) bool {
+// waitForChange returns after a local change, or after a short pause to poll for changes elsewhere. It returns false if
+// ctx is done.
+func waitForChange(ctx context.Context, change <-chan struct{}) bool {
 	select {
 	case <-change:
 	case <-time.After(250 * time.Millisecond):
@@ -200,11 +202,11 @@ func (s *Tokens) SignHere(ctx context.Context, r wire.SignRequest) ([]byte, erro
 
 func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
 	purpose := keyring.PurposeOf(ctx)
-	healing := s.healing()
+	healing := s.anyRecovering()
 	var failed error
 	var tried []*token
 	for ctx.Err() == nil || len(tried) == 0 {
-		t, h := s.choose(r.Key.Public, tried)
+		t, h := s.chooseToken(r.Key.Public, tried)
 		if t == nil {
 			break
 		}
@@ -212,28 +214,28 @@ func (s *Tokens) signHere(ctx context.Context, public crypto.PublicKey, r wire.S
 		tracing.Current(ctx).Set("csm.hsm.token", t.cfg.Name)
 		began := time.Now()
 		signature, err := t.sign(ctx, h, public, r)
-		s.use(Use{Token: t.cfg.Name, Operation: "sign", Purpose: purpose, Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0,
+		s.notifyObservers(Use{Token: t.cfg.Name, Operation: "sign", Purpose: purpose, Public: r.Key.Public, Sealed: len(r.Key.Sealed) > 0,
 			Took: time.Since(began), Err: err})
 		if err == nil {
 			return signature, nil
 		}
 		if !isClass(err, wire.Missing) {
-			failed = signFailed(t.cfg.Name, keyText(purpose, r.Key.Public), err)
+			failed = errSignFailed(t.cfg.Name, keyText(purpose, r.Key.Public), err)
 		}
 	}
 	if failed != nil {
 		return nil, failed
 	}
 	key := keyText(purpose, r.Key.Public)
-	if healing || s.healing() { // a token may have failed or come back since the first look
-		return nil, fault.New(fault.Unavailable, "token-failing", "a token that may hold the key %s is out of use%s", key, s.states()).
+	if healing || s.anyRecovering() { // a token may have failed or recovered since the first check
+		return nil, fault.New(fault.Unavailable, "token-failing", "a token that may hold the key %s is out of use%s", key, s.statesText()).
 			Do("see `csm hsm list`")
 	}
-	return nil, fault.New(fault.Unavailable, "no-token", "no token that can be reached holds the key %s%s", key, s.states()).
+	return nil, fault.New(fault.Unavailable, "no-token", "no token that can be reached holds the key %s%s", key, s.statesText()).
 		Do("see `csm hsm list`: bring a token with this key back, or restore the key from the HSM's backup")
 }
 
-func signFailed(token, key string, err error) error {
+func errSignFailed(token, key string, err error) error {
 	if isClass(err, wire.Refused) {
 		return fault.Wrap(err, fault.Refused, "hsm-refused", "token %s refused to sign with the key %s", token, key).
 			Do("check the attributes of the key and the policy of the token with the vendor's tools")
@@ -247,16 +249,16 @@ func keyText(p keyring.Purpose, spki []byte) string {
 	return strings.TrimSpace(fmt.Sprintf("%s (SHA-256 %x)", strings.TrimPrefix(p.Key, "tenants/"), sum[:8]))
 }
 
-// states lists the tokens of this controller, for the end of a message.
-func (s *Tokens) states() (text string) {
+// statesText describes the states of this controller's tokens, as a suffix for an error message.
+func (s *Tokens) statesText() (text string) {
 	for _, v := range s.Status() {
 		text += fmt.Sprintf("; token %s is %s", v.Name, v.State)
 	}
 	return text
 }
 
-// healing reports whether a local token is being reopened.
-func (s *Tokens) healing() bool {
+// anyRecovering reports whether a local token is being reopened, or is lost in a drill.
+func (s *Tokens) anyRecovering() bool {
 	return slices.ContainsFunc(s.tokens, func(t *token) bool {
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -264,21 +266,21 @@ func (s *Tokens) healing() bool {
 	})
 }
 
-// choose returns the usable token with the least work that was not tried yet.
-func (s *Tokens) choose(public []byte, tried []*token) (best *token, h *helper) {
+// chooseToken returns the least busy usable token that is not in tried.
+func (s *Tokens) chooseToken(public []byte, tried []*token) (best *token, h *helper) {
 	for _, t := range s.tokens {
 		if slices.Contains(tried, t) || s.lost(t.cfg.Name) || best != nil && t.load.Load() >= best.load.Load() {
 			continue
 		}
-		if u := t.usable(public); u != nil {
+		if u := t.helperFor(public); u != nil {
 			best, h = t, u
 		}
 	}
 	return best, h
 }
 
-// verify reports whether a signature is that of a public key over the digest of a request.
-func verify(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
+// verifySignature reports whether sig is public's signature over the request's digest.
+func verifySignature(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
 	var opts crypto.SignerOpts = crypto.Hash(r.Hash)
 	if r.PSS {
 		opts = &rsa.PSSOptions{SaltLength: rsa.PSSSaltLengthEqualsHash, Hash: crypto.Hash(r.Hash)}
@@ -289,7 +291,7 @@ func verify(public crypto.PublicKey, r wire.SignRequest, sig []byte) bool {
 // unreachedFor is how long other issuers are preferred after a key could not be used.
 const unreachedFor = 2 * time.Second
 
-func (s *Tokens) remember(spki string, reached bool) {
+func (s *Tokens) setReached(spki string, reached bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if reached {
@@ -299,9 +301,9 @@ func (s *Tokens) remember(spki string, reached bool) {
 	}
 }
 
-// Reached is false when the key could not be used a moment ago.
+// Reached reports false if an attempt to use the key failed within the last unreachedFor.
 func (s *Tokens) Reached(public crypto.PublicKey) bool {
-	spki, err := s.encode(public)
+	spki, err := s.encodePublic(public)
 	if err != nil {
 		return false
 	}
@@ -310,7 +312,7 @@ func (s *Tokens) Reached(public crypto.PublicKey) bool {
 	return time.Since(s.unreached[string(spki)]) > unreachedFor
 }
 
-// generateTimeout bounds making a key: some HSMs take half a minute for RSA-4096.
+// generateTimeout limits key generation. Some HSMs take half a minute for RSA-4096.
 const generateTimeout = 2 * time.Minute
 
 // Generate generates a key, preferably in a token of the region, then in a local one, then in any. A post-quantum key
@@ -343,11 +345,11 @@ func (s *Tokens) Generate(ctx context.Context, region string, k algorithm.Key, i
 
 // GenerateHere generates a key in a local token. It never tries a second token, because the first may have succeeded.
 func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out wire.Generated, err error) {
-	soon, cancel := context.WithTimeout(ctx, patience)
+	soon, cancel := context.WithTimeout(ctx, recoveryWait)
 	defer cancel()
-	t, h := s.choose(nil, nil)
-	for t == nil && s.healing() && wait(soon, s.nextChange()) {
-		t, h = s.choose(nil, nil)
+	t, h := s.chooseToken(nil, nil)
+	for t == nil && s.anyRecovering() && waitForChange(soon, s.nextChange()) {
+		t, h = s.chooseToken(nil, nil)
 	}
 	if t == nil {
 		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works").
@@ -356,9 +358,9 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 	began := time.Now()
 	err = t.call(ctx, h, "Generate", r, &out, generateTimeout)
 	if err == nil {
-		err = t.judge(h, out.Public, out.Problem)
+		err = t.recordResult(h, out.Public, out.Problem)
 	}
-	s.use(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public,
+	s.notifyObservers(Use{Token: t.cfg.Name, Operation: "generate", Purpose: keyring.PurposeOf(ctx), Public: out.Public,
 		Sealed: len(out.Sealed) > 0, Took: time.Since(began), Err: err})
 	if err != nil {
 		return out, fault.Wrap(err, fault.Unavailable, "hsm-generate", "token %s made no key", t.cfg.Name).
@@ -367,7 +369,7 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 	return out, nil
 }
 
-// Use is one operation of a token, for metrics and the record. It holds no data.
+// Use describes one operation of a token, for metrics and the log of uses. It does not include the signed data.
 type Use struct {
 	Token, Operation string
 	keyring.Purpose
@@ -378,10 +380,10 @@ type Use struct {
 	Err    error
 }
 
-// Observe calls fn after each operation of a token. It is called before the tokens are used.
+// Observe registers fn to be called after each operation of a token. Call it before the tokens are used.
 func (s *Tokens) Observe(fn func(Use)) { s.observers = append(s.observers, fn) }
 
-func (s *Tokens) use(u Use) {
+func (s *Tokens) notifyObservers(u Use) {
 	for _, fn := range s.observers {
 		fn(u)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Measured is what a token did in a test.
+// Measured is the result of Test.
 type Measured struct {
 	Algorithm         algorithm.Key
 	Signatures        int
@@ -26,10 +26,10 @@ type Measured struct {
 	Err error
 }
 
-// Test signs with one of CSM's keys, once or concurrently for a time, and verifies each signature. It never uses other
-// programs' keys.
+// Test signs with one of CSM's keys and verifies each signature. It signs once, or with concurrent workers for the
+// duration last. It never uses other programs' keys.
 func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.Duration) (Measured, error) {
-	t, h, err := s.one(name)
+	t, h, err := s.findToken(name)
 	if err != nil {
 		return Measured{}, err
 	}
@@ -57,7 +57,7 @@ func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.D
 		Do("restore the keys from the HSM's backup, or create an authority in it: `csm ca create NAME --key-protection hsm`")
 }
 
-// testKey is a key of CSM with the request by which it signs a test text.
+// testKey is one of CSM's keys, with a request to sign the test digest.
 type testKey struct {
 	keyring.HeldKey
 	algorithm algorithm.Key
@@ -66,7 +66,7 @@ type testKey struct {
 
 var testDigest = sha512.Sum384([]byte("csm: test of a token"))
 
-// testKeys are the keys that a token itself signs with, the classical ones first.
+// testKeys returns the keys that a token signs with itself, classical keys first.
 func (s *Tokens) testKeys(ctx context.Context) ([]testKey, error) {
 	if s.ownKeys == nil {
 		return nil, nil
@@ -99,14 +99,14 @@ func (s *Tokens) testSign(ctx context.Context, t *token, h *helper, k testKey) (
 	purpose, began := keyring.Purpose{Actor: keyring.PurposeOf(ctx).Actor, Key: k.Name}, time.Now()
 	_, err := t.sign(ctx, h, k.Public, k.request)
 	took := time.Since(began)
-	s.use(Use{Token: t.cfg.Name, Operation: "test", Purpose: purpose, Public: k.request.Key.Public, Took: took, Err: err})
+	s.notifyObservers(Use{Token: t.cfg.Name, Operation: "test", Purpose: purpose, Public: k.request.Key.Public, Took: took, Err: err})
 	if err != nil {
-		return took, signFailed(t.cfg.Name, keyText(purpose, k.request.Key.Public), err)
+		return took, errSignFailed(t.cfg.Name, keyText(purpose, k.request.Key.Public), err)
 	}
 	return took, nil
 }
 
-// measure has each worker sign until the time is over or a signature fails.
+// measure runs workers that each call sign until the time is up or a signature fails.
 func measure(ctx context.Context, workers int, last time.Duration, sign func() (time.Duration, error)) (out Measured) {
 	began := time.Now()
 	var mu sync.Mutex

@@ -16,12 +16,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
 
-// pinGuard keeps a token from getting a PIN that it has refused, also after a restart: tokens lock themselves after a few.
-// It is not safe for concurrent use.
+// pinGuard prevents sending a token a PIN that it has refused, even after a restart, because tokens lock after a few
+// wrong PINs. It is not safe for concurrent use.
 type pinGuard struct {
-	// path of the file that remembers the refusal; empty: only this process does.
+	// path is the file that records the refusal. If it is empty, the record is only in memory.
 	path string
-	// token is what the PIN was given to. Another token under the same name gets a try of its own.
+	// token identifies the physical token, so that a replacement under the same name gets its own attempt.
 	token   string
 	refused []byte
 }
@@ -69,11 +69,11 @@ func (g *pinGuard) check(pin []byte) error {
 	return nil
 }
 
-// note remembers the PIN if the outcome of a login says that the token refused it, and forgets a refusal after a success.
-func (g *pinGuard) note(pin []byte, outcome error) error {
+// recordLogin remembers the PIN if the token refused it, and forgets any refusal after a successful login.
+func (g *pinGuard) recordLogin(pin []byte, outcome error) error {
 	p := problemOf(outcome)
 	if outcome == nil {
-		return g.forget()
+		return g.reset()
 	}
 	if p == nil || p.Class != wire.Locked {
 		return nil
@@ -91,8 +91,8 @@ func (g *pinGuard) note(pin []byte, outcome error) error {
 	return atomicfile.Replace(g.path, content, 0o600)
 }
 
-// forget allows one more try of the refused PIN.
-func (g *pinGuard) forget() error {
+// reset allows one more attempt with the refused PIN.
+func (g *pinGuard) reset() error {
 	g.refused = nil
 	if g.path == "" {
 		return nil

@@ -10,10 +10,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Sealer seals the key-encryption key of a controller by an AES key that never leaves a token (keyring.Sealer).
+// Sealer is a keyring.Sealer that encrypts with an AES key that never leaves a token.
 type Sealer struct {
 	Token TokenConfig
-	// Dir is where a refused PIN is remembered, as by Tokens.RememberPINs.
+	// Dir is the folder that records a refused PIN; see Tokens.RememberPINs.
 	Dir string
 	Log *slog.Logger
 }
@@ -23,56 +23,56 @@ var _ keyring.Sealer = Sealer{}
 // sealLabel is the label of the AES key.
 const sealLabel = "csm seal"
 
-// Kind is "pkcs11".
+// Kind returns "pkcs11".
 func (Sealer) Kind() string { return "pkcs11" }
 
-// Seal makes the AES key if the token has none.
+// Seal creates the AES key if the token has none.
 func (s Sealer) Seal(plain keyring.Secret, aad []byte) ([]byte, error) {
-	return s.ask("Seal", wire.SealRequest{Label: sealLabel, Data: plain.Reveal(), Bound: aad})
+	return s.callOnce("Seal", wire.SealRequest{Label: sealLabel, Data: plain.Reveal(), Bound: aad})
 }
 
 // Open fails with a fault of code Unavailable while the token does not answer.
 func (s Sealer) Open(sealed, aad []byte) (keyring.Secret, error) {
-	plain, err := s.ask("Unseal", wire.SealRequest{Label: sealLabel, Data: sealed, Bound: aad})
+	plain, err := s.callOnce("Unseal", wire.SealRequest{Label: sealLabel, Data: sealed, Bound: aad})
 	return keyring.NewSecret(plain), err
 }
 
-// ask opens the token for one call: a controller seals and opens once, at its start.
-func (s Sealer) ask(method string, r wire.SealRequest) ([]byte, error) {
+// callOnce opens the token for a single call. That is enough, because a controller rarely seals or opens its key after startup.
+func (s Sealer) callOnce(method string, r wire.SealRequest) ([]byte, error) {
 	p, err := profile.Read(s.Token.Profile)
 	if err != nil {
 		return nil, err
 	}
-	pin, err := s.Token.pin()
+	pin, err := s.Token.readPIN()
 	if err != nil {
 		return nil, err
 	}
 	pins := newPINGuard(s.Dir, s.Token)
 	if err := pins.check(pin); err != nil {
-		return nil, s.explain(method, err, pins)
+		return nil, s.toFault(method, err, pins)
 	}
-	data, err := s.call(pin, p, method, r)
-	if unsaved := pins.note(pin, err); unsaved != nil && err != nil {
-		// Exit code 2 keeps the unit from a restart, which would repeat the PIN.
+	data, err := s.callNewHelper(pin, p, method, r)
+	if unsaved := pins.recordLogin(pin, err); unsaved != nil && err != nil {
+		// Exit code 2 stops systemd from restarting the unit, which would repeat the PIN.
 		return nil, fault.Wrap(errors.Join(err, unsaved), fault.Invalid, "seal-token", "the token %s refused its PIN", s.Token.Name).
 			Do("correct the PIN before you start again: tokens lock themselves after a few wrong ones")
 	}
 	if err != nil {
-		return nil, s.explain(method, err, pins)
+		return nil, s.toFault(method, err, pins)
 	}
 	return data, nil
 }
 
-func (s Sealer) call(pin []byte, p profile.Profile, method string, r wire.SealRequest) ([]byte, error) {
+func (s Sealer) callNewHelper(pin []byte, p profile.Profile, method string, r wire.SealRequest) ([]byte, error) {
 	cfg := s.Token
 	cfg.Sessions = 1
-	h, err := start(cfg, pin, p, s.Log)
+	h, err := startHelper(cfg, pin, p, s.Log)
 	if err != nil {
 		return nil, err
 	}
-	defer h.end(errors.New("the token is not needed any more"))
+	defer h.kill(errors.New("the token is not needed any more"))
 	var out wire.Sealed
-	if err := h.ask(h.lines[0], method, r, &out, p.Timeout); err != nil {
+	if err := h.roundTrip(h.lines[0], method, r, &out, p.Timeout); err != nil {
 		return nil, err
 	}
 	if out.Problem != nil {
@@ -81,7 +81,7 @@ func (s Sealer) call(pin []byte, p profile.Profile, method string, r wire.SealRe
 	return out.Data, nil
 }
 
-func (s Sealer) explain(method string, err error, pins *pinGuard) error {
+func (s Sealer) toFault(method string, err error, pins *pinGuard) error {
 	switch p := problemOf(err); {
 	case p == nil || p.Class == wire.Failover || p.Class == wire.Busy:
 		return fault.Wrap(err, fault.Unavailable, "seal-token", "the token %s that seals the key-encryption key cannot be used",

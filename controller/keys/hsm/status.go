@@ -16,11 +16,11 @@ type Status struct {
 	Since   time.Time
 	Problem string
 	Profile string
-	// Info is what the token says of itself; empty until it was open.
+	// Info is the token's own description. It is empty until the token has been opened.
 	Info wire.Opened
-	// Load is how many calls run or wait.
+	// Load is the number of running and waiting calls.
 	Load int
-	// Done, Failed and Opened count since the start of the controller.
+	// Done, Failed and Opened are counted from the controller's start.
 	Done, Failed, Opened uint64
 }
 
@@ -37,8 +37,8 @@ func (s *Tokens) Status() (out []Status) {
 	return out
 }
 
-// one finds an open token of this controller.
-func (s *Tokens) one(name string) (*token, *helper, error) {
+// findToken returns the named token and its helper. If the token exists but is not open, it returns the token and an error.
+func (s *Tokens) findToken(name string) (*token, *helper, error) {
 	for _, t := range s.tokens {
 		if t.cfg.Name != name {
 			continue
@@ -55,12 +55,12 @@ func (s *Tokens) one(name string) (*token, *helper, error) {
 	return nil, nil, fault.New(fault.NotFound, "no-token", "this controller has no token %.80q", name).Do("see `csm hsm list`")
 }
 
-// keysAtMost bounds a list of keys.
+// keysAtMost limits the length of a list of keys.
 const keysAtMost = 1000
 
-// Keys lists the private keys of a token, and says whether there are more.
+// Keys lists the private keys of a token and CSM's AES keys, and reports whether there are more.
 func (s *Tokens) Keys(ctx context.Context, name string) ([]wire.Described, bool, error) {
-	t, h, err := s.one(name)
+	t, h, err := s.findToken(name)
 	if err != nil {
 		return nil, false, err
 	}
@@ -68,22 +68,22 @@ func (s *Tokens) Keys(ctx context.Context, name string) ([]wire.Described, bool,
 	if err := t.call(ctx, h, "Keys", wire.KeysRequest{Limit: keysAtMost}, &out, generateTimeout); err != nil {
 		return nil, false, err
 	}
-	return out.Keys, out.More, t.judge(h, nil, out.Problem)
+	return out.Keys, out.More, t.recordResult(h, nil, out.Problem)
 }
 
 // Activate reopens a token. If the token refused its PIN, the currently configured PIN gets one more try.
 func (s *Tokens) Activate(name string) error {
-	t, h, err := s.one(name)
+	t, h, err := s.findToken(name)
 	if t == nil {
 		return err
 	}
 	if h != nil { // reopen it, so that it sees restored keys
-		h.end(fault.New(fault.Unavailable, "reopened", "an administrator asked to reopen it"))
+		h.kill(fault.New(fault.Unavailable, "reopened", "an administrator asked to reopen it"))
 		return nil
 	}
 	select {
 	case t.activate <- nil:
-	default: // it is on its way
+	default: // an activation is already pending
 	}
 	return nil
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// State of a token, as this controller sees it.
+// State is the state of a token, as this controller sees it.
 type State string
 
-// The states. A locked token refused its PIN: it is opened again when the PIN changes or an administrator activates it.
+// The states. A locked token has refused its PIN. It is reopened when the PIN changes or an administrator activates it.
 const (
 	Opening State = "opening"
 	Ready   State = "ready"
@@ -35,11 +35,11 @@ type token struct {
 	log     *slog.Logger
 	// changed is called when the token becomes usable or unusable.
 	changed func()
-	// load counts calls that run or wait.
+	// load counts the running and waiting calls.
 	load atomic.Int64
-	// pins is used by run alone.
+	// pins is used only by the goroutine of run.
 	pins *pinGuard
-	// activate wakes a locked token, with a PIN or without.
+	// activate wakes a token that is not open. The value is the custodians' PIN, or nil.
 	activate chan []byte
 	// given is the custodians' PIN, kept while the controller runs. used is the PIN that last opened the token.
 	given, used []byte
@@ -50,14 +50,14 @@ type token struct {
 	since   time.Time
 	problem string
 	helper  *helper
-	// info is what the token said when it was opened last.
+	// info is the token's description from when it was last opened.
 	info wire.Opened
-	// missing are public keys that the token did not hold when it was asked last.
+	// missing maps a public key to the last time that the token did not hold it.
 	missing map[string]time.Time
 	counts  counts
 }
 
-// counts since the start of the controller.
+// counts holds totals since the controller's start.
 type counts struct{ done, failed, reopened uint64 }
 
 func newToken(cfg TokenConfig, p profile.Profile, log *slog.Logger, changed func()) *token {
@@ -85,21 +85,21 @@ func (t *token) run(ctx context.Context) {
 		given = nil
 		if err == nil {
 			failures = 0
-			err = t.watch(ctx, h)
-			h.end(err)
+			err = t.monitor(ctx, h)
+			h.kill(err)
 			if ctx.Err() != nil {
 				return
 			}
 		}
 		if isClass(err, wire.Locked) {
-			if h != nil { // it was open, and refused the same PIN when it was to log in again
+			if h != nil { // the token was open, and refused the same PIN at a later login
 				t.noteLogin(t.used, err)
 			}
-			t.set(Locked, err, nil)
-			given = t.wait(ctx)
+			t.setState(Locked, err, nil)
+			given = t.waitForPIN(ctx)
 			continue
 		}
-		t.set(Failing, err, nil)
+		t.setState(Failing, err, nil)
 		select {
 		case <-time.After(backoff.Policy{First: firstPause, Max: longestPause}.Pause(failures)):
 		case given = <-t.activate:
@@ -109,12 +109,13 @@ func (t *token) run(ctx context.Context) {
 	}
 }
 
-// open starts a helper and checks the token. A PIN that was refused is not tried again.
+// open starts a helper and checks the token. If pin is empty, it uses the stored or configured PIN, unless the token
+// has refused that one.
 func (t *token) open(pin []byte) (*helper, error) {
 	if len(pin) == 0 {
 		var err error
 		if pin = t.given; pin == nil {
-			pin, err = t.cfg.pin()
+			pin, err = t.cfg.readPIN()
 		}
 		if err != nil {
 			return nil, err
@@ -123,7 +124,7 @@ func (t *token) open(pin []byte) (*helper, error) {
 			return nil, err
 		}
 	}
-	h, err := start(t.cfg, pin, t.profile, t.log)
+	h, err := startHelper(t.cfg, pin, t.profile, t.log)
 	t.noteLogin(pin, err)
 	if err != nil {
 		return nil, err
@@ -132,12 +133,12 @@ func (t *token) open(pin []byte) (*helper, error) {
 	if t.cfg.Custodians {
 		t.given = pin
 	}
-	if err := t.check(h); err != nil {
-		h.end(err)
+	if err := t.checkHealth(h); err != nil {
+		h.kill(err)
 		t.noteLogin(pin, err)
 		return nil, err
 	}
-	t.set(Ready, nil, h)
+	t.setState(Ready, nil, h)
 	return h, nil
 }
 
@@ -145,32 +146,32 @@ func (t *token) noteLogin(pin []byte, outcome error) {
 	if isClass(outcome, wire.Locked) {
 		t.given = nil
 	}
-	if err := t.pins.note(pin, outcome); err != nil {
+	if err := t.pins.recordLogin(pin, outcome); err != nil {
 		t.log.Error("failed to update the file that remembers a refused PIN", "error", err)
 	}
 }
 
-// wait returns when there is a PIN that was not refused.
-func (t *token) wait(ctx context.Context) []byte {
+// waitForPIN waits for an activation, or for a configured PIN that the token has not refused.
+func (t *token) waitForPIN(ctx context.Context) []byte {
 	for {
 		select {
 		case pin := <-t.activate:
 			if len(pin) == 0 {
-				t.noteLogin(nil, nil) // the administrator says that the PIN is right now
+				t.noteLogin(nil, nil) // the administrator vouches for the PIN, so forget the refusal
 			}
 			return pin
 		case <-ctx.Done():
 			return nil
 		case <-time.After(checkEvery):
-			if pin, err := t.cfg.pin(); err == nil && !isClass(t.pins.check(pin), wire.Locked) {
+			if pin, err := t.cfg.readPIN(); err == nil && !isClass(t.pins.check(pin), wire.Locked) {
 				return nil
 			}
 		}
 	}
 }
 
-// watch checks the token now and then, and returns why it must be opened again.
-func (t *token) watch(ctx context.Context, h *helper) error {
+// monitor checks the token periodically, and returns the reason why it must be reopened.
+func (t *token) monitor(ctx context.Context, h *helper) error {
 	for {
 		select {
 		case <-h.gone:
@@ -178,14 +179,14 @@ func (t *token) watch(ctx context.Context, h *helper) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(checkEvery):
-			if err := t.check(h); err != nil {
+			if err := t.checkHealth(h); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-func (t *token) check(h *helper) error {
+func (t *token) checkHealth(h *helper) error {
 	var out wire.Checked
 	if err := t.call(context.Background(), h, "Check", wire.CheckRequest{}, &out, t.cfg.Timeout); err != nil {
 		return err
@@ -196,8 +197,8 @@ func (t *token) check(h *helper) error {
 	return nil
 }
 
-// set moves the token to a state; h is its helper when it is ready.
-func (t *token) set(s State, why error, h *helper) {
+// setState changes the token's state. h is its helper if the state is Ready, and nil otherwise.
+func (t *token) setState(s State, why error, h *helper) {
 	t.mu.Lock()
 	was := t.state
 	t.state, t.helper, t.problem = s, h, ""
@@ -237,15 +238,15 @@ func (t *token) call(ctx context.Context, h *helper, method string, in, out any,
 		return fault.From(ctx.Err())
 	}
 	defer func() { h.idle <- line }()
-	err := h.ask(line, method, in, out, timeout)
+	err := h.roundTrip(line, method, in, out, timeout)
 	if err != nil {
-		h.end(err)
+		h.kill(err)
 	}
 	return err
 }
 
-// usable returns the helper when the token may have a key.
-func (t *token) usable(public []byte) *helper {
+// helperFor returns the token's helper, or nil if the token is not open or recently lacked the key.
+func (t *token) helperFor(public []byte) *helper {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if at, gone := t.missing[string(public)]; gone && time.Since(at) < missingFor {
@@ -254,10 +255,10 @@ func (t *token) usable(public []byte) *helper {
 	return t.helper
 }
 
-// judge updates the token's state after an answer, and returns the answer's error. public is the key of the call.
-func (t *token) judge(h *helper, public []byte, p *wire.Problem) error {
+// recordResult updates the token's state after an answer, and returns the answer's error. public is the key that the call used.
+func (t *token) recordResult(h *helper, public []byte, p *wire.Problem) error {
 	if p != nil && p.Class == wire.Missing {
-		// A library that lost its token for a moment may not see the keys again before it is loaded again.
+		// A library that briefly lost its token may not see the keys again until it is reloaded.
 		if _, held := h.held.Load(string(public)); held {
 			p = &wire.Problem{Class: wire.Failover, Text: "the token no longer shows a key that it held"}
 		}
@@ -279,27 +280,27 @@ func (t *token) judge(h *helper, public []byte, p *wire.Problem) error {
 		return nil
 	}
 	if p.Class == wire.Failover || p.Class == wire.Locked {
-		h.end(p)
+		h.kill(p)
 	}
 	return p
 }
 
-// sign has the token sign, and verifies the signature.
+// sign signs with the token and verifies the signature.
 func (t *token) sign(ctx context.Context, h *helper, public crypto.PublicKey, r wire.SignRequest) ([]byte, error) {
 	var out wire.Signature
 	if err := t.call(ctx, h, "Sign", r, &out, t.cfg.Timeout); err != nil {
 		return nil, err
 	}
-	if out.Problem == nil && !verify(public, r, out.Bytes) {
+	if out.Problem == nil && !verifySignature(public, r, out.Bytes) {
 		out.Problem = &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
 	}
-	if err := t.judge(h, r.Key.Public, out.Problem); err != nil {
+	if err := t.recordResult(h, r.Key.Public, out.Problem); err != nil {
 		return nil, err
 	}
 	return out.Bytes, nil
 }
 
-// problemOf is what the token said, if the error came from it.
+// problemOf returns the token's Problem in err's chain, or nil.
 func problemOf(err error) (p *wire.Problem) {
 	errors.As(err, &p)
 	return p

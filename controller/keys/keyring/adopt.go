@@ -10,23 +10,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Finder is a Holder that finds keys which another program made.
+// Finder is a Holder that can find keys created by another program.
 type Finder interface {
-	// Find gives the one of the public keys whose private key the URI names, and the reference by which Sign finds it.
+	// Find looks up the private key that uri names. It returns the matching public key from among, and the reference that
+	// Sign takes.
 	Find(ctx context.Context, uri string, among []crypto.PublicKey) (public crypto.PublicKey, reference []byte, err error)
 }
 
-// FindKey finds a key in an HSM by its PKCS#11 URI, for an authority. It must belong to one of the public keys.
-// ImportKey takes the result, and records where the key is.
+// FindKey finds a key for an authority in an HSM, by its PKCS#11 URI. The key must match one of the public keys in
+// among. Pass the result to ImportKey, which records where the key is.
 func (k *Keyring) FindKey(ctx context.Context, authority, uri string, among []crypto.PublicKey, actor string) (crypto.Signer, error) {
 	finder, ok := k.holders[kinds[HSM]].(Finder)
 	if !ok {
-		return nil, noHSM()
+		return nil, errNoHSM()
 	}
 	if !k.Unsealed() {
-		return nil, sealed()
+		return nil, errSealed()
 	}
-	if err := k.protecting(ctx); err != nil {
+	if err := k.checkHeldKeysInForce(ctx); err != nil {
 		return nil, err
 	}
 	public, reference, err := finder.Find(WithPurpose(ctx, Purpose{Actor: actor, Key: authority}), uri, among)
@@ -37,7 +38,7 @@ func (k *Keyring) FindKey(ctx context.Context, authority, uri string, among []cr
 	if err != nil {
 		return nil, err
 	}
-	// Knowing the name of a key in a shared HSM proves no right to it.
+	// Knowing the name of a key in a shared HSM does not grant the right to use it.
 	for _, other := range known {
 		if certificate.SameKey(other.Public, public) && scopeOf(other.Name) != scopeOf(authority) {
 			return nil, fault.New(fault.Refused, "key-of-another-tenant", "this key belongs to a CA of another tenant").
@@ -47,9 +48,9 @@ func (k *Keyring) FindKey(ctx context.Context, authority, uri string, among []cr
 	return k.newHeld("", kinds[HSM], public, reference), nil
 }
 
-// KindOf is the KeyInfo.Kind that ImportKey gives a key.
+// KindOf returns the KeyInfo.Kind that ImportKey would record for key.
 func KindOf(key crypto.Signer) string {
-	if h, ok := key.(*held); ok {
+	if h, ok := key.(*heldSigner); ok {
 		return h.kind
 	}
 	return kindSoftware
@@ -63,7 +64,7 @@ type HeldKey struct {
 	Reference []byte
 }
 
-// HeldKeys lists the keys of one protection, the newest first.
+// HeldKeys lists the keys with protection p, newest first.
 func HeldKeys(ctx context.Context, store Store, p Protection) (out []HeldKey, err error) {
 	err = store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		out, err = state.Collect(ctx, q, func(row state.Scanner) (key HeldKey, err error) {

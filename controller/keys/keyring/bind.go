@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// shareAtOnce is the bound of the wraps in BindTenant and ShareDeks.
+	// shareAtOnce limits the number of wraps in one BindTenant or ShareDeks command.
 	shareAtOnce = 128
 	// holdersWithin is how long a caller waits for work that only a tenant's holders can do.
 	holdersWithin = 15 * time.Second
 )
 
-// Bind replaces the regions of a tenant; none remove the binding. Controllers that gain access get the tenant's keys,
-// which only a controller that has them can give. Controllers outside lose them, and the active key is then retired.
+// Bind replaces the regions of a tenant. An empty list removes the binding. Controllers that gain access receive the
+// tenant's keys from a controller that has them. Controllers outside the regions lose the keys, and the active key is
+// then retired.
 func (k *Keyring) Bind(ctx context.Context, tenant string, regions []string, actor, reason string) error {
 	if err := k.proposeBinding(ctx, tenant, regions, actor, reason); err != nil {
 		return err
@@ -30,8 +31,8 @@ func (k *Keyring) Bind(ctx context.Context, tenant string, regions []string, act
 	return k.settleTenant(ctx, tenant)
 }
 
-// BindWithShare is Bind for a tenant whose holders are lost. The recovery share opens the tenant's keys, and no others.
-// This controller must be in the new regions.
+// BindWithShare is like Bind, for a tenant whose holders are lost. It uses the recovery share to open only this
+// tenant's keys. This controller must be in the new regions.
 func (k *Keyring) BindWithShare(ctx context.Context, share Secret, tenant string, regions []string, actor, reason string) error {
 	if !(Binding{Regions: regions}).Allows(k.region) {
 		return fault.New(fault.Refused, "outside-regions", "%s is not in %s, so it may not open the keys of tenant %s", k.recipient,
@@ -58,7 +59,7 @@ func (k *Keyring) BindWithShare(ctx context.Context, share Secret, tenant string
 }
 
 func (k *Keyring) proposeBinding(ctx context.Context, tenant string, regions []string, actor, reason string) error {
-	return again(func() error {
+	return retryIfRotated(func() error {
 		wraps, err := k.missingWraps(ctx, Binding{Tenant: tenant, Regions: regions})
 		if err != nil {
 			return err
@@ -68,7 +69,8 @@ func (k *Keyring) proposeBinding(ctx context.Context, tenant string, regions []s
 	})
 }
 
-// missingWraps returns the first wraps that controllers in the regions lack, one controller after the other.
+// missingWraps creates up to shareAtOnce of the wraps that controllers in the regions lack. It completes one controller
+// before it starts the next.
 func (k *Keyring) missingWraps(ctx context.Context, b Binding) (out []*clusterv1.DekWrap, err error) {
 	var controllers []Controller
 	missing := map[string][]string{}
@@ -87,11 +89,11 @@ func (k *Keyring) missingWraps(ctx context.Context, b Binding) (out []*clusterv1
 	for _, c := range controllers {
 		ids := missing[c.Name][:min(len(missing[c.Name]), shareAtOnce-len(out))]
 		for _, id := range ids {
-			if _, err := k.dek(ctx, id); err != nil {
+			if _, err := k.loadDEK(ctx, id); err != nil {
 				return nil, err
 			}
 		}
-		wraps, err := k.wrapSome(ids, c.Name, c.Public)
+		wraps, err := k.wrapOpenDEKs(ids, c.Name, c.Public)
 		if err != nil {
 			return nil, err
 		}
@@ -100,16 +102,16 @@ func (k *Keyring) missingWraps(ctx context.Context, b Binding) (out []*clusterv1
 	return out, nil
 }
 
-// SettleBindings does what only a holder can do for bound tenants: it wraps their keys to new controllers and to a new
-// recovery share, replaces retired keys, and seals the signing keys again. All holders may call it at the same time.
+// SettleBindings does the work for bound tenants that only a holder can do. It wraps their keys to new controllers and
+// to a new recovery share, replaces retired keys, and reseals the signing keys. All holders may call it concurrently.
 func (k *Keyring) SettleBindings(ctx context.Context) error {
-	all, err := k.bindings(ctx)
+	all, err := k.readBindings(ctx)
 	if err != nil || !k.Unsealed() {
 		return err
 	}
-	all = slices.DeleteFunc(all, func(b Binding) bool { return !k.holds(b) })
+	all = slices.DeleteFunc(all, func(b Binding) bool { return !k.isHolder(b) })
 	for _, b := range all {
-		err = errors.Join(err, k.settle(ctx, b))
+		err = errors.Join(err, k.settleBinding(ctx, b))
 	}
 	if len(all) > 0 {
 		err = errors.Join(err, k.FinishRecovery(ctx, time.Time{}))
@@ -123,19 +125,19 @@ func (k *Keyring) settleTenant(ctx context.Context, tenant string) error {
 		return err
 	}
 	b, err := k.bindingOf(ctx, tenant)
-	if err != nil || b == nil || !k.holds(*b) {
+	if err != nil || b == nil || !k.isHolder(*b) {
 		return err
 	}
-	return k.settle(ctx, *b)
+	return k.settleBinding(ctx, *b)
 }
 
-func (k *Keyring) settle(ctx context.Context, b Binding) error {
+func (k *Keyring) settleBinding(ctx context.Context, b Binding) error {
 	if b.Settled() {
 		return nil
 	}
 	const actor, reason = "system", "the tenant's keys follow its regions"
 	if len(b.Strays) == 0 { // otherwise the next command retires the active key again
-		if _, _, err := k.activeFor(ctx, b.scope()); err != nil {
+		if _, _, err := k.ensureActiveDEK(ctx, b.scope()); err != nil {
 			return err
 		}
 	}
@@ -146,19 +148,19 @@ func (k *Keyring) settle(ctx context.Context, b Binding) error {
 		}
 		err = k.propose(ctx, state.Proposal{Command: &clusterv1.ShareDeks{Tenant: b.Tenant, Wraps: wraps}, Actor: actor,
 			Tenant: b.Tenant, Reason: reason})
-		if err != nil && !fault.HasReason(err, "dek-rotated") { // the change that came between wakes the holders again
+		if err != nil && !fault.HasReason(err, "dek-rotated") { // the conflicting change wakes the holders again
 			return err
 		}
 	}
-	if _, _, err := k.activeFor(ctx, b.scope()); err != nil {
+	if _, _, err := k.ensureActiveDEK(ctx, b.scope()); err != nil {
 		return err
 	}
 	_, err := k.resealScopes(ctx, Rotation{}, func(scope string) bool { return scope == b.scope() }, actor, reason)
 	return err
 }
 
-// rotateBound retires the active key of a bound tenant. Only a holder makes the next one, so that no controller outside
-// ever has it in memory. It returns the new key if this controller is a holder.
+// rotateBound retires the active key of a bound tenant. Only a holder creates the next one, so no controller outside
+// the regions ever has it in memory. It returns the new key's ID if this controller is a holder.
 func (k *Keyring) rotateBound(ctx context.Context, b Binding, actor, reason string) (string, error) {
 	if b.Active != "" {
 		err := k.propose(ctx, state.Proposal{Command: &clusterv1.RetireDek{Dek: b.Active}, Actor: actor, Tenant: b.Tenant, Reason: reason})
@@ -166,14 +168,14 @@ func (k *Keyring) rotateBound(ctx context.Context, b Binding, actor, reason stri
 			return "", err
 		}
 	}
-	if !k.holds(b) {
+	if !k.isHolder(b) {
 		return "", nil
 	}
-	id, _, err := k.activeFor(ctx, b.scope())
+	id, _, err := k.ensureActiveDEK(ctx, b.scope())
 	return id, err
 }
 
-// AwaitSettled waits a few seconds until the holders of a tenant have finished their work. It returns the binding, or
+// AwaitSettled waits up to holdersWithin for the holders of a tenant to finish their work. It returns the binding, or
 // nil if the tenant has none.
 func (k *Keyring) AwaitSettled(ctx context.Context, tenant string) (b *Binding, err error) {
 	done, err := awaitHolders(ctx, func() (bool, error) {
@@ -187,10 +189,10 @@ func (k *Keyring) AwaitSettled(ctx context.Context, tenant string) (b *Binding, 
 	return b, err
 }
 
-// awaitRecovery waits a few seconds until the holders have wrapped their tenants' keys to a new recovery share.
+// awaitRecovery waits up to holdersWithin for the holders to wrap their tenants' keys to a new recovery share.
 func (k *Keyring) awaitRecovery(ctx context.Context) error {
 	done, err := awaitHolders(ctx, func() (bool, error) {
-		w, err := k.wishOf(ctx, RecoveryRecipient)
+		w, err := k.readKEKRotation(ctx, RecoveryRecipient)
 		return w.asked.IsZero(), err
 	})
 	if err == nil && !done {
@@ -219,7 +221,7 @@ func awaitHolders(ctx context.Context, finished func() (bool, error)) (bool, err
 
 // CheckRemoval refuses to remove the last controller that has the keys of a bound tenant.
 func (k *Keyring) CheckRemoval(ctx context.Context, controller string) error {
-	all, err := k.bindings(ctx)
+	all, err := k.readBindings(ctx)
 	for _, b := range all {
 		if !b.Shredded && slices.Equal(b.Holders, []string{controller}) {
 			return fault.New(fault.Refused, "last-holder", "%s is the only controller that has the keys of tenant %s", controller, b.Tenant).

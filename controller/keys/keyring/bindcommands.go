@@ -17,7 +17,7 @@ import (
 var EventBind = events.Type{Name: "tenant.bind", Severity: events.High, Security: true,
 	Doc: "A tenant was bound to regions, or its binding was changed or removed."}
 
-// BindGuard may refuse, in Apply, to bind an existing tenant to regions.
+// A BindGuard runs in Apply and may refuse to bind an existing tenant to regions.
 type BindGuard func(ctx context.Context, q state.Querier, tenant string) error
 
 // BindModule registers the command that changes the regions of a tenant. It needs Module and the table of members.
@@ -46,7 +46,7 @@ func bindTenant(a *state.Apply, c *clusterv1.BindTenant) (*clusterv1.Empty, erro
 	if err != nil {
 		return nil, err
 	}
-	b, err := share(a, c.Tenant, c.Wraps)
+	b, err := shareTenantKeys(a, c.Tenant, c.Wraps)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func setRegions(a *state.Apply, tenant string, regions []string, hadData bool) (
 	return before, err
 }
 
-// checkRegions refuses a new region that has no controller. A region that has lost its controllers may stay.
+// checkRegions refuses a new region that has no controller. An existing region may stay after it has lost its controllers.
 func checkRegions(controllers []Controller, before, after []string) error {
 	var known []string
 	for _, c := range controllers {
@@ -106,13 +106,13 @@ func checkRegions(controllers []Controller, before, after []string) error {
 }
 
 func shareDEKs(a *state.Apply, c *clusterv1.ShareDeks) (*clusterv1.Empty, error) {
-	_, err := share(a, c.Tenant, c.Wraps)
+	_, err := shareTenantKeys(a, c.Tenant, c.Wraps)
 	return &clusterv1.Empty{}, err
 }
 
-// share adds wraps of a bound tenant's keys. Once a controller in the regions has all of them, it removes those of
-// controllers outside.
-func share(a *state.Apply, tenant string, wraps []*clusterv1.DekWrap) (*Binding, error) {
+// shareTenantKeys adds wraps of a bound tenant's keys. Once a controller in the regions has all the keys, it deletes
+// the wraps of controllers outside them.
+func shareTenantKeys(a *state.Apply, tenant string, wraps []*clusterv1.DekWrap) (*Binding, error) {
 	for _, w := range wraps {
 		if err := addSharedWrap(a, resource.Tenant(tenant), w); err != nil {
 			return nil, err
@@ -129,11 +129,11 @@ func share(a *state.Apply, tenant string, wraps []*clusterv1.DekWrap) (*Binding,
 		return b, nil
 	}
 	for _, stray := range b.Strays {
-		if err := takeKeys(a, *b, stray); err != nil {
+		if err := deleteTenantWraps(a, *b, stray); err != nil {
 			return nil, err
 		}
 	}
-	if len(b.Regions)+len(b.Waiting) == 0 && (b.Active != "" || b.Shredded) { // the tenant is like any other again
+	if len(b.Regions)+len(b.Waiting) == 0 && (b.Active != "" || b.Shredded) { // the unbinding is complete
 		a.Touch(state.Signalled, BindingsChanged)
 		_, err = a.Exec(`DELETE FROM tenant_bindings WHERE tenant = ?`, tenant)
 	}
@@ -145,7 +145,7 @@ func addSharedWrap(a *state.Apply, scope string, w *clusterv1.DekWrap) error {
 	if err != nil || !slices.Contains(missing, w.Dek) { // another holder was faster
 		return err
 	}
-	public, err := wrappedTo(a, w.Recipient)
+	public, err := recipientPublic(a, w.Recipient)
 	if err != nil {
 		return err
 	}
@@ -169,8 +169,9 @@ func insertAllowedWrap(a *state.Apply, w *clusterv1.DekWrap) error {
 	return insertWrap(a, w)
 }
 
-// takeKeys removes a controller's wraps of a tenant's keys. If it had one, it may know the active key, which is retired.
-func takeKeys(a *state.Apply, b Binding, controller string) error {
+// deleteTenantWraps deletes a controller's wraps of a tenant's keys. If there were any, the controller may know the
+// active key, so that key is retired.
+func deleteTenantWraps(a *state.Apply, b Binding, controller string) error {
 	res, err := a.Exec(`DELETE FROM dek_wraps WHERE recipient = ? AND dek IN (SELECT id FROM deks WHERE zone = ?)`, controller, b.scope())
 	if err != nil {
 		return err
@@ -179,19 +180,19 @@ func takeKeys(a *state.Apply, b Binding, controller string) error {
 		return err
 	}
 	a.Touch(state.Signalled, BindingsChanged)
-	return retire(a, b.Active)
+	return markRetired(a, b.Active)
 }
 
-// takeBoundKeys is takeKeys for every bound tenant, when a controller is removed.
-func takeBoundKeys(a *state.Apply, controller string) error {
+// deleteBoundWraps calls deleteTenantWraps for every bound tenant when a controller is removed.
+func deleteBoundWraps(a *state.Apply, controller string) error {
 	all, err := Bindings(a.Context(), a.Querier())
 	for i := 0; err == nil && i < len(all); i++ {
-		err = takeKeys(a, all[i], controller)
+		err = deleteTenantWraps(a, all[i], controller)
 	}
 	return err
 }
 
-func retire(a *state.Apply, dek string) error {
+func markRetired(a *state.Apply, dek string) error {
 	if dek == "" {
 		return nil
 	}
@@ -209,20 +210,20 @@ func retireDEK(a *state.Apply, c *clusterv1.RetireDek) (*clusterv1.Empty, error)
 	if !bound {
 		return nil, fault.New(fault.Stale, "dek-rotated", "data encryption key %.64q is not bound to regions", c.Dek).Do("try again")
 	}
-	return &clusterv1.Empty{}, retire(a, c.Dek)
+	return &clusterv1.Empty{}, markRetired(a, c.Dek)
 }
 
-// addBoundDEK makes the active key of a bound tenant. It must be wrapped to the recovery share and to every controller
-// in the regions.
+// addBoundDEK stores the new active key of a bound tenant. The key must be wrapped to the recovery share and to every
+// controller in the regions.
 func addBoundDEK(a *state.Apply, b Binding, c *clusterv1.AddDek) error {
 	switch {
 	case b.Shredded:
-		return wasShredded(c.Scope)
+		return errShredded(c.Scope)
 	case b.Active != "":
 		return fault.New(fault.Conflict, "dek-exists", "%s has a data encryption key", c.Scope)
 	}
 	for _, name := range slices.Concat(b.Holders, b.Waiting, []string{RecoveryRecipient}) {
-		public, err := wrappedTo(a, name)
+		public, err := recipientPublic(a, name)
 		if err != nil {
 			return err
 		}

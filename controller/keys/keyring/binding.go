@@ -11,10 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema Residency on, a tenant's data encryption keys can be bound to regions.
+// Residency is the schema number from which a tenant's data encryption keys can be bound to regions.
 const Residency = 1330
 
-// regions is separated by spaces. It is empty while an unbound tenant's keys are not yet wrapped to every controller.
+// The column regions is a space-separated list. It is empty after unbinding, until the tenant's keys are wrapped to
+// every controller.
 const residencySchema = `
 CREATE TABLE tenant_bindings (
   tenant TEXT PRIMARY KEY,
@@ -27,19 +28,19 @@ CREATE TABLE tenant_bindings (
 const (
 	// BindingsChanged is signalled when the regions of a tenant change.
 	BindingsChanged = "system/tenantBindings"
-	// ReasonElsewhere is the reason of the fault of a controller that may not open a tenant's keys.
+	// ReasonElsewhere is the fault reason when this controller may not open a tenant's keys.
 	ReasonElsewhere = "resident-elsewhere"
 )
 
-// Binding is where a tenant's data encryption keys may be opened, and where they can be.
+// Binding lists the regions in which a tenant's data encryption keys may be opened, and the controllers that have them.
 type Binding struct {
 	Tenant string
-	// Regions is sorted. It is empty for the moment between unbinding and the last wrap.
+	// Regions is sorted. It is empty after unbinding, until the last wrap is added.
 	Regions []string
-	// Since is the last change of Regions. Narrowed is the last one that took the keys from a controller, or zero.
+	// Since is when Regions last changed. Narrowed is when a change last took the keys from a controller, or zero.
 	Since, Narrowed time.Time
-	// Holders are the controllers in Regions that have all the keys. Waiting are those that lack one. Strays have a key
-	// and are outside, because their region has changed. Each list is sorted.
+	// Holders are the controllers in Regions that have all the keys, and Waiting are those that lack some. Strays are
+	// controllers outside Regions that still have a key. Each list is sorted.
 	Holders, Waiting, Strays []string
 	// Active is the key for new data. It is empty until a holder has made one.
 	Active string
@@ -67,7 +68,7 @@ func RegionsOf(ctx context.Context, q state.Querier, tenant string) ([]string, e
 	return strings.Fields(regions), err
 }
 
-// Bindings returns the bindings of all tenants that have one, by tenant.
+// Bindings returns all bindings, sorted by tenant.
 func Bindings(ctx context.Context, q state.Querier) ([]Binding, error) {
 	all, err := state.Collect(ctx, q, scanBinding, selectBindings+` ORDER BY tenant`)
 	for i := 0; err == nil && i < len(all); i++ {
@@ -95,7 +96,7 @@ func scanBinding(row state.Scanner) (b Binding, err error) {
 	return b, err
 }
 
-// readKeys fills in what follows from the tenant's keys and from the controllers.
+// readKeys fills in the fields that derive from the tenant's keys and their wraps.
 func (b *Binding) readKeys(ctx context.Context, q state.Querier) error {
 	var usable int
 	err := q.QueryRowContext(ctx, `SELECT coalesce(max(iif(state = 'active', id, '')), ''), count(*) FILTER (WHERE state <> 'shredded'),
@@ -134,7 +135,7 @@ type Controller struct {
 	Region string
 }
 
-// Controllers returns the members that can open the system's data encryption key, by name.
+// Controllers returns the members that can open the system's data encryption key, sorted by name.
 func Controllers(ctx context.Context, q state.Querier) ([]Controller, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (c Controller, err error) { return c, row.Scan(&c.Name, &c.Public, &c.Region) },
 		`SELECT m.name, w.recipient_public, m.region FROM members m JOIN dek_wraps w ON w.recipient = m.name
@@ -147,7 +148,7 @@ func missingDEKs(ctx context.Context, q state.Querier, scope, recipient string) 
 		AND NOT EXISTS (SELECT 1 FROM dek_wraps WHERE dek = d.id AND recipient = ?) ORDER BY id`, scope, recipient)
 }
 
-// mayReceive is the rule of residency: a bound key is wrapped only to the recovery share and to members in its regions.
+// mayReceive enforces residency: a bound key may be wrapped only to the recovery share and to members in its regions.
 func mayReceive(ctx context.Context, q state.Querier, dek, recipient string) (bool, error) {
 	var scope string
 	if _, err := state.Found(q.QueryRowContext(ctx, `SELECT zone FROM deks WHERE id = ?`, dek).Scan(&scope)); err != nil {
@@ -174,12 +175,13 @@ func (k *Keyring) mayHold(ctx context.Context, scope, recipient string) (allowed
 	return allowed, err
 }
 
-// Locate tells the keyring in which region it runs, before it is used. It then opens no key that is bound to other
-// regions, even if that key is wrapped to it: after a move, or when the recovery share restores a backup there.
+// Locate sets the region in which the keyring runs. Call it before first use. The keyring then opens no key that is
+// bound to other regions, even one that is wrapped to it. Such wraps exist after a controller moves, or when the
+// recovery share restores a backup in another region.
 func (k *Keyring) Locate(region string) { k.region = region }
 
-// holds reports whether this keyring may and can open all keys of a bound tenant.
-func (k *Keyring) holds(b Binding) bool {
+// isHolder reports whether this keyring is both allowed and able to open all keys of a bound tenant.
+func (k *Keyring) isHolder(b Binding) bool {
 	return (k.region == "" || b.Allows(k.region)) && (k.recipient == RecoveryRecipient || slices.Contains(b.Holders, k.recipient))
 }
 
@@ -193,7 +195,7 @@ func (k *Keyring) foreignScopes(ctx context.Context, q state.Querier) (map[strin
 	return foreign, err
 }
 
-func (k *Keyring) bindings(ctx context.Context) (all []Binding, err error) {
+func (k *Keyring) readBindings(ctx context.Context) (all []Binding, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		all, err = Bindings(ctx, q)
 		return err
@@ -212,13 +214,13 @@ func (k *Keyring) bindingOf(ctx context.Context, tenant string) (b *Binding, err
 // CheckResident returns a fault with ReasonElsewhere if a tenant is bound and this controller cannot open its keys.
 func (k *Keyring) CheckResident(ctx context.Context, tenant string) error {
 	b, err := k.bindingOf(ctx, tenant)
-	if err != nil || b == nil || k.holds(*b) {
+	if err != nil || b == nil || k.isHolder(*b) {
 		return err
 	}
 	return b.Unreachable()
 }
 
-// Unreachable returns the error for work that needs the tenant's keys and has found no holder.
+// Unreachable returns the error for a request that needs the tenant's keys and reached no holder.
 func (b Binding) Unreachable() *fault.Error {
 	regions := strings.Join(b.Regions, ", ")
 	switch {

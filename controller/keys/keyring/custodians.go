@@ -10,59 +10,59 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Custodians are the people who share the private half of a key pair. The public half is enough for a controller to
-// seal its key encryption key to them. It needs the custodians only to open that key.
+// Custodians describes a key pair whose private half is split among several people. A controller seals its key
+// encryption key to the public half, and needs the custodians only to open it.
 type Custodians struct {
 	// Set identifies their shares (shamir.Share.Set).
 	Set string `json:"set"`
-	// Need of Of shares give the private half.
+	// Any Need of the Of shares recover the private half.
 	Need   int    `json:"need"`
 	Of     int    `json:"of"`
 	Public []byte `json:"public"`
 }
 
-// KindCustodians is the seal that they open.
+// KindCustodians is the kind of seal that custodians open.
 const KindCustodians = "custodians"
 
 // CustodianSealer seals with the custodians' public key. It cannot seal until custodians are named.
 type CustodianSealer struct {
 	mu  sync.Mutex
 	now *Custodians
-	// secret is there while the custodians open the key.
+	// secret is set only while OpenTogether runs.
 	secret *pair.Pair
 }
 
-var _ later = (*CustodianSealer)(nil)
+var _ changingSealer = (*CustodianSealer)(nil)
 
-// custodianSeal is what Seal gives.
+// custodianSeal is the JSON form that Seal returns.
 type custodianSeal struct {
 	Custodians
 	Sealed []byte `json:"sealed"`
 }
 
-// Kind is "custodians".
+// Kind returns KindCustodians.
 func (*CustodianSealer) Kind() string { return KindCustodians }
 
 func custodianContext(aad []byte) []byte { return append([]byte("csm kek custodians v1\x00"), aad...) }
 
-// Seal encrypts to the custodians.
+// Seal encrypts plain to the custodians' public key.
 func (s *CustodianSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	sealed, err := pair.Encrypt(s.now.Public, plain.b(), custodianContext(aad))
+	sealed, err := pair.Encrypt(s.now.Public, plain.bytes(), custodianContext(aad))
 	if err != nil {
 		return nil, err
 	}
 	return json.Marshal(custodianSeal{*s.now, sealed})
 }
 
-// Open fails with reason "needs-custodians" unless they are opening the key right now.
+// Open fails with reason "needs-custodians" unless it is called through KEK.OpenTogether.
 func (s *CustodianSealer) Open(sealed, aad []byte) (Secret, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var c custodianSeal
 	if json.Unmarshal(sealed, &c) != nil {
-		return Secret{}, wrongSeal("the key encryption key")
+		return Secret{}, errWrongSeal("the key encryption key")
 	}
 	if s.secret == nil {
 		return Secret{}, fault.New(fault.Unavailable, "needs-custodians", "%d of %d custodians must open the key encryption key",
@@ -71,7 +71,7 @@ func (s *CustodianSealer) Open(sealed, aad []byte) (Secret, error) {
 	}
 	plain, err := s.secret.Decrypt(c.Sealed, custodianContext(aad))
 	if err != nil {
-		return Secret{}, wrongSeal("the key encryption key")
+		return Secret{}, errWrongSeal("the key encryption key")
 	}
 	return NewSecret(plain), nil
 }
@@ -82,18 +82,18 @@ func (s *CustodianSealer) canSeal() bool {
 	return s.now != nil
 }
 
-func (s *CustodianSealer) current(sealed []byte) bool {
+func (s *CustodianSealer) isCurrent(sealed []byte) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var c custodianSeal
 	return json.Unmarshal(sealed, &c) == nil && s.now != nil && c.Set == s.now.Set && bytes.Equal(c.Public, s.now.Public)
 }
 
-// learn reads the custodians from a file that is sealed to them.
-func (s *CustodianSealer) learn(f kekFile) {
+// loadCustodians reads the custodians from a file that is sealed to them.
+func (s *CustodianSealer) loadCustodians(f kekFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, c := range f.all()[0].Copies {
+	for _, c := range f.allPairs()[0].Copies {
 		var seal custodianSeal
 		if c.Sealer == KindCustodians && json.Unmarshal(c.Sealed, &seal) == nil {
 			s.now = &seal.Custodians
@@ -101,13 +101,13 @@ func (s *CustodianSealer) learn(f kekFile) {
 	}
 }
 
-func (s *CustodianSealer) use(secret *pair.Pair) {
+func (s *CustodianSealer) setSecret(secret *pair.Pair) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.secret = secret
 }
 
-func (k *KEK) custodial() *CustodianSealer {
+func (k *KEK) custodianSealer() *CustodianSealer {
 	if k.file == nil {
 		return nil
 	}
@@ -119,9 +119,9 @@ func (k *KEK) custodial() *CustodianSealer {
 	return nil
 }
 
-// Custodians returns the custodians who can open the key now, if that seal is configured and in use.
+// Custodians returns the custodians who can currently open the key. ok is false unless that seal is configured and in use.
 func (k *KEK) Custodians() (c Custodians, ok bool) {
-	s := k.custodial()
+	s := k.custodianSealer()
 	if s == nil {
 		return c, false
 	}
@@ -133,12 +133,13 @@ func (k *KEK) Custodians() (c Custodians, ok bool) {
 	return *s.now, true
 }
 
-// NoSet is what a controller reports in place of a set of shares when its configuration names custodians and there are none yet.
+// NoSet is the set that a controller reports when it is configured for custodians but none are named yet.
 const NoSet = "none"
 
-// Set names the shares that open the key; NoSet, or empty when the configuration does not name that seal.
+// Set returns the ID of the set of shares that opens the key. It returns NoSet if there are no custodians yet, and ""
+// if that seal is not configured.
 func (k *KEK) Set() string {
-	if k.custodial() == nil {
+	if k.custodianSealer() == nil {
 		return ""
 	}
 	if c, ok := k.Custodians(); ok {
@@ -147,9 +148,9 @@ func (k *KEK) Set() string {
 	return NoSet
 }
 
-// Entrust is like Reseal, with new custodians. They matter only if their seal is configured.
+// Entrust is like Reseal, but switches to new custodians first. It ignores c if the custodians' seal is not configured.
 func (k *KEK) Entrust(c Custodians) error {
-	s := k.custodial()
+	s := k.custodianSealer()
 	if s == nil {
 		return k.Reseal()
 	}
@@ -168,17 +169,17 @@ func (k *KEK) Entrust(c Custodians) error {
 	return err
 }
 
-// OpenTogether opens the key by the secret that the shares of its custodians gave.
+// OpenTogether opens the key with the secret that was recovered from the custodians' shares.
 func (k *KEK) OpenTogether(secret Secret) error {
 	c, ok := k.Custodians()
-	p, err := pair.Parse(secret.b())
+	p, err := pair.Parse(secret.bytes())
 	if !ok || err != nil || !bytes.Equal(p.Public(), c.Public) {
 		return fault.New(fault.Refused, "other-share", "the shares do not open the key encryption key").
 			Do("make new ones with `csm key custodians replace` on a controller that is open")
 	}
-	s := k.custodial()
-	s.use(p)
-	defer s.use(nil)
+	s := k.custodianSealer()
+	s.setSecret(p)
+	defer s.setSecret(nil)
 	return k.OpenBy(KindCustodians)
 }
 
@@ -186,7 +187,7 @@ func (k *KEK) OpenTogether(secret Secret) error {
 func (k *KEK) OpenByShares(lines []string) error {
 	c, ok := k.Custodians()
 	if !ok {
-		return noCustodians()
+		return errNoCustodians()
 	}
 	var shares []shamir.Share
 	for _, line := range lines {
@@ -208,12 +209,12 @@ func (k *KEK) OpenByShares(lines []string) error {
 	return k.OpenTogether(secret)
 }
 
-func noCustodians() error {
+func errNoCustodians() error {
 	return fault.New(fault.Refused, "no-custodians", "the key encryption key of this controller is not sealed to custodians").
 		Do("`csm key kek list` shows what opens each controller")
 }
 
-// CheckShare refuses a share that is not of the custodians who open this key.
+// CheckShare refuses a share that belongs to another set than c.
 func (c Custodians) CheckShare(s shamir.Share) error {
 	if s.Set() != c.Set {
 		return fault.New(fault.Refused, "other-share", "this share is of the set %.8s, and shares of the set %.8s are needed",

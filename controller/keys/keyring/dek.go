@@ -29,7 +29,7 @@ func newDEK() (id string, raw Secret, err error) {
 }
 
 func aeadOf(raw Secret) (tink.AEAD, error) {
-	h, err := insecurecleartextkeyset.Read(keyset.NewBinaryReader(bytes.NewReader(raw.b())))
+	h, err := insecurecleartextkeyset.Read(keyset.NewBinaryReader(bytes.NewReader(raw.bytes())))
 	if err != nil {
 		return nil, fault.New(fault.Internal, "bad-dek", "a data encryption key has an unknown form").
 			Do("compare the versions of all controllers")
@@ -64,8 +64,8 @@ func openCanary(id string, raw Secret, canary []byte) (tink.AEAD, error) {
 	return a, nil
 }
 
-func wrap(id string, raw Secret, recipient string, public []byte) (*clusterv1.DekWrap, error) {
-	w, err := pair.Encrypt(public, raw.b(), wrapContext(id, recipient))
+func wrapDEK(id string, raw Secret, recipient string, public []byte) (*clusterv1.DekWrap, error) {
+	w, err := pair.Encrypt(public, raw.bytes(), wrapContext(id, recipient))
 	if fault.HasReason(err, "bad-kek") {
 		return nil, fault.New(fault.Invalid, "bad-kek", "the key encryption key of %s cannot be read", recipient).
 			Do("send the public key set as `Keyring.Public` gives it")

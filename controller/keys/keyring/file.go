@@ -9,10 +9,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxSecretFile bounds a master key or passphrase file.
+// maxSecretFile limits the size of a master key or passphrase file, in bytes.
 const maxSecretFile = 4096
 
-// readPrivate reads a file that only its owner may read.
+// readPrivate reads a secret file. It refuses a file that the group or others can access.
 func readPrivate(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -36,7 +36,7 @@ func readPrivate(path string) ([]byte, error) {
 	return b, nil
 }
 
-// writeNew writes a private file that does not exist yet.
+// writeNew creates a file with mode 0600. It fails if the file exists.
 func writeNew(path string, data []byte) error {
 	if err := atomicfile.Create(path, data, 0o600); err != nil {
 		return fault.Wrap(err, fault.Internal, "kek-write", "%s cannot be written", path).Do("check space and owner of its folder")

@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Protection says where the keys of an authority must be; empty: anywhere.
+// Protection says where the keys of an authority must be stored. The empty value allows any place.
 type Protection string
 
 // The protections.
@@ -27,14 +27,12 @@ const (
 	Vault Protection = "vault"
 )
 
-// kinds of keys, by the protection that asks for them.
+// kinds maps each protection to the kind of key that satisfies it.
 var kinds = map[Protection]string{HSM: "pkcs11", Vault: "vault"}
 
-// Holder generates keys that never leave it, and signs with them. HSMs and Vault are holders. Its signatures are
-// already verified.
-//
-// Most holders do not support post-quantum keys. They then encrypt a software key with a key of their own and return it
-// sealed.
+// A Holder, such as an HSM or Vault, generates keys that never leave it and signs with them. It verifies each signature
+// before returning it.
+// Most holders do not support post-quantum keys. They then encrypt a software key with a key of their own and return it sealed.
 type Holder interface {
 	// Generate generates a key, preferably in a region. A repeat with the same id returns the same key, unless it is
 	// sealed.
@@ -44,40 +42,40 @@ type Holder interface {
 	// sealed key if there is one.
 	Sign(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
 	SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error)
-	// Reached is false when the key could not be used a moment ago.
+	// Reached reports false if a recent attempt to use the key failed.
 	Reached(public crypto.PublicKey) bool
 }
 
-// idSize is that of the ids of held keys, in bytes.
+// idSize is the length of a held key's ID, in bytes.
 const idSize = 16
 
-// SplitReference takes a reference apart, for holders.
+// SplitReference splits a reference into the key's ID and the sealed key, which may be empty.
 func SplitReference(reference []byte) (id, sealed []byte) {
 	n := min(len(reference), idSize)
 	return reference[:n:n], reference[n:]
 }
 
-// Use gives the keyring a holder of keys, before the keyring is used.
+// Use registers the holder for a protection. Call it before first use of the keyring.
 func (k *Keyring) Use(p Protection, h Holder) { k.holders[kinds[p]] = h }
 
-func (k *Keyring) holder(kind string) (Holder, error) {
+func (k *Keyring) holderOf(kind string) (Holder, error) {
 	if h, ok := k.holders[kind]; ok {
 		return h, nil
 	}
 	if kind == kinds[Vault] {
 		return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").Do("set vault.address in controller.yaml")
 	}
-	return nil, noHSM()
+	return nil, errNoHSM()
 }
 
-func noHSM() error {
+func errNoHSM() error {
 	return fault.New(fault.Unavailable, "no-token", "this controller has no HSM").Do("name its tokens in hsm.tokens of controller.yaml")
 }
 
-// Remote is a signer whose key is elsewhere, so that it may be out of reach. What it signs is verified already.
+// Remote is a signer whose key is in a Holder and may be unreachable. Its signatures are already verified.
 type Remote interface {
 	Signer
-	// SignNow fails at once when the key is out of reach. Sign waits some seconds for it.
+	// SignNow fails at once if the key is unreachable, whereas Sign waits a few seconds.
 	SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error)
 	Reached() bool
 }
@@ -85,22 +83,22 @@ type Remote interface {
 // Prompt returns a signer that fails at once if its key is unreachable. Use it for work that is retried anyway.
 func Prompt(ctx context.Context, s Signer) crypto.Signer {
 	if r, ok := s.(Remote); ok {
-		return prompt{r, ctx}
+		return promptSigner{r, ctx}
 	}
 	return s
 }
 
-type prompt struct {
+type promptSigner struct {
 	Remote
 	ctx context.Context
 }
 
-func (p prompt) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (p promptSigner) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	return p.SignNow(p.ctx, digest, opts)
 }
 
-// held is a key that something else holds.
-type held struct {
+// heldSigner signs with a key in a Holder.
+type heldSigner struct {
 	name, kind string
 	public     crypto.PublicKey
 	reference  []byte
@@ -110,46 +108,46 @@ type held struct {
 	purpose Purpose
 }
 
-func (k *Keyring) newHeld(name, kind string, public crypto.PublicKey, reference []byte) *held {
-	return &held{name: name, kind: kind, public: public, reference: reference, Holder: k.holders[kind], uses: k.uses}
+func (k *Keyring) newHeld(name, kind string, public crypto.PublicKey, reference []byte) *heldSigner {
+	return &heldSigner{name: name, kind: kind, public: public, reference: reference, Holder: k.holders[kind], uses: k.uses}
 }
 
-var _ Remote = (*held)(nil)
+var _ Remote = (*heldSigner)(nil)
 
-func (h *held) Key() string              { return h.name }
-func (h *held) Public() crypto.PublicKey { return h.public }
-func (h *held) Reached() bool            { return h.Holder.Reached(h.public) }
+func (h *heldSigner) Key() string              { return h.name }
+func (h *heldSigner) Public() crypto.PublicKey { return h.public }
+func (h *heldSigner) Reached() bool            { return h.Holder.Reached(h.public) }
 
-func (h *held) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
-	return h.Holder.Sign(h.describe(context.Background()), h.public, h.reference, digest, opts) // it bounds its time itself
+func (h *heldSigner) Sign(_ io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+	return h.Holder.Sign(h.withPurpose(context.Background()), h.public, h.reference, digest, opts) // the holder sets its own timeout
 }
 
-func (h *held) SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (h *heldSigner) SignNow(ctx context.Context, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	ctx, span := tracing.Start(ctx, "key store sign")
 	span.Set("csm.key_store", h.kind)
-	signature, err := h.Holder.SignNow(h.describe(ctx), h.public, h.reference, digest, opts)
+	signature, err := h.Holder.SignNow(h.withPurpose(ctx), h.public, h.reference, digest, opts)
 	span.End(err)
 	return signature, err
 }
 
-// CreateHeldKey makes a key that never leaves an HSM or Vault, near a region, under a name that was never used. A
-// post-quantum key that the holder does not know is sealed by it instead (Holder).
+// CreateHeldKey creates a key in an HSM or Vault, preferably in the given region. The name must never have been used.
+// If the holder does not support a post-quantum algorithm, it seals a software key instead; see Holder.
 func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, alg algorithm.Key, region, actor string) (KeyInfo, error) {
 	kind, known := kinds[p]
 	if !known {
-		return KeyInfo{}, badProtection(p)
+		return KeyInfo{}, errBadProtection(p)
 	}
-	holder, err := k.holder(kind)
+	holder, err := k.holderOf(kind)
 	if err != nil {
 		return KeyInfo{}, err
 	}
 	if !k.Unsealed() {
-		return KeyInfo{}, sealed()
+		return KeyInfo{}, errSealed()
 	}
 	if err := k.CheckResident(ctx, resource.Segment(name, "tenants")); err != nil {
 		return KeyInfo{}, err
 	}
-	if err := k.protecting(ctx); err != nil { // before a key is made that could not be recorded
+	if err := k.checkHeldKeysInForce(ctx); err != nil { // do not create a key that cannot be recorded
 		return KeyInfo{}, err
 	}
 	id := make([]byte, idSize)
@@ -159,11 +157,11 @@ func (k *Keyring) CreateHeldKey(ctx context.Context, p Protection, name string, 
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return k.hold(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
+	return k.storeHeldKey(ctx, k.newHeld(name, kind, public, append(id, sealed...)), actor, "new signing key, held by "+kind)
 }
 
-// protecting returns an error while a controller runs a release without HSM support.
-func (k *Keyring) protecting(ctx context.Context) error {
+// checkHeldKeysInForce returns an error until the schema that supports held keys is in force.
+func (k *Keyring) checkHeldKeysInForce(ctx context.Context) error {
 	return k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		known, err := state.InForce(ctx, q, schemaProtections)
 		if err == nil && !known {
@@ -173,8 +171,8 @@ func (k *Keyring) protecting(ctx context.Context) error {
 	})
 }
 
-// hold records a key that something else holds.
-func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyInfo, error) {
+// storeHeldKey records a held key in the state and caches its signer.
+func (k *Keyring) storeHeldKey(ctx context.Context, h *heldSigner, actor, reason string) (KeyInfo, error) {
 	alg, err := algorithm.OfPublic(h.public)
 	if err != nil {
 		return KeyInfo{}, err
@@ -199,7 +197,7 @@ func (k *Keyring) hold(ctx context.Context, h *held, actor, reason string) (KeyI
 }
 
 func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer, error) {
-	if _, err := k.holder(kind); err != nil {
+	if _, err := k.holderOf(kind); err != nil {
 		return nil, err
 	}
 	pub, err := certificate.ParsePublicKey(public)
@@ -209,7 +207,7 @@ func (k *Keyring) openHeld(name, kind string, reference, public []byte) (Signer,
 	return k.newHeld(name, kind, pub, reference), nil
 }
 
-// From schema Protections on, keys can be in HSMs, and an authority can require that.
+// schemaProtections is the schema number from which keys can be in HSMs, and an authority can require that.
 const schemaProtections = 210
 
 // Each row requires a protection for all keys under scope, which names an authority.
@@ -225,13 +223,13 @@ type KeyPlace struct {
 	Algorithm algorithm.Key
 	// Holder is empty for a key that is sealed in the state.
 	Holder Protection
-	// Sealed is true if the holder has only the key that encrypts this one.
+	// Sealed is true if the holder does not have the key itself, only the key that encrypts it.
 	Sealed bool
-	// Shredded: the key was sealed in the state, and its tenant was shredded.
+	// Shredded is true if the key was sealed in the state and its tenant has been shredded.
 	Shredded bool
 }
 
-// PlaceOf a key by its name; sql.ErrNoRows without one.
+// PlaceOf returns where the named key is. It returns sql.ErrNoRows if there is no such key.
 func PlaceOf(ctx context.Context, q state.Querier, name string) (p KeyPlace, err error) {
 	var kind, alg string
 	var size int
@@ -242,7 +240,7 @@ func PlaceOf(ctx context.Context, q state.Querier, name string) (p KeyPlace, err
 	return p, err
 }
 
-// Protection of this key; empty for one that is sealed in the state.
+// Protection returns the protection that the key satisfies, or "" for a software key.
 func (i KeyInfo) Protection() Protection {
 	for p, kind := range kinds {
 		if kind == i.Kind {
@@ -252,20 +250,20 @@ func (i KeyInfo) Protection() Protection {
 	return ""
 }
 
-func badProtection(p Protection) error {
+func errBadProtection(p Protection) error {
 	return fault.New(fault.Invalid, "bad-protection", "%.40q is no protection of keys", string(p)).Do("use hsm or vault, or leave it out")
 }
 
 // Protect requires a protection for all future keys of an authority. Package authority calls it in Apply.
 func Protect(a *state.Apply, scope string, p Protection) error {
 	if kinds[p] == "" {
-		return badProtection(p)
+		return errBadProtection(p)
 	}
 	_, err := a.Exec(`INSERT INTO key_protections (scope, protection) VALUES (?, ?)`, scope, string(p))
 	return err
 }
 
-// ProtectionOf is that of the keys of an authority; empty when any will do.
+// ProtectionOf returns the protection that an authority requires of its keys, or "" if it requires none.
 func ProtectionOf(ctx context.Context, q state.Querier, scope string) (p Protection, err error) {
 	err = q.QueryRowContext(ctx, `SELECT protection FROM key_protections WHERE scope = ?`, scope).Scan(&p)
 	if errors.Is(err, sql.ErrNoRows) {

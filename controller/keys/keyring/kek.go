@@ -9,17 +9,17 @@ import (
 )
 
 // KEK is the key encryption key of one controller, or the recovery share. It is an HPKE key pair (package pair). During
-// a rotation it holds two pairs, and each opens what was encrypted to it.
+// a rotation it holds two pairs and decrypts with either.
 type KEK struct {
 	mu sync.RWMutex
-	// public is the first pair's public half. It is also known while the key is sealed and pairs is empty.
+	// public is the first pair's public half. It is set even while the key is sealed and pairs is empty.
 	public []byte
 	pairs  []*pair.Pair
 	// file is nil for the recovery share.
 	file *sealedFile
 }
 
-// Public is the public key set (tink, binary), under 1 KiB.
+// Public returns the public key set in Tink's binary form. It is under 1 KiB.
 func (k *KEK) Public() []byte {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -33,7 +33,7 @@ func (k *KEK) Sealed() bool {
 	return len(k.pairs) == 0
 }
 
-// Fingerprint is the SHA-256 of a public key set in hex: what two people compare before a DEK is wrapped to it.
+// Fingerprint returns the SHA-256 of a public key set in hex. Administrators compare it before a DEK is wrapped to the key.
 func Fingerprint(public []byte) string { return pair.Fingerprint(public) }
 
 // decrypt tries each pair.
@@ -57,7 +57,7 @@ func wrapContext(id, recipient string) []byte {
 	return []byte("csm dek v1\x00" + id + "\x00" + recipient)
 }
 
-func (k *KEK) unwrap(id, recipient string, wrapped []byte) (Secret, error) {
+func (k *KEK) unwrapDEK(id, recipient string, wrapped []byte) (Secret, error) {
 	raw, err := k.decrypt(wrapped, wrapContext(id, recipient))
 	switch {
 	case fault.HasReason(err, "kek-sealed"):
@@ -81,9 +81,9 @@ func NewRecovery() (public []byte, share Secret, err error) {
 	return p.Public(), NewSecret(line), err
 }
 
-// OpenRecovery turns a share back into a key: New(store, log, kek, RecoveryRecipient) is a keyring that unseals by it.
+// OpenRecovery parses a recovery share. New(store, log, kek, RecoveryRecipient) then returns a keyring that unseals with it.
 func OpenRecovery(share Secret) (*KEK, error) {
-	p, err := pair.ParseShare(share.b())
+	p, err := pair.ParseShare(share.bytes())
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func OpenRecovery(share Secret) (*KEK, error) {
 
 func purposeContext(purpose string) []byte { return []byte("csm wrap v1\x00" + purpose) }
 
-// WrapFor encrypts a short secret to a public key set (HPKE). purpose is bound to it: Unwrap with another one fails.
+// WrapFor encrypts a short secret to a public key set with HPKE. Unwrap fails unless it is given the same purpose.
 func WrapFor(public []byte, purpose string, secret []byte) ([]byte, error) {
 	out, err := pair.Encrypt(public, secret, purposeContext(purpose))
 	if fault.HasReason(err, "bad-kek") {
@@ -107,7 +107,7 @@ func (k *KEK) Unwrap(purpose string, wrapped []byte) ([]byte, error) {
 	return k.decrypt(wrapped, purposeContext(purpose))
 }
 
-// Opens reports whether the key has the pair of this fingerprint.
+// Opens reports whether one of the key's open pairs has this fingerprint.
 func (k *KEK) Opens(fingerprint string) bool {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -119,7 +119,7 @@ func (k *KEK) Opens(fingerprint string) bool {
 	return false
 }
 
-func wrongSeal(what string) error {
+func errWrongSeal(what string) error {
 	return fault.New(fault.Refused, "wrong-kek-seal", "%s does not open: wrong master key or passphrase, or the file was changed", what).
 		Do("check seal.* in the configuration and the file that it names")
 }

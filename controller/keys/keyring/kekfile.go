@@ -19,15 +19,15 @@ import (
 
 const kekName = "kek.json"
 
-// sealedFile is <dir>/kek.json and what may open it.
+// sealedFile holds the content of <dir>/kek.json and the configured sealers.
 type sealedFile struct {
 	path    string
 	sealers []Sealer
 	content kekFile
 }
 
-// kekFile holds the sealed private key set and the public one. Also holds copies under other seals, which the first
-// release ignores. Next exists during a rotation.
+// kekFile holds the sealed private key set and the public one. The field Also holds copies under other seals, which the
+// first release ignores. Next is set only during a rotation.
 type kekFile struct {
 	Format int       `json:"format"`
 	Sealer string    `json:"sealer"`
@@ -48,8 +48,8 @@ type kekPair struct {
 	Copies []kekCopy `json:"copies"`
 }
 
-// all are the pairs of the file, the one in use first.
-func (f kekFile) all() []kekPair {
+// allPairs returns the pairs in the file, starting with the one in use.
+func (f kekFile) allPairs() []kekPair {
 	out := []kekPair{{f.Public, append([]kekCopy{{f.Sealer, f.Sealed}}, f.Also...)}}
 	if f.Next != nil {
 		out = append(out, *f.Next)
@@ -57,25 +57,25 @@ func (f kekFile) all() []kekPair {
 	return out
 }
 
-// later is a Sealer that is not available from the first start, and whose copies can become outdated.
-type later interface {
+// A changingSealer is a Sealer that may be unable to seal at first, and whose copies can become outdated.
+type changingSealer interface {
 	canSeal() bool
-	current(sealed []byte) bool
+	isCurrent(sealed []byte) bool
 }
 
-// sealing are those that can seal now.
-func sealing(sealers []Sealer) (out []Sealer) {
+// readySealers returns the sealers that can seal now.
+func readySealers(sealers []Sealer) (out []Sealer) {
 	for _, s := range sealers {
-		if l, ok := s.(later); !ok || l.canSeal() {
+		if l, ok := s.(changingSealer); !ok || l.canSeal() {
 			out = append(out, s)
 		}
 	}
 	return out
 }
 
-// sealPairs returns the content of a file that each of the sealers opens.
+// sealPairs returns the file content for pairs, with one copy for each sealer that can seal now.
 func sealPairs(pairs []*pair.Pair, sealers []Sealer) (f kekFile, err error) {
-	able := sealing(sealers)
+	able := readySealers(sealers)
 	if len(able) == 0 {
 		return f, fault.New(fault.Invalid, "no-custodians", "there are no custodians yet, and nothing else seals the key encryption key").
 			Do("add a seal of another type to seal.also; `csm key custodians` says when it can go")
@@ -120,7 +120,8 @@ func (f kekFile) encode() ([]byte, error) {
 	return append(data, '\n'), nil
 }
 
-// CreateKEK makes a controller's KEK in dir (made with mode 0700), sealed by each of the sealers. An existing one is never overwritten.
+// CreateKEK creates a controller's KEK in dir and seals it with each sealer. It creates dir with mode 0700 if
+// necessary, and never overwrites an existing key.
 func CreateKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	path := filepath.Join(dir, kekName)
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
@@ -148,7 +149,7 @@ func CreateKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	return LoadKEK(dir, s, also...) // read back what was written before anything depends on it
 }
 
-// LoadKEK is ReadKEK and Open.
+// LoadKEK calls ReadKEK and then Open.
 func LoadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	k, err := ReadKEK(dir, s, also...)
 	if err != nil {
@@ -160,7 +161,8 @@ func LoadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	return k, nil
 }
 
-// ReadKEK reads the KEK in dir and leaves it sealed. Reasons: "no-kek", "kek-broken".
+// ReadKEK reads the KEK in dir and leaves it sealed. It fails with reason "no-kek" if the file is missing, and
+// "kek-broken" if it is malformed.
 func ReadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 	f := &sealedFile{path: filepath.Join(dir, kekName), sealers: append([]Sealer{s}, also...)}
 	data, err := os.ReadFile(f.path)
@@ -176,15 +178,17 @@ func ReadKEK(dir string, s Sealer, also ...Sealer) (*KEK, error) {
 			Do("restore the file, or remove this controller and join again")
 	}
 	k := &KEK{public: f.content.Public, file: f}
-	if c := k.custodial(); c != nil {
-		c.learn(f.content)
+	if c := k.custodianSealer(); c != nil {
+		c.loadCustodians(f.content)
 	}
 	return k, nil
 }
 
-// Open opens the key with the first sealer that can. It then seals the key with exactly the configured sealers, so
-// naming two for one start replaces a seal. Reasons: "wrong-sealer", "needs-custodians", "wrong-kek-seal" (a wrong
-// secret or a changed file, which look the same), "reseal" (a sealer is unavailable; the key stays sealed).
+// Open opens the key with the first sealer that works. It then reseals the key with exactly the configured sealers, so
+// a seal can be replaced by configuring both the old and the new one for one start.
+//
+// It fails with reason "wrong-sealer", "needs-custodians", "wrong-kek-seal" (a wrong secret or a changed file, which
+// look the same) or "reseal" (a sealer is unavailable; the key stays sealed).
 func (k *KEK) Open() error {
 	if err := k.open(k.file.sealers); err != nil {
 		return err
@@ -198,7 +202,7 @@ func (k *KEK) Open() error {
 	return nil
 }
 
-// OpenBy opens the key by the sealers of these kinds alone. Reseal has the others seal it.
+// OpenBy opens the key using only sealers of the given kinds. Unlike Open, it does not reseal the key.
 func (k *KEK) OpenBy(kinds ...string) error {
 	return k.open(slices.DeleteFunc(slices.Clone(k.file.sealers), func(s Sealer) bool { return !slices.Contains(kinds, s.Kind()) }))
 }
@@ -210,7 +214,8 @@ func (k *KEK) Reseal() error {
 	return k.reseal()
 }
 
-// open holds no lock while it asks the sealers: an HSM that is out of reach may take long, and custodians open the key meanwhile.
+// open holds no lock while it calls the sealers. An unreachable HSM can block for long, and custodians must be able to
+// open the key meanwhile.
 func (k *KEK) open(by []Sealer) error {
 	k.mu.RLock()
 	opened, content := len(k.pairs) > 0, k.file.content
@@ -220,14 +225,14 @@ func (k *KEK) open(by []Sealer) error {
 	}
 	var pairs []*pair.Pair
 	var err error
-	for _, sealed := range content.all() {
+	for _, sealed := range content.allPairs() {
 		var p *pair.Pair
 		if p, err = k.file.openPair(sealed, by); err != nil {
 			break
 		}
 		pairs = append(pairs, p)
 	}
-	debug.FreeOSMemory() // argon2 has used 64 MiB, and AES leaves copies of the secret in memory that only its return to the system clears
+	debug.FreeOSMemory() // argon2 has used 64 MiB, and AES leaves copies of the secret in the heap until it is returned to the OS
 	if err != nil {
 		return err
 	}
@@ -241,10 +246,10 @@ func (k *KEK) open(by []Sealer) error {
 
 // reseal rewrites the file unless its copies match the sealers.
 func (k *KEK) reseal() error {
-	if k.file.fresh() {
+	if k.file.matchesSealers() {
 		return nil
 	}
-	if err := k.write(k.pairs); err != nil {
+	if err := k.writePairs(k.pairs); err != nil {
 		return fault.Wrap(err, fault.Unavailable, "reseal",
 			"the key encryption key opens, but not every seal of the configuration can seal it").
 			Do("bring the seal back, or take it out of seal.also")
@@ -252,8 +257,8 @@ func (k *KEK) reseal() error {
 	return nil
 }
 
-// write replaces the file, and only then switches to the new pairs.
-func (k *KEK) write(pairs []*pair.Pair) error {
+// writePairs replaces the file, and only then switches to the new pairs.
+func (k *KEK) writePairs(pairs []*pair.Pair) error {
 	f, err := sealPairs(pairs, k.file.sealers)
 	if err != nil {
 		return err
@@ -269,7 +274,7 @@ func (k *KEK) write(pairs []*pair.Pair) error {
 	return nil
 }
 
-// openPair tries each copy by the sealer of its kind. The error is that of the first sealer.
+// openPair tries each copy with the sealer of its kind. If all fail, it returns the first error.
 func (f *sealedFile) openPair(sealed kekPair, by []Sealer) (*pair.Pair, error) {
 	var first error
 	for _, c := range sealed.Copies {
@@ -302,38 +307,38 @@ func (f *sealedFile) openBy(s Sealer, sealed, public []byte) (*pair.Pair, error)
 		return nil, err
 	}
 	defer private.Zero()
-	p, err := pair.Parse(private.b())
+	p, err := pair.Parse(private.bytes())
 	if err != nil || !bytes.Equal(p.Public(), public) {
-		return nil, wrongSeal(f.path)
+		return nil, errWrongSeal(f.path)
 	}
 	return p, nil
 }
 
-// fresh reports whether the file has a copy for each sealer that can seal, in their order, and no other.
-func (f *sealedFile) fresh() bool {
-	able := sealing(f.sealers)
-	return !slices.ContainsFunc(f.content.all(), func(p kekPair) bool {
+// matchesSealers reports whether the file has exactly one current copy for each sealer that can seal, in the sealers' order.
+func (f *sealedFile) matchesSealers() bool {
+	able := readySealers(f.sealers)
+	return !slices.ContainsFunc(f.content.allPairs(), func(p kekPair) bool {
 		return !slices.EqualFunc(p.Copies, able, func(c kekCopy, s Sealer) bool {
-			l, ok := s.(later)
-			return c.Sealer == s.Kind() && (!ok || l.current(c.Sealed))
+			l, ok := s.(changingSealer)
+			return c.Sealer == s.Kind() && (!ok || l.isCurrent(c.Sealed))
 		})
 	})
 }
 
-// Seals are the kinds of what opens the key, as they stand in its file.
+// Seals returns the kinds of seal in the key's file.
 func (k *KEK) Seals() (out []string) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	if k.file == nil {
 		return nil
 	}
-	for _, c := range k.file.content.all()[0].Copies {
+	for _, c := range k.file.content.allPairs()[0].Copies {
 		out = append(out, c.Sealer)
 	}
 	return out
 }
 
-// Next is the public half of the pair that is to replace the present one; nil without one.
+// Next returns the public half of the pair that will replace the current one, or nil.
 func (k *KEK) Next() []byte {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
@@ -352,7 +357,7 @@ func (k *KEK) Renew() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := k.write([]*pair.Pair{k.pairs[0], next}); err != nil {
+		if err := k.writePairs([]*pair.Pair{k.pairs[0], next}); err != nil {
 			return nil, err
 		}
 	}
@@ -363,5 +368,5 @@ func (k *KEK) Renew() ([]byte, error) {
 func (k *KEK) Promote() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.write(k.pairs[1:])
+	return k.writePairs(k.pairs[1:])
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// From schema Renewals on, key encryption keys can be replaced, and custodians can open them.
+// Renewals is the schema number from which key encryption keys can be replaced, and custodians can open them.
 const Renewals = 220
 
-// A row of keks holds a controller's last report about its key, and any open request. It never holds the key. next is
-// the recovery share's next public half; controllers store their own.
+// A row of keks holds a controller's last report about its key, and any pending rotation request. It never holds the
+// key. The column next is the public half of the next recovery share. A controller keeps its own next key in its file.
 const renewalSchema = `
 CREATE TABLE keks (
   recipient TEXT PRIMARY KEY,
@@ -46,7 +46,8 @@ CREATE TABLE custodians (
 ) STRICT;
 `
 
-// KEKs is the collection of key encryption keys. CustodiansName is the resource that names the custodians.
+// KEKs and DEKs are the collections of key encryption keys and data encryption keys. CustodiansName is the resource
+// that names the custodians.
 const (
 	KEKs           = "system/keks/"
 	DEKs           = "system/deks/"
@@ -64,7 +65,8 @@ func setCustodians(a *state.Apply, c *clusterv1.SetCustodians) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// giveShare only creates an audit entry. A rejected share is recorded as a refused command.
+// giveShare records how many shares a controller has received, but never the share. A rejected share is audited as a
+// refused command.
 func giveShare(a *state.Apply, c *clusterv1.GiveCustodianShare) (*clusterv1.Empty, error) {
 	if c.RefusedReason != "" {
 		return nil, fault.New(fault.Refused, c.RefusedReason, "%s", c.RefusedMessage)
@@ -108,14 +110,14 @@ func askRotation(a *state.Apply, c *clusterv1.AskKekRotation) (*clusterv1.Empty,
 		}
 	}
 	for _, name := range c.Controllers {
-		if err := ask(a, name, nil); err != nil {
+		if err := insertRotationRequest(a, name, nil); err != nil {
 			return nil, err
 		}
 	}
 	return &clusterv1.Empty{}, nil
 }
 
-func ask(a *state.Apply, recipient string, next []byte) error {
+func insertRotationRequest(a *state.Apply, recipient string, next []byte) error {
 	_, err := a.Exec(`INSERT INTO keks (recipient, next, asked_ms, asked_by, asked_reason) VALUES (?, ?, ?, ?, ?)
 		ON CONFLICT (recipient) DO UPDATE SET next = excluded.next, asked_ms = excluded.asked_ms, asked_by = excluded.asked_by, asked_reason = excluded.asked_reason`,
 		recipient, next, a.Now.UnixMilli(), a.Envelope.GetActor(), a.Envelope.GetReason())
@@ -127,7 +129,7 @@ func replaceRecovery(a *state.Apply, c *clusterv1.ReplaceRecoveryKey) (*clusterv
 	if len(c.Public) == 0 || len(c.Public) > pair.MaxPublic {
 		return nil, fault.New(fault.Invalid, "bad-kek", "the recovery share needs a public key")
 	}
-	now, err := wrappedTo(a, RecoveryRecipient)
+	now, err := recipientPublic(a, RecoveryRecipient)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +137,7 @@ func replaceRecovery(a *state.Apply, c *clusterv1.ReplaceRecoveryKey) (*clusterv
 		return nil, fault.New(fault.Conflict, "same-share", "this is the present recovery share").
 			Do("make a new one: `csm key recovery replace --out FILE`")
 	}
-	return &clusterv1.Empty{}, ask(a, RecoveryRecipient, c.Public)
+	return &clusterv1.Empty{}, insertRotationRequest(a, RecoveryRecipient, c.Public)
 }
 
 // rewrapDeks replaces one recipient's wraps, and the last one completes the rotation. It changes only wraps to the
@@ -178,7 +180,7 @@ func rewrapDeks(a *state.Apply, c *clusterv1.RewrapDeks) (*clusterv1.RewrapDeksR
 }
 
 func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.RewrapDeksReply, error) {
-	system, err := wrappedTo(a, recipient)
+	system, err := recipientPublic(a, recipient)
 	if err != nil {
 		return nil, err
 	}
@@ -202,9 +204,9 @@ func endRotation(a *state.Apply, recipient string, public []byte) (*clusterv1.Re
 	return out, nil
 }
 
-// wrappedTo returns the recipient's public key that wraps the system's data encryption key, or nil. The other wraps
-// follow that one.
-func wrappedTo(a *state.Apply, recipient string) (public []byte, err error) {
+// recipientPublic returns the recipient's public key that wraps the system's active data encryption key, or nil. That
+// key counts as the recipient's current one.
+func recipientPublic(a *state.Apply, recipient string) (public []byte, err error) {
 	err = a.QueryRow(`SELECT w.recipient_public FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND d.zone = '' AND d.state = 'active'`,
 		recipient).
 		Scan(&public)
@@ -216,26 +218,27 @@ func wrappedTo(a *state.Apply, recipient string) (public []byte, err error) {
 
 // KEKStatus describes the key encryption key of a controller, or the recovery share.
 type KEKStatus struct {
-	// Name of the controller, or RecoveryRecipient.
+	// Name is the controller's name, or RecoveryRecipient.
 	Name string
-	// Public key to which the system's data encryption key is encrypted.
+	// Public is the key to which the system's data encryption key is wrapped.
 	Public []byte
 	// Seals lists the kinds of seal, and Custodians the set of shares. Both are empty until the controller reports
 	// them.
 	Seals      []string
 	Custodians string
-	// SealedSince is zero while the controller can use it. Have of Need custodians have given their shares.
+	// SealedSince is zero while the key is open. While it is sealed, Have of the Need required shares have been given.
 	SealedSince time.Time
 	Have, Need  int
 	Problem     string
 	// Asked is when a new key pair was requested, or zero if no request is open.
 	Asked                time.Time
 	AskedBy, AskedReason string
-	// Renewed is when it was last replaced.
+	// Renewed is when the key was last replaced.
 	Renewed time.Time
 }
 
-// KEKStatuses are those of all controllers that can open the data encryption keys, and of the recovery share, by name.
+// KEKStatuses returns the status of the recovery share and of each controller that can open the data encryption keys,
+// sorted by name.
 func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		out, err = state.Collect(ctx, q, scanKEK,
@@ -256,7 +259,8 @@ func scanKEK(row state.Scanner) (s KEKStatus, err error) {
 	return s, err
 }
 
-// NamedCustodians are the custodians to whom controllers seal their keys, and since when; the zero value without any.
+// NamedCustodians returns the custodians to whom controllers seal their keys, and when they were named. It returns zero
+// values if there are none.
 func (k *Keyring) NamedCustodians(ctx context.Context) (c Custodians, since time.Time, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var ms int64

@@ -30,7 +30,7 @@ import (
 // RecoveryRecipient is the name under which a DEK is wrapped to the offline recovery key.
 const RecoveryRecipient = "recovery"
 
-// Store is what the keyring needs of the state machine.
+// Store is the part of the state machine that the keyring reads.
 type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 }
@@ -39,11 +39,11 @@ type Store interface {
 // each signature and may fail.
 type Signer interface {
 	crypto.Signer
-	// Key is the name of the key in the ring.
+	// Key returns the key's name in the keyring.
 	Key() string
 }
 
-// KeyInfo is what may be known of a key.
+// KeyInfo holds the public facts about a key.
 type KeyInfo struct {
 	Name      string
 	Kind      string
@@ -57,9 +57,9 @@ type Keyring struct {
 	log       state.Log
 	kek       *KEK
 	recipient string
-	// region is where this keyring runs, if it is known. only, if set, is the one scope that it opens.
+	// region is where this keyring runs, if known. If only is set, the keyring opens no other scope.
 	region, only string
-	// holders of keys that are not in the state, by kind.
+	// holders maps a kind of key to its Holder.
 	holders map[string]Holder
 	// uses is nil where nothing can be recorded: offline, and in a trial restore.
 	uses UseLog
@@ -76,14 +76,13 @@ type dek struct {
 	raw  Secret
 }
 
-// New makes the keyring of a controller, sealed. recipient is the controller's name, or RecoveryRecipient for a ring that
-// is opened with the recovery share.
+// New returns a sealed keyring. recipient is the controller's name, or RecoveryRecipient if kek is the recovery share.
 func New(store Store, log state.Log, kek *KEK, recipient string) *Keyring {
 	return &Keyring{store: store, log: log, kek: kek, recipient: recipient, deks: map[string]dek{},
 		signers: map[string]Signer{}, holders: map[string]Holder{}}
 }
 
-// Public is this controller's KEK, public part: what WrapFor takes on an unsealed controller.
+// Public returns the public half of this controller's KEK. An unsealed controller passes it to WrapFor.
 func (k *Keyring) Public() []byte { return k.kek.Public() }
 
 func (k *Keyring) propose(ctx context.Context, p state.Proposal) error {
@@ -95,8 +94,8 @@ func (k *Keyring) propose(ctx context.Context, p state.Proposal) error {
 	return err
 }
 
-// Initialise makes the first DEK with its canary, wraps it to this controller and to the recovery recipient, and opens the
-// ring. A second call is refused with reason "keyring-initialised".
+// Initialise creates the first DEK and its canary, wraps it to this controller and to the recovery share, and unseals
+// the keyring. A second call fails with reason "keyring-initialised".
 func (k *Keyring) Initialise(ctx context.Context, actor string, recoveryPublic []byte) error {
 	id, raw, err := newDEK()
 	if err != nil {
@@ -109,7 +108,7 @@ func (k *Keyring) Initialise(ctx context.Context, actor string, recoveryPublic [
 	}
 	cmd := &clusterv1.InitialiseKeyring{Dek: id, Canary: canary}
 	for recipient, public := range map[string][]byte{k.recipient: k.kek.Public(), RecoveryRecipient: recoveryPublic} {
-		w, err := wrap(id, raw, recipient, public)
+		w, err := wrapDEK(id, raw, recipient, public)
 		if err != nil {
 			return err
 		}
@@ -128,14 +127,14 @@ func (k *Keyring) Unsealed() bool {
 	return len(k.deks) > 0
 }
 
-func sealed() error {
+func errSealed() error {
 	return fault.New(fault.Unavailable, "sealed",
 		"this controller is sealed: no data encryption key is wrapped to it or its key encryption key does not open").
 		Do("on an unsealed controller approve this one with `csm system controllers`, then `csm-controller unseal` here")
 }
 
-// Unseal loads every DEK that is wrapped to this controller and opens the canary of each. It fails with reason "not-wrapped"
-// while none is, and with "wrong-kek" when one does not open. It may be called again at any time.
+// Unseal loads the DEKs that are wrapped to this controller and checks the canary of each. It fails with reason
+// "not-wrapped" if there are none, and "wrong-kek" if one does not open. It may be called again at any time.
 func (k *Keyring) Unseal(ctx context.Context) error {
 	k.unsealing.Lock()
 	defer k.unsealing.Unlock()
@@ -177,7 +176,7 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 		if foreign[r.scope] || k.only != "" && r.scope != k.only {
 			continue
 		}
-		raw, err := k.kek.unwrap(r.id, k.recipient, r.wrapped)
+		raw, err := k.kek.unwrapDEK(r.id, k.recipient, r.wrapped)
 		if err != nil {
 			return err
 		}
@@ -200,43 +199,44 @@ func (k *Keyring) Unseal(ctx context.Context) error {
 	return nil
 }
 
-// Seal encrypts plaintext under the active DEK. aad says what it is and must be given again to Open. The result names its DEK.
+// Seal encrypts plaintext under the system's active DEK. aad describes the content, and Open needs the same value. The
+// result includes the DEK's ID.
 func (k *Keyring) Seal(ctx context.Context, aad string, plaintext Secret) ([]byte, error) {
-	id, d, err := k.active(ctx, "")
+	id, d, err := k.loadActiveDEK(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	return d.seal(id, aad, plaintext.b())
+	return d.seal(id, aad, plaintext.bytes())
 }
 
-// Open reverses Seal. A changed byte, another aad and an unknown DEK are refused alike, with reason "unsealable".
+// Open reverses Seal. It fails with reason "unsealable" if the blob was changed, aad differs or the DEK is unknown.
 func (k *Keyring) Open(ctx context.Context, aad string, blob []byte) (Secret, error) {
-	id, ciphertext, err := split(blob)
+	id, ciphertext, err := splitBlob(blob)
 	if err != nil {
 		return Secret{}, err
 	}
-	d, err := k.dek(ctx, id)
+	d, err := k.loadDEK(ctx, id)
 	if err != nil {
 		return Secret{}, err
 	}
 	plain, err := d.aead.Decrypt(ciphertext, []byte(aad))
 	if err != nil {
-		return Secret{}, unsealable(aad)
+		return Secret{}, errUnsealable(aad)
 	}
 	return NewSecret(plain), nil
 }
 
 // Current reports whether a blob is sealed under the active data encryption key, which is replaced when a controller is removed.
 func (k *Keyring) Current(ctx context.Context, blob []byte) (bool, error) {
-	id, _, err := split(blob)
+	id, _, err := splitBlob(blob)
 	if err != nil {
 		return false, err
 	}
-	active, _, err := k.active(ctx, "")
+	active, _, err := k.loadActiveDEK(ctx, "")
 	return id == active, err
 }
 
-func unsealable(what string) error {
+func errUnsealable(what string) error {
 	return fault.New(fault.Internal, "unsealable",
 		"what is sealed as %.200q does not open: it was changed, moved, or sealed under another key", what).
 		Do("compare the state of all controllers with `csm status --verify`")
@@ -250,15 +250,15 @@ func (d dek) seal(id, aad string, plaintext []byte) ([]byte, error) {
 	return append(append([]byte{byte(len(id))}, id...), c...), nil
 }
 
-func split(blob []byte) (id string, ciphertext []byte, err error) {
+func splitBlob(blob []byte) (id string, ciphertext []byte, err error) {
 	if len(blob) == 0 || len(blob) < 1+int(blob[0]) {
-		return "", nil, unsealable("a blob that is too short")
+		return "", nil, errUnsealable("a blob that is too short")
 	}
 	return string(blob[1 : 1+blob[0]]), blob[1+blob[0]:], nil
 }
 
-// dek finds a DEK, looking again in the state if another controller has made it since.
-func (k *Keyring) dek(ctx context.Context, id string) (dek, error) {
+// loadDEK returns a DEK by ID. If it is not in memory, another controller may have just created it, so loadDEK unseals again.
+func (k *Keyring) loadDEK(ctx context.Context, id string) (dek, error) {
 	k.mu.RLock()
 	d, ok := k.deks[id]
 	k.mu.RUnlock()
@@ -274,14 +274,14 @@ func (k *Keyring) dek(ctx context.Context, id string) (dek, error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	if d, ok = k.deks[id]; !ok {
-		return dek{}, unsealable("data encryption key " + id)
+		return dek{}, errUnsealable("data encryption key " + id)
 	}
 	return d, nil
 }
 
-func (k *Keyring) active(ctx context.Context, scope string) (string, dek, error) {
+func (k *Keyring) loadActiveDEK(ctx context.Context, scope string) (string, dek, error) {
 	if !k.Unsealed() {
-		return "", dek{}, sealed()
+		return "", dek{}, errSealed()
 	}
 	var id string
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -290,29 +290,30 @@ func (k *Keyring) active(ctx context.Context, scope string) (string, dek, error)
 	if err != nil {
 		return "", dek{}, err
 	}
-	d, err := k.dek(ctx, id)
+	d, err := k.loadDEK(ctx, id)
 	return id, d, err
 }
 
-// CreateKey makes a software key under a name that was never used, records it sealed, and keeps it ready to sign.
+// CreateKey generates a software key, stores it sealed, and caches its signer. The name must never have been used.
 func (k *Keyring) CreateKey(ctx context.Context, name string, alg algorithm.Key, actor string) (KeyInfo, error) {
 	key, err := algorithm.Generate(alg, rand.Reader)
 	if err != nil {
 		return KeyInfo{}, err
 	}
-	return k.keep(ctx, name, key, actor, "new signing key")
+	return k.storeSoftwareKey(ctx, name, key, actor, "new signing key")
 }
 
-// ImportKey takes in a key that was made elsewhere, under a name that was never used: a software key, or one from FindKey.
+// ImportKey stores an existing key, which is either a software key or the result of FindKey. The name must never have
+// been used.
 func (k *Keyring) ImportKey(ctx context.Context, name string, key crypto.Signer, actor string) (KeyInfo, error) {
-	if h, ok := key.(*held); ok {
-		return k.hold(ctx, k.newHeld(name, h.kind, h.public, h.reference), actor, "signing key of an imported CA, held by "+h.kind)
+	if h, ok := key.(*heldSigner); ok {
+		return k.storeHeldKey(ctx, k.newHeld(name, h.kind, h.public, h.reference), actor, "signing key of an imported CA, held by "+h.kind)
 	}
-	return k.keep(ctx, name, key, actor, "signing key of an imported CA")
+	return k.storeSoftwareKey(ctx, name, key, actor, "signing key of an imported CA")
 }
 
-// CopyKey records a key once more under another name. An issuing CA whose certificate was renewed for the same key is an
-// issuer of its own, and issuers do not share the name of a key.
+// CopyKey stores an existing key under a second name. An issuing CA whose certificate is renewed for the same key
+// becomes a new issuer, and each issuer needs its own key name.
 func (k *Keyring) CopyKey(ctx context.Context, from, name, actor string) (KeyInfo, error) {
 	s, err := k.Signer(ctx, from)
 	if err != nil {
@@ -320,20 +321,20 @@ func (k *Keyring) CopyKey(ctx context.Context, from, name, actor string) (KeyInf
 	}
 	const reason = "signing key of a renewed certificate"
 	switch key := s.(type) {
-	case *software:
-		return k.keep(ctx, name, key.Signer, actor, reason)
-	case *held:
+	case *softwareSigner:
+		return k.storeSoftwareKey(ctx, name, key.Signer, actor, reason)
+	case *heldSigner:
 		reference, err := k.storedReference(ctx, from)
 		if err != nil {
 			return KeyInfo{}, err
 		}
-		return k.hold(ctx, k.newHeld(name, key.kind, key.public, reference), actor, reason)
+		return k.storeHeldKey(ctx, k.newHeld(name, key.kind, key.public, reference), actor, reason)
 	}
 	return KeyInfo{}, fault.New(fault.Internal, "key-kind", "key %s is of a kind that cannot be recorded again", from)
 }
 
-// keep seals a key and records it.
-func (k *Keyring) keep(ctx context.Context, name string, key crypto.Signer, actor, reason string) (KeyInfo, error) {
+// storeSoftwareKey seals a key, records it in the state and caches its signer.
+func (k *Keyring) storeSoftwareKey(ctx context.Context, name string, key crypto.Signer, actor, reason string) (KeyInfo, error) {
 	alg, err := algorithm.OfPublic(key.Public())
 	if err != nil {
 		return KeyInfo{}, err
@@ -348,7 +349,7 @@ func (k *Keyring) keep(ctx context.Context, name string, key crypto.Signer, acto
 		return KeyInfo{}, fmt.Errorf("keyring: encode public key: %w", err)
 	}
 	for attempt := 0; ; attempt++ {
-		id, d, err := k.activeFor(ctx, scopeOf(name))
+		id, d, err := k.ensureActiveDEK(ctx, scopeOf(name))
 		if err != nil {
 			return KeyInfo{}, err
 		}
@@ -368,7 +369,7 @@ func (k *Keyring) keep(ctx context.Context, name string, key crypto.Signer, acto
 		break
 	}
 	k.mu.Lock()
-	k.signers[name] = &software{Signer: key, name: name}
+	k.signers[name] = &softwareSigner{Signer: key, name: name}
 	k.mu.Unlock()
 	return KeyInfo{Name: name, Kind: kindSoftware, Algorithm: alg, Public: key.Public()}, nil
 }
@@ -382,7 +383,7 @@ func (k *Keyring) Signer(ctx context.Context, name string) (Signer, error) {
 		return s, nil
 	}
 	if !k.Unsealed() {
-		return nil, sealed()
+		return nil, errSealed()
 	}
 	if err := k.CheckResident(ctx, resource.Segment(name, "tenants")); err != nil {
 		return nil, err
@@ -414,9 +415,9 @@ func (k *Keyring) Signer(ctx context.Context, name string) (Signer, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if kind == kindSoftware {
-		id, _, err := split(blob)
-		if _, stays := k.deks[id]; err != nil || !stays { // shredded while it was opened
-			return nil, wasShredded(scopeOf(name))
+		id, _, err := splitBlob(blob)
+		if _, stays := k.deks[id]; err != nil || !stays { // shredded while it was being opened
+			return nil, errShredded(scopeOf(name))
 		}
 	}
 	k.signers[name] = s

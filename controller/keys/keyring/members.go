@@ -18,13 +18,13 @@ import (
 // name is refused with reason "kek-changed".
 func (k *Keyring) WrapFor(ctx context.Context, controllerName string, kekPublic []byte, actor string) error {
 	if !k.Unsealed() {
-		return sealed()
+		return errSealed()
 	}
-	return again(func() error { return k.wrapAll(ctx, controllerName, kekPublic, actor) })
+	return retryIfRotated(func() error { return k.wrapAll(ctx, controllerName, kekPublic, actor) })
 }
 
-// again retries an operation that lost a race with a new data encryption key.
-func again(do func() error) (err error) {
+// retryIfRotated retries an operation that lost a race with a new data encryption key.
+func retryIfRotated(do func() error) (err error) {
 	for range 4 {
 		if err = do(); !fault.HasReason(err, "dek-rotated") {
 			break
@@ -33,11 +33,11 @@ func again(do func() error) (err error) {
 	return err
 }
 
-// wrapsAtOnce keeps a WrapDeks far below the size limit of a command, which holds a few hundred.
+// wrapsAtOnce keeps a WrapDeks command far below the size limit, which allows a few hundred wraps.
 const wrapsAtOnce = 64
 
-// wrapAll starts with the system's active key. From then on every new key must be wrapped to the controller too, so the
-// second pass finds all that were made in between.
+// wrapAll wraps the system's active key first. From then on every new key must be wrapped to the controller too, so a
+// second pass finds all keys that were created in between.
 func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic []byte, actor string) error {
 	const (
 		all     = `SELECT id FROM deks WHERE ? <> '' ORDER BY zone = '' AND state = 'active' DESC, id`
@@ -50,18 +50,18 @@ func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic 
 		return err
 	}
 	atOnce := wrapsAtOnce
-	if !many { // Apply still wants all active keys in one command
+	if !many { // Apply still requires all active keys in one command
 		atOnce = math.MaxInt
 	}
 	reason := fmt.Sprintf("key encryption key of %s, sha256 %s", controllerName, Fingerprint(kekPublic))
 	for _, query := range []string{all, missing} {
-		ids, err := k.wrappable(ctx, query, controllerName)
+		ids, err := k.wrappableDEKs(ctx, query, controllerName)
 		if err != nil {
 			return err
 		}
 		for some := range slices.Chunk(ids, atOnce) {
 			cmd := &clusterv1.WrapDeks{}
-			if cmd.Wraps, err = k.wrapSome(some, controllerName, kekPublic); err != nil {
+			if cmd.Wraps, err = k.wrapOpenDEKs(some, controllerName, kekPublic); err != nil {
 				return err
 			}
 			if err := k.propose(ctx, state.Proposal{Command: cmd, Actor: actor, Reason: reason}); err != nil {
@@ -72,12 +72,12 @@ func (k *Keyring) wrapAll(ctx context.Context, controllerName string, kekPublic 
 	return nil
 }
 
-// wrappable returns those keys of a query that this controller has opened and the other one may receive.
-func (k *Keyring) wrappable(ctx context.Context, query, controllerName string) (ids []string, err error) {
-	if err := k.Unseal(ctx); err != nil { // DEKs that others made since
+// wrappableDEKs returns the IDs from query that this controller has opened and the named controller may receive.
+func (k *Keyring) wrappableDEKs(ctx context.Context, query, controllerName string) (ids []string, err error) {
+	if err := k.Unseal(ctx); err != nil { // load DEKs that other controllers have created
 		return nil, err
 	}
-	opened := k.opened()
+	opened := k.openDEKIDs()
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		all, err := state.Collect(ctx, q, state.Text, query, controllerName)
 		if err != nil {
@@ -97,27 +97,28 @@ func (k *Keyring) wrappable(ctx context.Context, query, controllerName string) (
 	return ids, err
 }
 
-// opened returns the IDs of the data encryption keys in memory, sorted.
-func (k *Keyring) opened() []string {
+// openDEKIDs returns the IDs of the data encryption keys in memory, sorted.
+func (k *Keyring) openDEKIDs() []string {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	return slices.Sorted(maps.Keys(k.deks))
 }
 
-// Rotation says what Rotate did.
+// Rotation is the result of Rotate.
 type Rotation struct {
 	// DEK is the id of the new data encryption key.
 	DEK string
-	// Resealed counts the keys put under it.
+	// Resealed counts the signing keys that were re-encrypted.
 	Resealed int
 	// Exposed names the keys that the removed controller could open. A new DEK does not undo that, so rekey their
 	// issuers if the controller may be compromised.
 	Exposed []string
 }
 
-// Rotate replaces the active DEKs of the system and of each tenant, and re-encrypts every signing key. The recipient
-// removed, if not empty, gets no new DEK and loses its old ones. The others keep the old DEKs for older blobs. It is
-// safe to call again after a failure. The holders of a bound tenant do its part, if this controller is not one of them.
+// Rotate replaces the active DEKs of the system and of each tenant, and re-encrypts every signing key. If removed is
+// not empty, that recipient gets no new DEK and loses its old ones. The others keep the old DEKs for older blobs. If
+// this controller is not a holder of a bound tenant, the holders do that tenant's part. It is safe to call Rotate again
+// after a failure.
 func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Rotation, error) {
 	if removed == k.recipient || removed == RecoveryRecipient {
 		return Rotation{}, fault.New(fault.Invalid, "bad-recipient", "%q cannot be removed from here", removed).Do("ask another controller")
@@ -130,19 +131,19 @@ func (k *Keyring) Rotate(ctx context.Context, removed, actor, reason string) (Ro
 		return Rotation{}, err
 	}
 	var out Rotation
-	if out.Exposed, err = k.openedBy(ctx, removed); err != nil {
+	if out.Exposed, err = k.keysExposedTo(ctx, removed); err != nil {
 		return out, err
 	}
 	for _, d := range all {
-		if err = again(func() error { out.DEK, err = k.rotateOne(ctx, d, removed, actor, reason); return err }); err != nil {
+		if err = retryIfRotated(func() error { out.DEK, err = k.rotateOne(ctx, d, removed, actor, reason); return err }); err != nil {
 			return out, err
 		}
 	}
-	return k.reseal(ctx, out, actor, reason)
+	return k.resealAll(ctx, out, actor, reason)
 }
 
-// openedBy returns the software keys that a controller can open: all but those of bound tenants whose keys it lacks.
-func (k *Keyring) openedBy(ctx context.Context, controller string) (names []string, err error) {
+// keysExposedTo returns the software keys that a controller can open. That excludes keys of bound tenants whose DEKs it lacks.
+func (k *Keyring) keysExposedTo(ctx context.Context, controller string) (names []string, err error) {
 	if controller == "" {
 		return nil, nil
 	}
@@ -159,7 +160,7 @@ func (k *Keyring) openedBy(ctx context.Context, controller string) (names []stri
 // RotateTenant is Rotate for the data encryption key of one tenant.
 func (k *Keyring) RotateTenant(ctx context.Context, tenant, actor, reason string) (out Rotation, err error) {
 	scope := resource.Tenant(tenant)
-	id, _, err := k.activeFor(ctx, scope)
+	id, _, err := k.ensureActiveDEK(ctx, scope)
 	elsewhere := fault.HasReason(err, ReasonElsewhere)
 	if err != nil && !elsewhere {
 		return out, err
@@ -168,7 +169,7 @@ func (k *Keyring) RotateTenant(ctx context.Context, tenant, actor, reason string
 		return out, err
 	}
 	if !elsewhere {
-		return k.reseal(ctx, out, actor, reason)
+		return k.resealAll(ctx, out, actor, reason)
 	}
 	if _, err := k.AwaitSettled(ctx, tenant); err != nil {
 		return out, err
@@ -181,12 +182,12 @@ func (k *Keyring) rotateOne(ctx context.Context, old DataKey, removed, actor, re
 	switch b, err := k.bindingOf(ctx, resource.Segment(old.Scope, "tenants")); {
 	case err != nil:
 		return "", err
-	case b != nil && removed != "": // the rotation of the system's key retires it, if the removed controller had it
+	case b != nil && removed != "": // rotating the system's key retires this one, if the removed controller had it
 		return "", nil
 	case b != nil:
 		return k.rotateBound(ctx, *b, actor, reason)
 	}
-	recipients, err := k.recipients(ctx, old.ID)
+	recipients, err := k.readWraps(ctx, old.ID)
 	if err != nil {
 		return "", err
 	}
@@ -204,7 +205,7 @@ func (k *Keyring) rotateOne(ctx context.Context, old DataKey, removed, actor, re
 		if r.Recipient == removed {
 			continue
 		}
-		w, err := wrap(id, raw, r.Recipient, r.RecipientPublic)
+		w, err := wrapDEK(id, raw, r.Recipient, r.RecipientPublic)
 		if err != nil {
 			return "", err
 		}
@@ -217,7 +218,7 @@ func (k *Keyring) rotateOne(ctx context.Context, old DataKey, removed, actor, re
 	return id, k.Unseal(ctx)
 }
 
-func (k *Keyring) recipients(ctx context.Context, dek string) (out []*clusterv1.DekWrap, err error) {
+func (k *Keyring) readWraps(ctx context.Context, dek string) (out []*clusterv1.DekWrap, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := q.QueryContext(ctx, `SELECT recipient, recipient_public FROM dek_wraps WHERE dek = ? ORDER BY recipient`, dek)
 		if err != nil {
@@ -236,15 +237,15 @@ func (k *Keyring) recipients(ctx context.Context, dek string) (out []*clusterv1.
 	return out, err
 }
 
-// Recipient can open the data encryption key, and with it everything that is sealed.
+// A Recipient can open the system's data encryption key, and so everything that is sealed under it.
 type Recipient struct {
-	// Name of a controller, or RecoveryRecipient.
+	// Name is a controller's name, or RecoveryRecipient.
 	Name string
-	// Public is its public key set (tink, binary).
+	// Public is the public key set in Tink's binary form.
 	Public []byte
 }
 
-// Recipients returns the recipients of the newest data encryption key, sorted by name.
+// Recipients returns the recipients of the system's active data encryption key, sorted by name.
 func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 	var id string
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -253,7 +254,7 @@ func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 	if err != nil {
 		return nil, err
 	}
-	wraps, err := k.recipients(ctx, id)
+	wraps, err := k.readWraps(ctx, id)
 	var out []Recipient
 	for _, w := range wraps {
 		out = append(out, Recipient{w.Recipient, w.RecipientPublic})
@@ -261,18 +262,18 @@ func (k *Keyring) Recipients(ctx context.Context) ([]Recipient, error) {
 	return out, err
 }
 
-// reseal puts every software key that this controller can open under the active DEK of its scope.
-func (k *Keyring) reseal(ctx context.Context, out Rotation, actor, reason string) (Rotation, error) {
-	bindings, err := k.bindings(ctx)
+// resealAll re-encrypts every software key that this controller can open under the active DEK of its scope.
+func (k *Keyring) resealAll(ctx context.Context, out Rotation, actor, reason string) (Rotation, error) {
+	bindings, err := k.readBindings(ctx)
 	if err != nil {
 		return out, err
 	}
 	return k.resealScopes(ctx, out, func(scope string) bool {
-		return !slices.ContainsFunc(bindings, func(b Binding) bool { return b.scope() == scope && !k.holds(b) })
+		return !slices.ContainsFunc(bindings, func(b Binding) bool { return b.scope() == scope && !k.isHolder(b) })
 	}, actor, reason)
 }
 
-// resealScopes is reseal for some scopes. It sends a hundred keys in a command.
+// resealScopes is like resealAll, for the wanted scopes only. It sends up to 100 keys per command.
 func (k *Keyring) resealScopes(ctx context.Context, out Rotation, wanted func(scope string) bool, actor, reason string) (Rotation, error) {
 	var old []*clusterv1.SealedKey
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -299,7 +300,7 @@ func (k *Keyring) resealScopes(ctx context.Context, out Rotation, wanted func(sc
 	}
 	cmd := &clusterv1.ResealKeys{}
 	for i, s := range old {
-		id, d, err := k.activeFor(ctx, scopeOf(s.Name))
+		id, d, err := k.ensureActiveDEK(ctx, scopeOf(s.Name))
 		if err != nil {
 			return out, err
 		}
@@ -308,7 +309,7 @@ func (k *Keyring) resealScopes(ctx context.Context, out Rotation, wanted func(sc
 			if err != nil {
 				return out, err
 			}
-			blob, err := d.seal(id, keyAAD(s.Name), plain.b())
+			blob, err := d.seal(id, keyAAD(s.Name), plain.bytes())
 			plain.Zero()
 			if err != nil {
 				return out, err

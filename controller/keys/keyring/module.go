@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Module registers the tables and commands. Apply asks the guards before it shreds a key.
+// Module registers the keyring's tables and commands. Apply calls the guards before it shreds a key.
 func Module(guards ...ShredGuard) state.Module {
 	return state.Module{
 		Name: "keyring",
@@ -27,9 +27,9 @@ func Module(guards ...ShredGuard) state.Module {
 			{Number: schemaManyKeys, Opens: "new controllers in a system with several hundred data keys"},
 		},
 		Commands: func(r *state.Registry) {
-			state.Handle(r, initialise)
+			state.Handle(r, initialiseKeyring)
 			state.Handle(r, wrapDeks)
-			state.Handle(r, rotate)
+			state.Handle(r, rotateDEK)
 			state.Handle(r, resealKeys)
 			state.Handle(r, createKey)
 			state.HandleSince(r, schemaProtections, holdKey)
@@ -125,7 +125,7 @@ func insertWrap(a *state.Apply, w *clusterv1.DekWrap) error {
 	return err
 }
 
-func initialise(a *state.Apply, c *clusterv1.InitialiseKeyring) (*clusterv1.Empty, error) {
+func initialiseKeyring(a *state.Apply, c *clusterv1.InitialiseKeyring) (*clusterv1.Empty, error) {
 	id, err := activeDEK(a, c.Zone)
 	if err != nil {
 		return nil, err
@@ -168,14 +168,14 @@ func wrapDeks(a *state.Apply, c *clusterv1.WrapDeks) (*clusterv1.Empty, error) {
 	return &clusterv1.Empty{}, checkAllKeysWrapped(a, c.Wraps)
 }
 
-// From schemaManyKeys on, a controller can get its wraps in several commands. It changes no table.
+// schemaManyKeys is the schema number from which a controller can get its wraps in several commands. It changes no table.
 const schemaManyKeys = 1380
 
 // checkSystemKeyWrapped refuses wraps for a recipient that lacks the system's active key, which was replaced after the
 // proposer's read.
 func checkSystemKeyWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 	for _, w := range wraps {
-		if public, err := wrappedTo(a, w.Recipient); err != nil {
+		if public, err := recipientPublic(a, w.Recipient); err != nil {
 			return err
 		} else if public == nil {
 			return fault.New(fault.Stale, "dek-rotated", "a data encryption key was made meanwhile").Do("try again")
@@ -184,10 +184,10 @@ func checkSystemKeyWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 	return nil
 }
 
-// knownPublic is the public key that a recipient has; nil for a new one.
+// knownPublic returns a recipient's public key, or nil for a new recipient.
 func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
 	if a.InForce(Renewals) {
-		return wrappedTo(a, recipient)
+		return recipientPublic(a, recipient)
 	}
 	err = a.QueryRow(`SELECT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY dek LIMIT 1`, recipient).Scan(&public)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -212,7 +212,7 @@ func checkAllKeysWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 	return nil
 }
 
-func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
+func rotateDEK(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 	id, err := activeDEK(a, c.Zone)
 	if err != nil {
 		return nil, err
@@ -226,7 +226,7 @@ func rotate(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error) {
 		}
 	}
 	if c.RemoveRecipient != "" && c.Zone == "" {
-		if err := takeBoundKeys(a, c.RemoveRecipient); err != nil {
+		if err := deleteBoundWraps(a, c.RemoveRecipient); err != nil {
 			return nil, err
 		}
 	}
@@ -278,7 +278,7 @@ func checkAllRecipients(a *state.Apply, previous string, wraps []*clusterv1.DekW
 
 func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, error) {
 	for _, k := range c.Keys {
-		if fits, err := sealsFor(a, k); err != nil {
+		if fits, err := isSealedUnderActiveDEK(a, k); err != nil {
 			return nil, err
 		} else if !fits {
 			return nil, fault.New(fault.Stale, "dek-rotated", "keys are put under the active data encryption key only").Do("try again")
@@ -298,9 +298,9 @@ func resealKeys(a *state.Apply, c *clusterv1.ResealKeys) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, nil
 }
 
-// sealsFor reports whether a key is sealed under a key that is active for it: that of its tenant, or of the system
-// unless the tenant is bound.
-func sealsFor(a *state.Apply, k *clusterv1.SealedKey) (bool, error) {
+// isSealedUnderActiveDEK reports whether a key is sealed under the active DEK of its tenant. Unless the tenant is
+// bound, the system's active DEK also counts.
+func isSealedUnderActiveDEK(a *state.Apply, k *clusterv1.SealedKey) (bool, error) {
 	regions, err := RegionsOf(a.Context(), a.Querier(), resource.Segment(k.Name, "tenants"))
 	if err != nil {
 		return false, err
@@ -323,7 +323,7 @@ func createKey(a *state.Apply, c *clusterv1.CreateKey) (*clusterv1.Empty, error)
 	if c.Kind != kindSoftware || k.GetName() == "" || len(k.GetSealed()) == 0 {
 		return nil, fault.New(fault.Invalid, "bad-key", "a key needs a name, a known kind and sealed bytes")
 	}
-	if fits, err := sealsFor(a, k); err != nil {
+	if fits, err := isSealedUnderActiveDEK(a, k); err != nil {
 		return nil, err
 	} else if !fits {
 		return nil, fault.New(fault.Stale, "dek-rotated", "a key is sealed under the active data encryption key only").Do("try again")

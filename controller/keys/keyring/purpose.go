@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// Purpose says for whom and for what a key in an HSM or in Vault is used. A Holder reads it from the context, and puts
-// it into the record of the use.
+// Purpose says who uses a key in an HSM or Vault, and for what. A Holder reads it from the context and adds it to the
+// record of the use.
 type Purpose struct {
 	// Actor requested the use. It is empty if CSM acts by itself.
 	Actor string
@@ -35,7 +35,7 @@ const (
 	TestText Object = "test-text"
 )
 
-// CertificatePurpose is the purpose of signing a certificate for an actor.
+// CertificatePurpose returns the Purpose for signing a certificate on behalf of actor.
 func CertificatePurpose(actor string, template *x509.Certificate) Purpose {
 	return Purpose{Actor: actor, Object: Certificate, Serial: hex.EncodeToString(template.SerialNumber.Bytes())}
 }
@@ -47,16 +47,16 @@ func WithPurpose(ctx context.Context, p Purpose) context.Context {
 	return context.WithValue(ctx, purposeKey{}, p)
 }
 
-// PurposeOf reads the purpose of a context. Its actor is "system" unless one was named.
+// PurposeOf returns the purpose that ctx carries. Actor defaults to "system".
 func PurposeOf(ctx context.Context) Purpose {
 	p, _ := ctx.Value(purposeKey{}).(Purpose)
 	p.Actor = cmp.Or(p.Actor, "system")
 	return p
 }
 
-// For returns a signer whose uses are recorded with a purpose. A software key, or nil, comes back as it is.
+// For returns a signer whose uses are recorded with purpose p. It returns a software key or nil unchanged.
 func For(s Signer, p Purpose) Signer {
-	h, ok := s.(*held)
+	h, ok := s.(*heldSigner)
 	if !ok {
 		return s
 	}
@@ -65,26 +65,26 @@ func For(s Signer, p Purpose) Signer {
 	return &bound
 }
 
-// describe returns the context for one use of the key.
-func (h *held) describe(ctx context.Context) context.Context {
+// withPurpose returns the context for one use of the key.
+func (h *heldSigner) withPurpose(ctx context.Context) context.Context {
 	p := h.purpose
 	p.Key = h.name
 	return WithPurpose(ctx, p)
 }
 
-// UseLog is the record of what HSMs and Vault did (package hsmlog).
+// UseLog records the operations of HSMs and Vault (package hsmlog).
 type UseLog interface {
 	// Flush returns when all uses so far are in the replicated state.
 	Flush(ctx context.Context) error
 }
 
-// LogUses gives the keyring the record of uses, before the keyring is used.
+// LogUses sets the log of key uses. Call it before first use of the keyring.
 func (k *Keyring) LogUses(l UseLog) { k.uses = l }
 
-// AwaitRecord returns when a crash can no longer lose the record of what a key has signed. Call it before a certificate
-// is stored or handed out. It returns at once for a software key.
+// AwaitRecord waits until a crash can no longer lose the record of a key's signatures. Call it before a certificate is
+// stored or returned to a client. It returns at once for a software key.
 func AwaitRecord(ctx context.Context, s Signer) error {
-	if h, ok := s.(*held); ok && h.uses != nil {
+	if h, ok := s.(*heldSigner); ok && h.uses != nil {
 		return h.uses.Flush(ctx)
 	}
 	return nil
@@ -92,18 +92,18 @@ func AwaitRecord(ctx context.Context, s Signer) error {
 
 // Recorded returns a signer that calls AwaitRecord after each signature.
 func Recorded(ctx context.Context, s Signer) crypto.Signer {
-	if _, ok := s.(*held); ok {
-		return recorded{s, ctx}
+	if _, ok := s.(*heldSigner); ok {
+		return recordingSigner{s, ctx}
 	}
 	return s
 }
 
-type recorded struct {
+type recordingSigner struct {
 	Signer
 	ctx context.Context
 }
 
-func (r recorded) Sign(random io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (r recordingSigner) Sign(random io.Reader, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	signature, err := r.Signer.Sign(random, digest, opts)
 	if err == nil {
 		err = AwaitRecord(r.ctx, r.Signer)

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// RotateKEKs asks controllers to replace their key encryption keys: all when there are no names.
+// RotateKEKs asks the named controllers to replace their key encryption keys. If names is empty, it asks all controllers.
 func (k *Keyring) RotateKEKs(ctx context.Context, names []string, actor, reason string) error {
 	if len(names) == 0 {
 		all, err := k.KEKStatuses(ctx)
@@ -30,7 +30,7 @@ func (k *Keyring) RotateKEKs(ctx context.Context, names []string, actor, reason 
 	return k.propose(ctx, state.Proposal{Command: &clusterv1.AskKekRotation{Controllers: names}, Actor: actor, Reason: reason})
 }
 
-// SetCustodians names those to whom controllers seal their keys from now on.
+// SetCustodians names the custodians to whom controllers seal their keys from now on.
 func (k *Keyring) SetCustodians(ctx context.Context, c Custodians, actor, reason string) error {
 	if err := pair.CheckPublic(c.Public); err != nil {
 		return err
@@ -39,10 +39,11 @@ func (k *Keyring) SetCustodians(ctx context.Context, c Custodians, actor, reason
 		Of: uint32(c.Of), Public: c.Public}, Actor: actor, Reason: reason})
 }
 
-// ReplaceRecovery returns the recovery share another key. The old share opens nothing of this state afterwards.
+// ReplaceRecovery replaces the recovery share by the one with this public half. Afterwards the old share opens nothing
+// in the current state.
 func (k *Keyring) ReplaceRecovery(ctx context.Context, public []byte, actor, reason string) error {
 	if !k.Unsealed() {
-		return sealed()
+		return errSealed()
 	}
 	if err := pair.CheckPublic(public); err != nil {
 		return err
@@ -66,7 +67,7 @@ type kekRotation struct {
 	publics [][]byte
 }
 
-func (k *Keyring) wishOf(ctx context.Context, recipient string) (w kekRotation, err error) {
+func (k *Keyring) readKEKRotation(ctx context.Context, recipient string) (w kekRotation, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		var asked int64
 		err := q.QueryRowContext(ctx, `SELECT asked_ms, next, asked_by, asked_reason FROM keks WHERE recipient = ?`, recipient).
@@ -85,11 +86,11 @@ func (k *Keyring) wishOf(ctx context.Context, recipient string) (w kekRotation, 
 // FinishRecovery completes a replacement of the recovery share that began before the given time, or at any time if it
 // is zero.
 func (k *Keyring) FinishRecovery(ctx context.Context, before time.Time) error {
-	w, err := k.wishOf(ctx, RecoveryRecipient)
+	w, err := k.readKEKRotation(ctx, RecoveryRecipient)
 	if err != nil || w.asked.IsZero() || !before.IsZero() && w.asked.After(before) {
 		return err
 	}
-	if err := k.rewrap(ctx, RecoveryRecipient, nil, w.next, w); !fault.HasReason(err, "no-rotation") { // another controller was faster
+	if err := k.rewrapTo(ctx, RecoveryRecipient, nil, w.next, w); !fault.HasReason(err, "no-rotation") { // another controller was faster
 		return err
 	}
 	return nil
@@ -105,57 +106,57 @@ func (k *Keyring) RenewKEK(ctx context.Context) error {
 	if !k.Unsealed() {
 		return nil
 	}
-	w, err := k.wishOf(ctx, k.recipient)
+	w, err := k.readKEKRotation(ctx, k.recipient)
 	if err != nil {
 		return err
 	}
 	next := k.kek.Next()
-	if !w.asked.IsZero() && !w.only(next) {
+	if !w.asked.IsZero() && !w.wrapsOnlyTo(next) {
 		if next, err = k.kek.Renew(); err != nil {
 			return err
 		}
-		if err := k.rewrap(ctx, k.recipient, k.kek.Public(), next, w); err != nil {
+		if err := k.rewrapTo(ctx, k.recipient, k.kek.Public(), next, w); err != nil {
 			return err
 		}
-		if w, err = k.wishOf(ctx, k.recipient); err != nil {
+		if w, err = k.readKEKRotation(ctx, k.recipient); err != nil {
 			return err
 		}
 	}
-	if next != nil && w.only(next) {
+	if next != nil && w.wrapsOnlyTo(next) {
 		return k.kek.Promote()
 	}
 	return nil
 }
 
-// only reports whether every data encryption key is encrypted to this key.
-func (w kekRotation) only(public []byte) bool {
+// wrapsOnlyTo reports whether all of the recipient's wraps use this public key.
+func (w kekRotation) wrapsOnlyTo(public []byte) bool {
 	return len(w.publics) == 1 && bytes.Equal(w.publics[0], public)
 }
 
-// rewrapAtOnce bounds the data encryption keys of one command.
+// rewrapAtOnce limits the number of wraps in one RewrapDeks command.
 const rewrapAtOnce = 100
 
-func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next []byte, w kekRotation) error {
+func (k *Keyring) rewrapTo(ctx context.Context, recipient string, previous, next []byte, w kekRotation) error {
 	for {
-		if err := k.Unseal(ctx); err != nil { // data encryption keys that others made since
+		if err := k.Unseal(ctx); err != nil { // load DEKs that other controllers have created
 			return err
 		}
 		var ids []string
 		err := k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-			// The system's goes first: it says which key the recipient has.
+			// The system's key goes first, because its wrap determines the recipient's current key.
 			ids, err = state.Collect(ctx, q, state.Text,
 				`SELECT w.dek FROM dek_wraps w JOIN deks d ON d.id = w.dek WHERE w.recipient = ? AND w.recipient_public <> ?
 				ORDER BY d.zone = '' AND d.state = 'active' DESC, w.dek`, recipient, next)
 			return err
 		})
-		opened := k.opened() // the holders of a bound tenant wrap its keys
+		opened := k.openDEKIDs() // keys of bound tenants are left to their holders
 		ids = slices.DeleteFunc(ids, func(id string) bool { _, found := slices.BinarySearch(opened, id); return !found })
 		ids = ids[:min(len(ids), rewrapAtOnce)]
 		if err != nil || len(ids) == 0 {
 			return err
 		}
 		cmd := &clusterv1.RewrapDeks{Recipient: recipient, Previous: previous}
-		if cmd.Wraps, err = k.wrapSome(ids, recipient, next); err != nil {
+		if cmd.Wraps, err = k.wrapOpenDEKs(ids, recipient, next); err != nil {
 			return err
 		}
 		r, err := state.Reply[*clusterv1.RewrapDeksReply](ctx, k.log, state.Proposal{Command: cmd, Actor: w.actor, Reason: w.reason})
@@ -168,15 +169,15 @@ func (k *Keyring) rewrap(ctx context.Context, recipient string, previous, next [
 	}
 }
 
-func (k *Keyring) wrapSome(ids []string, recipient string, public []byte) (out []*clusterv1.DekWrap, err error) {
+func (k *Keyring) wrapOpenDEKs(ids []string, recipient string, public []byte) (out []*clusterv1.DekWrap, err error) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	for _, id := range ids {
 		d, ok := k.deks[id]
 		if !ok {
-			return nil, unsealable("data encryption key " + id)
+			return nil, errUnsealable("data encryption key " + id)
 		}
-		w, err := wrap(id, d.raw, recipient, public)
+		w, err := wrapDEK(id, d.raw, recipient, public)
 		if err != nil {
 			return nil, err
 		}

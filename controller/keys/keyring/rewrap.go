@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Rewraps is the schema number since which a key that Vault encrypts can get a new ciphertext.
+// Rewraps is the schema number from which a key that Vault encrypts can get a new ciphertext.
 const Rewraps = 861
 
 // VaultKey is a signing key that Vault holds or encrypts.
@@ -25,7 +25,7 @@ type VaultKey struct {
 	Ciphertext []byte
 }
 
-// VaultKeys lists the keys that depend on Vault, by name.
+// VaultKeys lists the keys that depend on Vault, sorted by name.
 func (k *Keyring) VaultKeys(ctx context.Context) (keys []VaultKey, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := q.QueryContext(ctx, `SELECT name, public, sealed FROM keys WHERE kind = ? ORDER BY name`, kinds[Vault])
@@ -86,11 +86,11 @@ func rewrapHeldKey(a *state.Apply, c *clusterv1.RewrapHeldKey) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// CopyBy returns the copy of the key that a kind of seal made, and its associated data. sealed is nil without such a copy.
+// CopyBy returns the copy of the key under one kind of seal, and its associated data. sealed is nil if there is no such copy.
 func (k *KEK) CopyBy(kind string) (sealed, aad []byte) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
-	current := k.file.content.all()[0]
+	current := k.file.content.allPairs()[0]
 	for _, c := range current.Copies {
 		if c.Sealer == kind {
 			return c.Sealed, current.Public
@@ -99,12 +99,12 @@ func (k *KEK) CopyBy(kind string) (sealed, aad []byte) {
 	return nil, nil
 }
 
-// Rewrap has every sealer seal the key again, with the newest version of its own key.
+// Rewrap seals the key again with every sealer, so that each uses the newest version of its own key.
 func (k *KEK) Rewrap() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if len(k.pairs) == 0 {
-		return sealed()
+		return errSealed()
 	}
-	return k.write(k.pairs)
+	return k.writePairs(k.pairs)
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// ActiveDataKeys returns the active data encryption keys in the order in which to rotate them. The system's goes last:
-// as long as it is wrapped to a controller that leaves, the removal is not finished.
+// ActiveDataKeys returns the active data encryption keys in the order in which to rotate them. The system's key goes
+// last, so that its remaining wrap reveals an unfinished removal of a controller.
 func (k *Keyring) ActiveDataKeys(ctx context.Context) ([]DataKey, error) {
 	all, err := k.DataKeys(ctx)
 	all = slices.DeleteFunc(all, func(d DataKey) bool { return d.State != "active" })
@@ -17,7 +17,7 @@ func (k *Keyring) ActiveDataKeys(ctx context.Context) ([]DataKey, error) {
 
 // RotateDataKey replaces one active data encryption key. Call Reseal after the last one.
 func (k *Keyring) RotateDataKey(ctx context.Context, old DataKey, actor, reason string) error {
-	return again(func() error {
+	return retryIfRotated(func() error {
 		_, err := k.rotateOne(ctx, old, "", actor, reason)
 		return err
 	})
@@ -25,6 +25,6 @@ func (k *Keyring) RotateDataKey(ctx context.Context, old DataKey, actor, reason 
 
 // Reseal encrypts every signing key with the active data encryption key of its scope. It returns how many it changed.
 func (k *Keyring) Reseal(ctx context.Context, actor, reason string) (int, error) {
-	r, err := k.reseal(ctx, Rotation{}, actor, reason)
+	r, err := k.resealAll(ctx, Rotation{}, actor, reason)
 	return r.Resealed, err
 }

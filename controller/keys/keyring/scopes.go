@@ -12,10 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// A scope is what one data encryption key encrypts: a tenant, "tenants/NAME", or the system, "". Shredding the key of a tenant makes its
-// content unreadable and leaves the others alone.
+// A scope is the data that one data encryption key encrypts: "tenants/NAME" for a tenant, or "" for the system.
+// Shredding a tenant's key makes its data unreadable and does not affect other scopes.
 
-// scopeOf is the scope of a key by its name.
+// scopeOf returns the scope of the named resource.
 func scopeOf(name string) string {
 	if tenant := resource.Segment(name, "tenants"); tenant != "" {
 		return resource.Tenant(tenant)
@@ -25,12 +25,12 @@ func scopeOf(name string) string {
 
 const shredded = "shredded"
 
-func wasShredded(scope string) error {
+func errShredded(scope string) error {
 	return fault.New(fault.Refused, "shredded", "the data encryption key of %s was shredded", scope).Do("use another tenant")
 }
 
-// checkAvailable tells a data encryption key that was destroyed on purpose, or is bound to other regions, from one that
-// is damaged.
+// checkAvailable returns an error if a data encryption key was shredded or is bound to other regions. Callers use it to
+// avoid reporting such a key as damaged.
 func (k *Keyring) checkAvailable(ctx context.Context, id string) error {
 	var scope, status string
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -41,7 +41,7 @@ func (k *Keyring) checkAvailable(ctx context.Context, id string) error {
 	case err != nil:
 		return err
 	case status == shredded:
-		return wasShredded(scope)
+		return errShredded(scope)
 	}
 	return k.CheckResident(ctx, resource.Segment(scope, "tenants"))
 }
@@ -54,7 +54,7 @@ type DataKey struct {
 	// State is "active", "retired" (it opens older content) or "shredded".
 	State      string
 	CreateTime time.Time
-	// Recipients can open it: controllers, and the recovery share.
+	// Recipients counts the controllers that can open it, plus the recovery share.
 	Recipients int
 	// Keys counts the signing keys that it encrypts.
 	Keys int
@@ -84,11 +84,11 @@ func (k *Keyring) DataKeys(ctx context.Context) (out []DataKey, err error) {
 	return out, err
 }
 
-// activeFor returns the data encryption key for new data in a scope. A tenant gets its own with its first key, once all
-// controllers support that. Until then it uses the system's.
-func (k *Keyring) activeFor(ctx context.Context, scope string) (string, dek, error) {
+// ensureActiveDEK returns the data encryption key for new data in a scope, and creates it if the tenant has none. Until
+// all controllers support keys per tenant, it returns the system's key.
+func (k *Keyring) ensureActiveDEK(ctx context.Context, scope string) (string, dek, error) {
 	if scope == "" {
-		return k.active(ctx, "")
+		return k.loadActiveDEK(ctx, "")
 	}
 	var last string
 	var known bool
@@ -106,37 +106,37 @@ func (k *Keyring) activeFor(ctx context.Context, scope string) (string, dek, err
 	case err != nil:
 		return "", dek{}, err
 	case last == "active":
-		return k.active(ctx, scope)
+		return k.loadActiveDEK(ctx, scope)
 	case last == shredded:
-		return "", dek{}, wasShredded(scope)
+		return "", dek{}, errShredded(scope)
 	case !known:
-		return k.active(ctx, "")
+		return k.loadActiveDEK(ctx, "")
 	}
-	if err := again(func() error { return k.addScope(ctx, scope) }); err != nil {
+	if err := retryIfRotated(func() error { return k.createScopeDEK(ctx, scope) }); err != nil {
 		return "", dek{}, err
 	}
-	return k.active(ctx, scope)
+	return k.loadActiveDEK(ctx, scope)
 }
 
-// SealFor is Seal under the data encryption key of the tenant that a resource belongs to by its name: shredding that key makes the blob
-// unreadable too. Open reverses it.
+// SealFor is like Seal, but uses the data encryption key of the tenant that owns the named resource. Shredding that key
+// makes the blob unreadable too. Open reverses it.
 func (k *Keyring) SealFor(ctx context.Context, name, aad string, plaintext Secret) ([]byte, error) {
-	id, d, err := k.activeFor(ctx, scopeOf(name))
+	id, d, err := k.ensureActiveDEK(ctx, scopeOf(name))
 	if err != nil {
 		return nil, err
 	}
-	return d.seal(id, aad, plaintext.b())
+	return d.seal(id, aad, plaintext.bytes())
 }
 
-func (k *Keyring) addScope(ctx context.Context, scope string) error {
+func (k *Keyring) createScopeDEK(ctx context.Context, scope string) error {
 	if err := k.CheckResident(ctx, resource.Segment(scope, "tenants")); err != nil {
 		return err
 	}
-	system, _, err := k.active(ctx, "")
+	system, _, err := k.loadActiveDEK(ctx, "")
 	if err != nil {
 		return err
 	}
-	recipients, err := k.recipients(ctx, system)
+	recipients, err := k.readWraps(ctx, system)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 		} else if !allowed {
 			continue
 		}
-		w, err := wrap(id, raw, r.Recipient, r.RecipientPublic)
+		w, err := wrapDEK(id, raw, r.Recipient, r.RecipientPublic)
 		if err != nil {
 			return err
 		}
@@ -172,11 +172,11 @@ func (k *Keyring) addScope(ctx context.Context, scope string) error {
 // Shred destroys a tenant's data encryption keys for every controller and for the recovery share. It cannot be undone.
 // Earlier copies of the state, such as backups, still hold the keys.
 func (k *Keyring) Shred(ctx context.Context, tenant, actor, reason string) error {
-	if _, _, err := k.activeFor(ctx, resource.Tenant(tenant)); err != nil && !fault.HasReason(err, ReasonElsewhere) {
+	if _, _, err := k.ensureActiveDEK(ctx, resource.Tenant(tenant)); err != nil && !fault.HasReason(err, ReasonElsewhere) {
 		return err
 	}
-	// Keys that are older than the tenant's own data encryption key are under the system's.
-	if _, err := k.reseal(ctx, Rotation{}, actor, reason); err != nil {
+	// Signing keys that predate the tenant's own data encryption key are still sealed under the system's.
+	if _, err := k.resealAll(ctx, Rotation{}, actor, reason); err != nil {
 		return err
 	}
 	if err := k.propose(ctx,
@@ -245,7 +245,7 @@ func shredScope(a *state.Apply, c *clusterv1.ShredScope) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, nil
 }
 
-// KeysOf counts the signing keys of a tenant that are sealed in the state and can be opened.
+// KeysOf counts a tenant's software keys that have not been shredded.
 func (k *Keyring) KeysOf(ctx context.Context, tenant string) (n int, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return q.QueryRowContext(ctx,

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// ShredGuard may refuse, in Apply, to shred the keys of a tenant.
+// A ShredGuard runs in Apply and may refuse to shred the keys of a tenant.
 type ShredGuard func(ctx context.Context, q state.Querier, tenant string) error
 
 func guardedShred(guards []ShredGuard) func(*state.Apply, *clusterv1.ShredScope) (*clusterv1.Empty, error) {
@@ -34,7 +34,7 @@ func (k *Keyring) Shreddable(ctx context.Context, tenant string) (bool, error) {
 
 // DataKeyOf returns the ID of the data encryption key that sealed a blob.
 func DataKeyOf(blob []byte) (string, error) {
-	id, _, err := split(blob)
+	id, _, err := splitBlob(blob)
 	return id, err
 }
 

@@ -20,9 +20,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Sealer protects the KEK file of one controller on its disk. aad is bound to the sealed bytes.
+// A Sealer protects a controller's KEK file on disk. aad is authenticated together with the sealed bytes.
 type Sealer interface {
-	// Kind is the word for it in the configuration (seal.type).
+	// Kind returns the value of seal.type that selects this sealer.
 	Kind() string
 	Seal(plain Secret, aad []byte) ([]byte, error)
 	// Open fails with reason "wrong-kek-seal" for a wrong secret and for changed bytes.
@@ -33,13 +33,13 @@ type Sealer interface {
 type SealConfig struct {
 	// Type is "file", "systemd-credential" or "passphrase".
 	Type string
-	// Path of the master key file or passphrase file.
+	// Path is the master key file or passphrase file.
 	Path string
-	// Name of the systemd credential.
+	// Name is the name of the systemd credential.
 	Name string
 }
 
-// NewSealer makes the Sealer of a configuration.
+// NewSealer returns the Sealer that c describes.
 func NewSealer(c SealConfig) (Sealer, error) {
 	switch c.Type {
 	case "file":
@@ -69,14 +69,14 @@ func NewSealer(c SealConfig) (Sealer, error) {
 		Do("use file, systemd-credential or passphrase")
 }
 
-// FileSealer seals by 32 random bytes in a file of mode 0600, made at the first Seal. It protects a stolen backup of the
-// data folder, not a stolen machine.
+// FileSealer seals with a master key of 32 random bytes in a file of mode 0600. It protects against theft of a backup
+// of the data folder, but not against theft of the machine.
 type FileSealer struct{ Path string }
 
-// Kind is "file".
+// Kind returns "file".
 func (FileSealer) Kind() string { return "file" }
 
-// Seal makes the master key if there is none.
+// Seal creates the master key file if it does not exist.
 func (s FileSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
 	if _, err := os.Lstat(s.Path); errors.Is(err, fs.ErrNotExist) {
 		key := make([]byte, 32)
@@ -89,25 +89,25 @@ func (s FileSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	key, err := s.key()
+	key, err := s.readKey()
 	if err != nil {
 		return nil, err
 	}
 	defer key.Zero()
-	return gcmSeal(key.b(), plain.b(), aad)
+	return gcmSeal(key.bytes(), plain.bytes(), aad)
 }
 
 // Open reads the master key file, which must be mode 0600 or tighter.
 func (s FileSealer) Open(sealed, aad []byte) (Secret, error) {
-	key, err := s.key()
+	key, err := s.readKey()
 	if err != nil {
 		return Secret{}, err
 	}
 	defer key.Zero()
-	return gcmOpen(key.b(), sealed, aad)
+	return gcmOpen(key.bytes(), sealed, aad)
 }
 
-func (s FileSealer) key() (Secret, error) {
+func (s FileSealer) readKey() (Secret, error) {
 	b, err := readPrivate(s.Path)
 	if err != nil {
 		return Secret{}, err
@@ -119,34 +119,34 @@ func (s FileSealer) key() (Secret, error) {
 	return NewSecret(b), nil
 }
 
-// CredentialSealer seals by a systemd credential of at least 32 bytes (systemd.exec(5), LoadCredentialEncrypted=), which systemd
-// can bind to the TPM.
+// CredentialSealer seals with a systemd credential of at least 32 bytes (systemd.exec(5), LoadCredentialEncrypted=),
+// which systemd can bind to the TPM.
 type CredentialSealer struct{ Name string }
 
-// Kind is "systemd-credential".
+// Kind returns "systemd-credential".
 func (CredentialSealer) Kind() string { return "systemd-credential" }
 
-// Seal derives a key from the credential by HKDF-SHA512.
+// Seal encrypts with a key derived from the credential by HKDF-SHA512.
 func (s CredentialSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
-	key, err := s.key()
+	key, err := s.deriveKey()
 	if err != nil {
 		return nil, err
 	}
 	defer key.Zero()
-	return gcmSeal(key.b(), plain.b(), aad)
+	return gcmSeal(key.bytes(), plain.bytes(), aad)
 }
 
-// Open as Seal.
+// Open reverses Seal.
 func (s CredentialSealer) Open(sealed, aad []byte) (Secret, error) {
-	key, err := s.key()
+	key, err := s.deriveKey()
 	if err != nil {
 		return Secret{}, err
 	}
 	defer key.Zero()
-	return gcmOpen(key.b(), sealed, aad)
+	return gcmOpen(key.bytes(), sealed, aad)
 }
 
-func (s CredentialSealer) key() (Secret, error) {
+func (s CredentialSealer) deriveKey() (Secret, error) {
 	dir := os.Getenv("CREDENTIALS_DIRECTORY")
 	if dir == "" {
 		return Secret{}, fault.New(fault.Unavailable, "no-credential", "systemd gave no credentials to this process").
@@ -169,11 +169,11 @@ func (s CredentialSealer) key() (Secret, error) {
 	return NewSecret(key), nil
 }
 
-// PassphraseSealer seals by a passphrase in a file of mode 0600, stretched by argon2id (RFC 9106, second recommended option:
-// 3 passes, 64 MiB, 4 lanes).
+// PassphraseSealer seals with a passphrase from a file of mode 0600. It derives the key with argon2id (RFC 9106, second
+// recommended option: 3 passes, 64 MiB, 4 lanes).
 type PassphraseSealer struct{ Path string }
 
-// Kind is "passphrase".
+// Kind returns "passphrase".
 func (PassphraseSealer) Kind() string { return "passphrase" }
 
 const (
@@ -191,34 +191,34 @@ func (s PassphraseSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
 	binary.BigEndian.PutUint32(head[4:], argonMemory)
 	head[8] = argonThreads
 	_, _ = rand.Read(head[9:]) // never fails (crypto/rand, Go 1.24)
-	key, err := s.key(head)
+	key, err := s.deriveKey(head)
 	if err != nil {
 		return nil, err
 	}
 	defer key.Zero()
-	blob, err := gcmSeal(key.b(), plain.b(), append(head[:len(head):len(head)], aad...))
+	blob, err := gcmSeal(key.bytes(), plain.bytes(), append(head[:len(head):len(head)], aad...))
 	return append(head, blob...), err
 }
 
-// Open reads the parameters from the sealed bytes and refuses absurd ones before it spends memory on them.
+// Open reads the argon2 parameters from the sealed bytes. It checks their range before it allocates memory for them.
 func (s PassphraseSealer) Open(sealed, aad []byte) (Secret, error) {
 	if len(sealed) < 9+saltLen {
-		return Secret{}, wrongSeal("the key encryption key")
+		return Secret{}, errWrongSeal("the key encryption key")
 	}
 	head := sealed[: 9+saltLen : 9+saltLen]
 	t, m := binary.BigEndian.Uint32(head), binary.BigEndian.Uint32(head[4:])
 	if t == 0 || t > 16 || m < 8<<10 || m > 1<<20 || head[8] == 0 || head[8] > 16 {
-		return Secret{}, wrongSeal("the key encryption key")
+		return Secret{}, errWrongSeal("the key encryption key")
 	}
-	key, err := s.key(head)
+	key, err := s.deriveKey(head)
 	if err != nil {
 		return Secret{}, err
 	}
 	defer key.Zero()
-	return gcmOpen(key.b(), sealed[9+saltLen:], append(head, aad...))
+	return gcmOpen(key.bytes(), sealed[9+saltLen:], append(head, aad...))
 }
 
-func (s PassphraseSealer) key(head []byte) (Secret, error) {
+func (s PassphraseSealer) deriveKey(head []byte) (Secret, error) {
 	b, err := readPrivate(s.Path)
 	if err != nil {
 		return Secret{}, err
@@ -234,7 +234,7 @@ func (s PassphraseSealer) key(head []byte) (Secret, error) {
 		head[8], 32)), nil
 }
 
-func gcm(key []byte) (cipher.AEAD, error) {
+func newGCM(key []byte) (cipher.AEAD, error) {
 	b, err := aes.NewCipher(key)
 	if err != nil {
 		return nil, fmt.Errorf("keyring: AES: %w", err)
@@ -243,7 +243,7 @@ func gcm(key []byte) (cipher.AEAD, error) {
 }
 
 func gcmSeal(key, plain, aad []byte) ([]byte, error) {
-	g, err := gcm(key)
+	g, err := newGCM(key)
 	if err != nil {
 		return nil, err
 	}
@@ -251,13 +251,13 @@ func gcmSeal(key, plain, aad []byte) ([]byte, error) {
 }
 
 func gcmOpen(key, sealed, aad []byte) (Secret, error) {
-	g, err := gcm(key)
+	g, err := newGCM(key)
 	if err != nil {
 		return Secret{}, err
 	}
 	plain, err := g.Open(nil, nil, sealed, aad)
 	if err != nil {
-		return Secret{}, wrongSeal("the key encryption key")
+		return Secret{}, errWrongSeal("the key encryption key")
 	}
 	return NewSecret(plain), nil
 }

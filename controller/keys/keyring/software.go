@@ -9,37 +9,37 @@ import (
 
 const kindSoftware = "software"
 
-// keyAAD binds a sealed key to its name: a blob moved to another row does not open.
+// keyAAD binds a sealed key to its name, so that a blob moved to another row does not open.
 func keyAAD(name string) string { return "csm key v1\x00" + name }
 
-// software signs in this process.
-type software struct {
+// softwareSigner signs with a key in this process's memory.
+type softwareSigner struct {
 	crypto.Signer
 	name string
 }
 
-func (s *software) Key() string { return s.name }
+func (s *softwareSigner) Key() string { return s.name }
 
-// String keeps the key out of prints of a signer.
-func (s *software) String() string { return "key " + s.name + " " + redacted }
+// String hides the private key when the signer is printed.
+func (s *softwareSigner) String() string { return "key " + s.name + " " + redacted }
 
-// GoString as String.
-func (s *software) GoString() string { return s.String() }
+// GoString is like String.
+func (s *softwareSigner) GoString() string { return s.String() }
 
-// openSoftware opens a sealed key and compares it with the public key that stands beside it.
+// openSoftware opens a sealed key and checks it against the stored public key.
 func (k *Keyring) openSoftware(ctx context.Context, name string, blob, public []byte) (Signer, error) {
 	plain, err := k.Open(ctx, keyAAD(name), blob)
 	if err != nil {
 		return nil, err
 	}
 	defer plain.Zero()
-	key, err := certificate.ParseKey(plain.b())
+	key, err := certificate.ParseKey(plain.bytes())
 	if err != nil {
-		return nil, unsealable(name)
+		return nil, errUnsealable(name)
 	}
 	pub, err := certificate.ParsePublicKey(public)
 	if err != nil || !certificate.SameKey(pub, key.Public()) {
-		return nil, unsealable(name)
+		return nil, errUnsealable(name)
 	}
-	return &software{Signer: key, name: name}, nil
+	return &softwareSigner{Signer: key, name: name}, nil
 }

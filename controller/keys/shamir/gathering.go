@@ -7,7 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// GatherFor is how long shares are kept, from the first one on.
+// GatherFor is how long shares are kept, counted from the first one.
 const GatherFor = 15 * time.Minute
 
 // Gathering keeps the custodians' shares, one for each person, until there are enough or GatherFor has passed. The zero
@@ -15,22 +15,22 @@ const GatherFor = 15 * time.Minute
 type Gathering struct {
 	mu    sync.Mutex
 	began time.Time
-	given []given
+	given []givenShare
 }
 
-type given struct {
+type givenShare struct {
 	actor string
 	share Share
 }
 
-// expire forgets what has expired. The caller holds the lock.
+// expire drops the shares once GatherFor has passed. g.mu must be held.
 func (g *Gathering) expire(now time.Time) {
 	if now.Sub(g.began) > GatherFor {
 		g.given = nil
 	}
 }
 
-// Have is how many shares are kept now.
+// Have returns the number of shares collected so far.
 func (g *Gathering) Have(now time.Time) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -38,7 +38,7 @@ func (g *Gathering) Have(now time.Time) int {
 	return len(g.given)
 }
 
-// Check reports whether Add would take a share.
+// Check returns the error with which Add would refuse the share, if any.
 func (g *Gathering) Check(now time.Time, actor string, one Share) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -71,7 +71,7 @@ func (g *Gathering) check(now time.Time, actor string, one Share) error {
 	return nil
 }
 
-// Add takes the share of a person. When it completes them, it gives the secret and forgets the shares; secret is nil before.
+// Add adds actor's share. If that makes enough shares, it returns the secret and forgets them. Otherwise secret is nil.
 func (g *Gathering) Add(now time.Time, actor string, one Share) (have int, secret []byte, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -81,7 +81,7 @@ func (g *Gathering) Add(now time.Time, actor string, one Share) (have int, secre
 	if len(g.given) == 0 {
 		g.began = now
 	}
-	g.given = append(g.given, given{actor, one})
+	g.given = append(g.given, givenShare{actor, one})
 	have = len(g.given)
 	if have < one.Need {
 		return have, nil, nil

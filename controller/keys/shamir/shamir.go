@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxSecret bounds a secret, in bytes, and MaxShares the custodians.
+// MaxSecret is the maximum size of a secret in bytes, and MaxShares the maximum number of custodians.
 const (
 	MaxSecret = 16 << 10
 	MaxShares = 32
@@ -35,11 +35,11 @@ const prefix = "csm-share-1:"
 
 var field = group.Ristretto255
 
-// Share is the part of one custodian.
+// Share is one custodian's part of a secret.
 type Share struct {
-	// Need is how many shares give the secret back.
+	// Need is the number of shares required to recover the secret.
 	Need int `json:"need"`
-	// Number of this share, from 1.
+	// Number identifies the share within its set, starting at 1.
 	Number int    `json:"number"`
 	Value  []byte `json:"value"`
 	// Commitments and Sealed are the same in all shares of a secret.
@@ -47,25 +47,25 @@ type Share struct {
 	Sealed      []byte   `json:"sealed"`
 }
 
-// Set tells the shares of one secret from those of others: 32 hex digits over all that the shares have in common. A share that Parse took
-// and whose set is the expected one is therefore genuine.
+// Set returns an ID that all shares of one secret have in common: a hash of their common fields, as 32 hex digits. A
+// share is therefore genuine if Parse accepted it and its set is the expected one.
 func (s Share) Set() string {
 	common, _ := json.Marshal(struct {
 		Need        int
 		Commitments [][]byte
 		Sealed      []byte
-	}{s.Need, s.Commitments, s.Sealed}) // of numbers and bytes: cannot fail
+	}{s.Need, s.Commitments, s.Sealed}) // cannot fail for numbers and bytes
 	sum := sha256.Sum256(common)
 	return hex.EncodeToString(sum[:16])
 }
 
-// String is the line that a custodian keeps. It is a secret.
+// String returns the line that a custodian keeps. It is a secret.
 func (s Share) String() string {
-	b, _ := json.Marshal(s) // of numbers and bytes: cannot fail
+	b, _ := json.Marshal(s) // cannot fail for numbers and bytes
 	return prefix + base64.RawURLEncoding.EncodeToString(b)
 }
 
-// Split makes shares, of which need give the secret back.
+// Split splits secret into the number of shares given by of. Any need of them recover it.
 func Split(secret []byte, need, of int) ([]Share, error) {
 	if need < 2 || of < need || of > MaxShares {
 		return nil, fault.New(fault.Invalid, "bad-shares", "%d of %d shares cannot be", need, of).
@@ -100,7 +100,7 @@ func Split(secret []byte, need, of int) ([]Share, error) {
 	return out, nil
 }
 
-// Parse reads the line of a custodian and verifies that it is whole. Its fault never repeats the line.
+// Parse parses a custodian's line and verifies the share against its commitments. The error never quotes the line.
 func Parse(line string) (s Share, err error) {
 	bad := fault.New(fault.Invalid, "bad-share", "this is no share, or it was damaged").
 		Do("a share is one line that begins with %s", prefix)
@@ -110,7 +110,7 @@ func Parse(line string) (s Share, err error) {
 		s.Number > MaxShares || len(s.Commitments) != s.Need {
 		return Share{}, bad
 	}
-	part, err := s.part()
+	part, err := s.decodeValue()
 	if err != nil {
 		return Share{}, bad
 	}
@@ -128,12 +128,12 @@ func Parse(line string) (s Share, err error) {
 	return s, nil
 }
 
-func (s Share) part() (p secretsharing.Share, err error) {
+func (s Share) decodeValue() (p secretsharing.Share, err error) {
 	p = secretsharing.Share{ID: field.NewScalar().SetUint64(uint64(s.Number)), Value: field.NewScalar()}
 	return p, p.Value.UnmarshalBinary(s.Value)
 }
 
-// Join returns the secret back. The shares are of one set, each once, and enough.
+// Join recovers the secret. It needs enough distinct shares of one set, and ignores duplicates.
 func Join(shares []Share) ([]byte, error) {
 	seen := map[int]bool{}
 	var parts []secretsharing.Share
@@ -145,7 +145,7 @@ func Join(shares []Share) ([]byte, error) {
 			continue
 		}
 		seen[s.Number] = true
-		p, err := s.part()
+		p, err := s.decodeValue()
 		if err != nil {
 			return nil, fault.New(fault.Invalid, "bad-share", "share %d was damaged", s.Number)
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Module is what this package puts into the state machine (migration 731).
+// Module registers the table and the command of session ticket keys.
 func Module() state.Module {
 	return state.Module{
 		Name: "tickets",
@@ -20,13 +20,13 @@ CREATE TABLE ticket_keys (
 	sealed BLOB NOT NULL,
 	create_ms INTEGER NOT NULL
 ) STRICT;`}},
-		Commands:     func(r *state.Registry) { state.Handle(r, apply) },
+		Commands:     func(r *state.Registry) { state.Handle(r, addKey) },
 		SystemTables: "ticket_keys",
 	}
 }
 
-// apply is deterministic; id is the command's place in the log.
-func apply(a *state.Apply, c *clusterv1.AddTicketKey) (*clusterv1.Empty, error) {
+// addKey stores a key and deletes the oldest ones. The key's ID is the command's log index.
+func addKey(a *state.Apply, c *clusterv1.AddTicketKey) (*clusterv1.Empty, error) {
 	if len(c.Sealed) == 0 || len(c.Sealed) > 512 {
 		return nil, fault.New(fault.Invalid, "bad-ticket-key", "a sealed session ticket key of %d bytes", len(c.Sealed))
 	}
@@ -48,7 +48,8 @@ func apply(a *state.Apply, c *clusterv1.AddTicketKey) (*clusterv1.Empty, error) 
 		a.Now.UnixMilli()); err != nil {
 		return nil, err
 	}
-	if _, err := a.Exec(`DELETE FROM ticket_keys WHERE id NOT IN (SELECT id FROM ticket_keys ORDER BY id DESC LIMIT ?)`, kept); err != nil {
+	if _, err := a.Exec(`DELETE FROM ticket_keys WHERE id NOT IN (SELECT id FROM ticket_keys ORDER BY id DESC LIMIT ?)`,
+		keysKept); err != nil {
 		return nil, err
 	}
 	a.Touch(state.Updated, Name)

@@ -25,21 +25,21 @@ import (
 const (
 	// Turn is the age at which a key is replaced.
 	Turn = 12 * time.Hour
-	// Fresh is the least age of a key that may be replaced. It stops two leaders from both rotating.
+	// Fresh is the minimum age at which a key may be replaced. It stops two leaders from both rotating.
 	Fresh = Turn / 2
-	// keySize is what crypto/tls takes.
+	// keySize is the key length that crypto/tls requires.
 	keySize = 32
-	// kept is how many keys there are; a ticket lives for kept-1 turns at least.
-	kept = 3
+	// keysKept is the number of stored keys. A ticket stays valid for at least keysKept-1 rotations.
+	keysKept = 3
 )
 
-// Name of the one resource of this package, as watches name it.
+// Name is the resource to watch for changes of the keys.
 const Name = "system/ticketKeys"
 
-// sealedAs binds a sealed key to what it is for.
+// sealedAs is the associated data of a sealed key.
 const sealedAs = "csm session ticket key v1"
 
-// Keyring seals and opens; *keyring.Keyring is one.
+// Keyring seals and opens the keys. *keyring.Keyring implements it.
 type Keyring interface {
 	Unsealed() bool
 	Seal(ctx context.Context, aad string, plaintext keyring.Secret) ([]byte, error)
@@ -48,10 +48,10 @@ type Keyring interface {
 	Current(ctx context.Context, blob []byte) (bool, error)
 }
 
-// Reader reads the replicated state; *state.Store is one.
+// Reader reads the replicated state. *state.Store implements it.
 type Reader = state.Viewer
 
-// Tickets are the keys as this controller knows them.
+// Tickets holds this controller's copy of the keys.
 type Tickets struct {
 	read          Reader
 	log           state.Log
@@ -61,7 +61,7 @@ type Tickets struct {
 	asked, shared atomic.Bool
 }
 
-// New makes Tickets. Until Load has found a key, sessions are resumed at this process only.
+// New returns a Tickets without shared keys. Until Load finds one, only this process can resume its sessions.
 func New(read Reader, log state.Log, ring Keyring, clock clockwork.Clock) *Tickets {
 	t := &Tickets{read: read, log: log, ring: ring, clock: clock}
 	t.conf.Store(&tls.Config{})
@@ -72,13 +72,12 @@ func New(read Reader, log state.Log, ring Keyring, clock clockwork.Clock) *Ticke
 // WrapSession and UnwrapSession.
 func (t *Tickets) Config() *tls.Config { return t.conf.Load() }
 
-// row is a key, newest first.
-type row struct {
+type storedKey struct {
 	sealed  []byte
 	created time.Time
 }
 
-func (t *Tickets) rows(ctx context.Context) (out []row, err error) {
+func (t *Tickets) readNewestFirst(ctx context.Context) (out []storedKey, err error) {
 	err = t.read.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := q.QueryContext(ctx, `SELECT sealed, create_ms FROM ticket_keys ORDER BY id DESC`)
 		if err != nil {
@@ -86,7 +85,7 @@ func (t *Tickets) rows(ctx context.Context) (out []row, err error) {
 		}
 		defer rows.Close()
 		for rows.Next() {
-			var r row
+			var r storedKey
 			var ms int64
 			if err := rows.Scan(&r.sealed, &ms); err != nil {
 				return err
@@ -106,10 +105,10 @@ func (t *Tickets) Asked() bool { return t.asked.Load() }
 // Shared reports whether Load has found a key. Until then, tickets work only with this process.
 func (t *Tickets) Shared() bool { return t.shared.Load() }
 
-// Load takes the keys of the state into use.
+// Load reads the keys from the state and starts using them.
 func (t *Tickets) Load(ctx context.Context) error {
 	defer t.asked.Store(true)
-	rows, err := t.rows(ctx)
+	rows, err := t.readNewestFirst(ctx)
 	if err != nil || len(rows) == 0 {
 		return err
 	}
@@ -140,7 +139,7 @@ func (t *Tickets) Turn(ctx context.Context) error {
 	if !t.ring.Unsealed() {
 		return nil
 	}
-	rows, err := t.rows(ctx)
+	rows, err := t.readNewestFirst(ctx)
 	if err != nil {
 		return err
 	}

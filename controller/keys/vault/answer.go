@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// text is a field of an answer; empty where there is none.
-func text(s *api.Secret, field string) string {
+// stringField returns a field of a response as text, or "" if it is missing.
+func stringField(s *api.Secret, field string) string {
 	if s == nil {
 		return ""
 	}
@@ -20,8 +20,8 @@ func text(s *api.Secret, field string) string {
 	return ""
 }
 
-// texts is a list in an answer.
-func texts(s *api.Secret, field string) []string {
+// stringsField returns the strings in a list field of a response.
+func stringsField(s *api.Secret, field string) []string {
 	if s == nil {
 		return nil
 	}

@@ -8,14 +8,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// A breaker opens after trips failures in a row. Then it lets one call through after each pause, which doubles.
+// A breaker opens after tripAfter consecutive failures. It then lets one call through after each pause, and the pause doubles.
 const (
-	trips      = 3
+	tripAfter  = 3
 	firstPause = 500 * time.Millisecond
 	maxPause   = 30 * time.Second
 )
 
-// breaker keeps calls from waiting for a server that does not answer. The zero value is closed.
+// breaker is a circuit breaker: it makes calls fail at once while the server does not answer. The zero value is closed.
 type breaker struct {
 	mu       sync.Mutex
 	failures int
@@ -24,11 +24,11 @@ type breaker struct {
 	trying   bool
 }
 
-// allow returns nil when a call may go out, which then must end with done. Otherwise it gives the last failure at once.
+// allow returns nil if a call may be sent. The caller must then call recordOutcome. Otherwise allow returns the last failure.
 func (b *breaker) allow(now time.Time) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.failures < trips {
+	if b.failures < tripAfter {
 		return nil
 	}
 	if b.trying || now.Before(b.until) {
@@ -39,18 +39,19 @@ func (b *breaker) allow(now time.Time) error {
 	return nil
 }
 
-// outcome is what a call says of the server.
+// outcome is what a call shows about the server's availability.
 type outcome int
 
 const (
 	answered outcome = iota
 	failed
-	// undecided is a call that its caller gave up.
+	// undecided means that the caller cancelled the call.
 	undecided
 )
 
-// done records how a call ended. jitter from 0 to 1 shortens the pause by up to a half, so that controllers do not come back together.
-func (b *breaker) done(now time.Time, o outcome, last *fault.Error, jitter float64) {
+// recordOutcome records how a call ended. jitter, from 0 to 1, shortens the pause by up to half, so that controllers do
+// not retry together.
+func (b *breaker) recordOutcome(now time.Time, o outcome, last *fault.Error, jitter float64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.trying = false
@@ -60,7 +61,7 @@ func (b *breaker) done(now time.Time, o outcome, last *fault.Error, jitter float
 	case failed:
 		b.failures++
 		b.last = last
-		if n := b.failures - trips; n >= 0 {
+		if n := b.failures - tripAfter; n >= 0 {
 			b.until = now.Add(backoff.Policy{First: firstPause, Max: maxPause, Jitter: [2]float64{0.5, 1}}.Jittered(n, 1-jitter))
 		}
 	}

@@ -9,15 +9,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 )
 
-// cache keeps secrets for the time in which Vault does not answer, and where engines are mounted. The zero value is empty. Its size is
-// that of the references in use.
+// cache keeps secrets for use while Vault is down, and remembers where engines are mounted. It has one entry per
+// reference in use. The zero value is empty.
 type cache struct {
 	mu      sync.Mutex
-	secrets map[Reference]kept
+	secrets map[Reference]cachedSecret
 	engines []engine
 }
 
-type kept struct {
+type cachedSecret struct {
 	value []byte
 	at    time.Time
 }
@@ -26,13 +26,13 @@ func (c *cache) put(r Reference, value string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.secrets == nil {
-		c.secrets = map[Reference]kept{}
+		c.secrets = map[Reference]cachedSecret{}
 	}
 	clear(c.secrets[r].value)
-	c.secrets[r] = kept{[]byte(value), now}
+	c.secrets[r] = cachedSecret{[]byte(value), now}
 }
 
-// get returns a copy of a secret that is not older than age.
+// get returns a copy of a secret if it is younger than age.
 func (c *cache) get(r Reference, now time.Time, age time.Duration) (keyring.Secret, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -44,8 +44,9 @@ func (c *cache) get(r Reference, now time.Time, age time.Duration) (keyring.Secr
 	return keyring.NewSecret(bytes.Clone(k.value)), true
 }
 
-// drop forgets a secret that Vault refused or no longer has, and where its engine was: it may have been replaced.
-func (c *cache) drop(r Reference) {
+// invalidate forgets a secret that Vault refused or no longer has. It also forgets all mounts, because the engine may
+// have been replaced.
+func (c *cache) invalidate(r Reference) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(r)
@@ -57,7 +58,7 @@ func (c *cache) remove(r Reference) {
 	delete(c.secrets, r)
 }
 
-func (c *cache) engine(path string) (engine, bool) {
+func (c *cache) getEngine(path string) (engine, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.engines {

@@ -1,8 +1,8 @@
-// Package vault is a controller's client of HashiCorp Vault and OpenBao: it logs in, keeps its login alive, reads secrets, seals the
-// controller's key-encryption key and signs with keys that never leave Vault.
-//
-// It refuses to send a credential to a server that ignores the configured namespace, and it serves a secret from memory only while
-// Vault does not answer. Each call has a time limit; while Vault is down a call fails at once with the reason.
+// Package vault is a controller's client for HashiCorp Vault and OpenBao. It logs in and renews its login, reads
+// secrets, seals the controller's key-encryption key, and signs with keys that never leave Vault.
+// It refuses to send a credential to a server that ignores the configured namespace. It serves a secret from memory
+// only while Vault does not answer. Each call has a timeout, and while Vault is down calls fail at once with the last
+// error.
 package vault
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Client speaks to one Vault. It is safe for concurrent use.
+// Client is a client for one Vault. It is safe for concurrent use.
 type Client struct {
 	cfg     Config
 	http    *http.Client
@@ -32,24 +32,24 @@ type Client struct {
 	writes  recentWrites
 	health  health
 	metrics requestMetrics
-	// logins are the roles that give clusters their logins, by the cluster's full name.
+	// logins maps a cluster's full name to the role that issues its Cassandra logins.
 	logins map[string]loginRole
 
 	// gate serialises logins and renewals. Only its holder changes session.
 	gate    chan struct{}
 	session atomic.Pointer[session]
-	// changed has a value after each login, for Run.
+	// changed wakes Run after each login or renewal.
 	changed chan struct{}
-	// unwrapped is what login.secret led to last.
-	unwrapped unwrapped
+	// unwrapped caches the last secret ID that was unwrapped from login.secret.
+	unwrapped unwrappedSecretID
 	lockout   lockoutGuard
 	// noLookup is set while the policy does not let a token look itself up.
 	noLookup atomic.Bool
 }
 
-// New makes a client of a checked configuration. It connects at the first call.
+// New returns a client for cfg, which must have passed Check. It does not connect until the first call.
 func New(cfg Config, clock clockwork.Clock, log *slog.Logger) (*Client, error) {
-	h, err := transport(cfg)
+	h, err := newHTTPClient(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -65,43 +65,43 @@ func (c *Client) RecordRefusalsIn(path string) { c.lockout.path = path }
 // call is one request.
 type call struct {
 	what string // "read kv/data/app", for messages
-	// once is set when repeating the request does something a second time.
+	// once is set if the request is not idempotent.
 	once bool
-	// atLeast raises the configured time limit for a call that is slow by nature.
+	// atLeast raises the configured timeout for a call that is known to be slow.
 	atLeast time.Duration
 	do      func(ctx context.Context, v conn) (*api.Secret, error)
 }
 
-func read(path string) call {
+func readCall(path string) call {
 	return call{what: "read " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
 		return v.read(ctx, path)
 	}}
 }
 
-func list(path string) call {
+func listCall(path string) call {
 	return call{what: "list " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
 		return v.list(ctx, path)
 	}}
 }
 
-func write(path string, body map[string]any) call {
+func writeCall(path string, body map[string]any) call {
 	return call{what: "write " + path, do: func(ctx context.Context, v conn) (*api.Secret, error) {
 		return v.write(ctx, path, body)
 	}}
 }
 
-// retries is how often a call is repeated within its time limit.
+// retries is the number of times a failed call is repeated within its timeout.
 const retries = 2
 
 var retryBackoff = backoff.Policy{First: 100 * time.Millisecond, Max: 400 * time.Millisecond, Jitter: [2]float64{0.5, 1.5}}
 
-// run makes a call as the logged-in controller. A nil secret means that Vault has nothing there.
+// run sends a call with the controller's token. A nil secret means that Vault has nothing at the path.
 func (c *Client) run(caller context.Context, r call) (*api.Secret, error) {
-	return c.guarded(caller, r, func(ctx context.Context) (*api.Secret, error) { return c.asSelf(ctx, r) })
+	return c.runWithRetries(caller, r, func(ctx context.Context) (*api.Secret, error) { return c.runLoggedIn(ctx, r) })
 }
 
-// guarded returns an attempt its time limit, the breaker and retries.
-func (c *Client) guarded(caller context.Context, r call, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
+// runWithRetries runs attempt with the call's timeout, the breaker and retries.
+func (c *Client) runWithRetries(caller context.Context, r call, attempt func(context.Context) (*api.Secret, error)) (*api.Secret, error) {
 	ctx, cancel := context.WithTimeout(caller, max(c.cfg.Timeout, r.atLeast))
 	defer cancel()
 	for try := 0; ; try++ {
@@ -110,14 +110,14 @@ func (c *Client) guarded(caller context.Context, r call, attempt func(context.Co
 		}
 		s, err := attempt(ctx)
 		f := fault.From(err)
-		o := verdict(caller, f)
-		c.breaker.done(c.clock.Now(), o, f, rand.Float64())
+		o := outcomeOf(caller, f)
+		c.breaker.recordOutcome(c.clock.Now(), o, f, rand.Float64())
 		c.noteServer(o, f)
 		if f == nil {
 			return s, nil
 		}
-		if !worthRetrying(f, try) || r.once && !undone(err, f) {
-			if r.once && f.Code == fault.Unavailable && !undone(err, f) {
+		if !worthRetrying(f, try) || r.once && !hadNoEffect(err, f) {
+			if r.once && f.Code == fault.Unavailable && !hadNoEffect(err, f) {
 				f = fault.New(fault.Unknown, f.Reason, "Vault may have acted on a call that failed: %s", f.Message).
 					Do("look in Vault before you repeat this")
 			}
@@ -131,25 +131,25 @@ func (c *Client) guarded(caller context.Context, r call, attempt func(context.Co
 	}
 }
 
-// worthRetrying reports whether to repeat a call at once. A standby that is behind catches up, so it gets the whole time limit.
+// worthRetrying reports whether to repeat a call at once. A lagging standby will catch up, so it is retried until the timeout.
 func worthRetrying(f *fault.Error, try int) bool {
-	return f.Reason == Behind || down(f) && f.Reason != RateLimited && f.Reason != RoleLocked && try < retries
+	return f.Reason == Behind || isDown(f) && f.Reason != RateLimited && f.Reason != RoleLocked && try < retries
 }
 
-func verdict(caller context.Context, f *fault.Error) outcome {
+func outcomeOf(caller context.Context, f *fault.Error) outcome {
 	switch {
-	case f == nil || elsewhere(f):
+	case f == nil || serverResponds(f):
 		return answered
-	case gaveUp(caller):
+	case callerCancelled(caller):
 		return undecided
 	}
 	return failed
 }
 
-// asSelf logs in if necessary. If the token turns out to be invalid, it logs in again and retries once.
-func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
+// runLoggedIn logs in if necessary and sends the call. If the token turns out to be invalid, it logs in again and retries once.
+func (c *Client) runLoggedIn(ctx context.Context, r call) (*api.Secret, error) {
 	for fresh := false; ; fresh = true {
-		s, err := c.login(ctx)
+		s, err := c.ensureSession(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -157,17 +157,17 @@ func (c *Client) asSelf(ctx context.Context, r call) (*api.Secret, error) {
 		if err == nil {
 			return out, nil
 		}
-		f := explain(err, r.what)
-		if fresh || !c.dead(ctx, s, f) {
+		f := toFault(err, r.what)
+		if fresh || !c.isTokenInvalid(ctx, s, f) {
 			return nil, f
 		}
-		c.forget(s)
+		c.dropSession(s)
 	}
 }
 
-// dead reports whether a call failed because its token is invalid. OpenBao gives the same answer for a missing
-// permission, so dead looks the token up.
-func (c *Client) dead(ctx context.Context, s *session, f *fault.Error) bool {
+// isTokenInvalid reports whether a call failed because its token is invalid. OpenBao gives the same answer for a
+// missing permission, so it looks the token up to tell the two apart.
+func (c *Client) isTokenInvalid(ctx context.Context, s *session, f *fault.Error) bool {
 	if f.Reason != Denied || c.noLookup.Load() {
 		return f.Reason == TokenExpired
 	}
@@ -175,6 +175,6 @@ func (c *Client) dead(ctx context.Context, s *session, f *fault.Error) bool {
 	if err == nil {
 		return false
 	}
-	refused := explain(err, "look up its own token")
+	refused := toFault(err, "look up its own token")
 	return refused.Reason == TokenExpired || refused.Reason == Denied
 }

@@ -35,7 +35,7 @@ type Config struct {
 	CassandraLogins []CassandraLogin `yaml:"cassandra_logins"`
 }
 
-// Login says who the controller is to Vault.
+// Login configures how the controller authenticates to Vault.
 type Login struct {
 	// `token`, `approle`, `kubernetes`, `jwt` or `cert`.
 	Method string `yaml:"method"`
@@ -56,7 +56,7 @@ type Login struct {
 	Key config.Reference `yaml:"key"`
 }
 
-// DefaultConfig has every default filled in.
+// DefaultConfig returns a Config with all defaults set.
 func DefaultConfig() Config {
 	return Config{Timeout: 5 * time.Second, CacheFor: 24 * time.Hour, Transit: "transit"}
 }
@@ -73,7 +73,7 @@ const (
 // Methods are the values of login.method.
 var Methods = []string{"token", "approle", "kubernetes", "jwt", "cert"}
 
-// Check tells what is wrong with the section and fills in what follows from other keys.
+// Check adds the section's errors to p, and fills in the defaults that depend on other keys.
 func (c *Config) Check(p *config.Problems) {
 	if c.Address == "" {
 		if c.Login.Method != "" || c.Namespace != "" || c.CA != "" || len(c.CassandraLogins) > 0 {

@@ -21,11 +21,10 @@ type conn struct {
 	token, namespace string
 }
 
-// anonymous sends requests without a token.
-func (c *Client) anonymous() conn { return c.holding("") }
+// anonymousConn returns a conn without a token.
+func (c *Client) anonymousConn() conn { return c.connWithToken("") }
 
-// holding sends requests with a token.
-func (c *Client) holding(token string) conn { return conn{c, token, c.cfg.Namespace} }
+func (c *Client) connWithToken(token string) conn { return conn{c, token, c.cfg.Namespace} }
 
 // read returns nil if Vault has nothing at path.
 func (v conn) read(ctx context.Context, path string) (*api.Secret, error) {
@@ -45,7 +44,7 @@ func (v conn) write(ctx context.Context, path string, fields map[string]any) (*a
 	return v.send(ctx, http.MethodPut, path, "", body)
 }
 
-// maxAnswer bounds an answer, in bytes. A longer one is cut off and does not parse.
+// maxAnswer limits the size of a response, in bytes. A longer one is truncated and fails to parse.
 const maxAnswer = 8 << 20
 
 func (v conn) send(ctx context.Context, method, path, query string, body []byte) (_ *api.Secret, err error) {
@@ -63,7 +62,7 @@ func (v conn) send(ctx context.Context, method, path, query string, body []byte)
 	if v.namespace != "" {
 		r.Header.Set(api.NamespaceHeaderName, v.namespace)
 	}
-	for _, state := range c.writes.required(c.clock.Now()) {
+	for _, state := range c.writes.requiredStates(c.clock.Now()) {
 		r.Header.Add(api.HeaderIndex, state)
 	}
 	answer, err := c.http.Do(r)
@@ -88,8 +87,8 @@ func (v conn) send(ctx context.Context, method, path, query string, body []byte)
 	return api.ParseSecret(answer.Body)
 }
 
-// requireWritesFor is how long requests demand the last write. It is short because a Vault that was restored from a snapshot
-// never reaches that state again.
+// requireWritesFor is how long requests require the server to have seen the last write. It is short because a Vault
+// that was restored from a snapshot never reaches that state again.
 const requireWritesFor = 30 * time.Second
 
 // recentWrites holds the replication states that Vault Enterprise reported for this controller's writes. A performance standby
@@ -112,7 +111,7 @@ func (w *recentWrites) record(state string, now time.Time) {
 	w.states, w.until = api.MergeReplicationStates(w.states, state), now.Add(requireWritesFor)
 }
 
-func (w *recentWrites) required(now time.Time) []string {
+func (w *recentWrites) requiredStates(now time.Time) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if now.After(w.until) {

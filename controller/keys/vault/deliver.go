@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Deliver stores a certificate for an application that reads it in Vault, and gives its reference. Each tenant has a
-// folder of its own, so that none writes over another's.
+// Deliver stores a certificate in Vault for an application to read, and returns its location. Each tenant has its own
+// folder, so it cannot overwrite another tenant's certificates.
 func (c *Client) Deliver(ctx context.Context, tenant, name string, fields map[string]string) (string, error) {
 	if err := c.CanDeliver(tenant, name); err != nil {
 		return "", err
@@ -17,7 +17,7 @@ func (c *Client) Deliver(ctx context.Context, tenant, name string, fields map[st
 	return where, c.Store(ctx, where, fields)
 }
 
-// CanDeliver says what Deliver would refuse before it asks Vault.
+// CanDeliver runs the checks of Deliver that need no request to Vault.
 func (c *Client) CanDeliver(tenant, name string) error {
 	if c.cfg.Certificates == "" {
 		return fault.New(fault.Unavailable, "no-vault-folder", "no folder in Vault is configured for certificates").

@@ -37,19 +37,19 @@ const (
 	badCertificate = "vault-certificate"
 )
 
-// explain makes a fault of what the client library returned. what is "read kv/data/app".
-func explain(err error, what string) *fault.Error {
+// toFault converts an error of the client library to a fault. what describes the call, as in "read kv/data/app".
+func toFault(err error, what string) *fault.Error {
 	var known *fault.Error
 	if errors.As(err, &known) {
 		return known
 	}
 	var answer *api.ResponseError
 	if errors.As(err, &answer) {
-		return explainAnswer(answer, what)
+		return responseToFault(answer, what)
 	}
 	var location *url.Error
 	if errors.As(err, &location) {
-		err = location.Err // without it the address would stand in the message twice
+		err = location.Err // otherwise the address appears twice in the message
 	}
 	var bad *tls.CertificateVerificationError
 	if errors.As(err, &bad) {
@@ -65,8 +65,8 @@ func explain(err error, what string) *fault.Error {
 		Do("check that Vault runs and that vault.address is right")
 }
 
-func explainAnswer(a *api.ResponseError, what string) *fault.Error {
-	said := words(a.Errors)
+func responseToFault(a *api.ResponseError, what string) *fault.Error {
+	said := joinMessages(a.Errors)
 	switch {
 	case a.StatusCode == http.StatusServiceUnavailable && strings.Contains(said, "sealed"):
 		return fault.New(fault.Unavailable, Sealed, "Vault is sealed").Do("unseal it with `vault operator unseal` or `bao operator unseal`")
@@ -80,7 +80,7 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 		return fault.New(fault.Exhausted, RateLimited, "Vault refused to %s: too many requests", what).
 			Do("raise the rate limit quota of this path in Vault (sys/quotas/rate-limit)").After(time.Second)
 	case a.StatusCode == http.StatusForbidden && (strings.Contains(said, "invalid token") || strings.Contains(said, "bad token")):
-		return expired()
+		return errTokenExpired()
 	case a.StatusCode == http.StatusForbidden:
 		why := ""
 		if !strings.HasSuffix(said, "permission denied") {
@@ -95,7 +95,7 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 			Do("check the path and that the engine is mounted")
 	case a.StatusCode == http.StatusInternalServerError:
 		return fault.New(fault.Unavailable, Failing, "Vault failed to %s: %s", what, said).Do("see the log of Vault")
-	case a.StatusCode != http.StatusBadRequest: // not an answer of an engine, so it says nothing about the request
+	case a.StatusCode != http.StatusBadRequest: // not from an engine, so it says nothing about the request
 		return fault.New(fault.Unavailable, Unreachable, "Vault, or a proxy before it, answered with status %d: %s", a.StatusCode, said).
 			Do("check the load of Vault and the log of the proxy")
 	}
@@ -103,13 +103,13 @@ func explainAnswer(a *api.ResponseError, what string) *fault.Error {
 		Do("correct the configuration of vault, or of the engine in Vault")
 }
 
-func expired() *fault.Error {
+func errTokenExpired() *fault.Error {
 	return fault.New(fault.Unauthenticated, TokenExpired, "the Vault token expired or was revoked").
 		Do("write a new token to what vault.login.secret names, or use a login method that gets new tokens by itself")
 }
 
-// words are the messages of an answer in one line.
-func words(messages []string) string {
+// joinMessages joins the error messages of a response into one line.
+func joinMessages(messages []string) string {
 	var out []string
 	for _, m := range messages {
 		for l := range strings.Lines(m) {
@@ -122,22 +122,23 @@ func words(messages []string) string {
 	return clip.Bytes(strings.Join(out, "; "), 500)
 }
 
-// down reports whether a fault means that Vault serves nothing now.
-func down(f *fault.Error) bool {
+// isDown reports whether a fault means that Vault cannot serve the call at present.
+func isDown(f *fault.Error) bool {
 	return f.Code == fault.Unavailable || f.Code == fault.Exhausted || f.Code == fault.Unknown
 }
 
-// elsewhere reports whether other calls may still work, because a limit or an engine failed and not the server.
-func elsewhere(f *fault.Error) bool {
-	return !down(f) || slices.Contains([]string{RateLimited, Failing, Behind, RoleLocked}, f.Reason)
+// serverResponds reports whether other calls may still work: the fault comes from the request, a limit or an engine,
+// not from the server as a whole.
+func serverResponds(f *fault.Error) bool {
+	return !isDown(f) || slices.Contains([]string{RateLimited, Failing, Behind, RoleLocked}, f.Reason)
 }
 
-// undone reports whether the server certainly did not act on the failed call.
-func undone(err error, f *fault.Error) bool {
+// hadNoEffect reports whether the server certainly did not act on the failed call.
+func hadNoEffect(err error, f *fault.Error) bool {
 	var dial *net.OpError
 	return errors.As(err, &dial) && dial.Op == "dial" ||
 		slices.Contains([]string{Sealed, Standby, RateLimited, Untrusted, Behind, RoleLocked}, f.Reason)
 }
 
-// gaveUp reports whether the caller cancelled the call before its time limit.
-func gaveUp(caller context.Context) bool { return errors.Is(caller.Err(), context.Canceled) }
+// callerCancelled reports whether the caller cancelled the call, as opposed to a timeout.
+func callerCancelled(caller context.Context) bool { return errors.Is(caller.Err(), context.Canceled) }

@@ -19,12 +19,12 @@ func TestRareAnswersAreExplained(t *testing.T) {
 		{503, "Vault server is temporarily overloaded", Unreachable, false},
 		{400, "Vault is in standby mode", Standby, false},
 	} {
-		f := explain(&api.ResponseError{StatusCode: c.status, Errors: []string{c.said}}, "read a")
-		if f.Reason != c.reason || f.Remedy == "" || !down(f) || elsewhere(f) != c.elsewhere {
+		f := toFault(&api.ResponseError{StatusCode: c.status, Errors: []string{c.said}}, "read a")
+		if f.Reason != c.reason || f.Remedy == "" || !isDown(f) || serverResponds(f) != c.elsewhere {
 			t.Errorf("%d %s: %+v", c.status, c.said, f)
 		}
 	}
-	if got := words([]string{"2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}); got != "permission denied; invalid token" {
+	if got := joinMessages([]string{"2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}); got != "permission denied; invalid token" {
 		t.Error(got)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// State reports whether a controller can use Vault.
+// State says whether a controller can use Vault.
 type State string
 
 // The states.
@@ -20,13 +20,13 @@ const (
 	StateReady       State = "ready"
 	StateUnreachable State = "unreachable"
 	StateSealed      State = "sealed"
-	// StateRefused means that the controller has no token and gets none.
+	// StateRefused means that the controller has no token and cannot log in.
 	StateRefused State = "refused"
 	// StateFailing means that the token works, but a key or the next login does not.
 	StateFailing State = "failing"
 )
 
-// Status is what the last calls showed.
+// Status summarises the outcome of recent calls.
 type Status struct {
 	Address, LoginMethod string
 	State                State
@@ -55,8 +55,8 @@ type keyProblem struct {
 	at  time.Time
 }
 
-// judge derives the state from the most general problem.
-func (h *health) judge(loggedIn bool, now time.Time) (State, *fault.Error) {
+// deriveState returns the state that follows from the most general problem.
+func (h *health) deriveState(loggedIn bool, now time.Time) (State, *fault.Error) {
 	maps.DeleteFunc(h.keys, func(_ string, p keyProblem) bool { return now.Sub(p.at) > keyProblemFor })
 	switch {
 	case h.server != nil && h.server.Reason == Sealed:
@@ -78,13 +78,13 @@ func (h *health) judge(loggedIn bool, now time.Time) (State, *fault.Error) {
 // Status reports the last known state. It sends no request; Run keeps the state current.
 func (c *Client) Status() Status { return c.updateHealth(func(*health) {}) }
 
-// updateHealth applies a change, and logs a new state.
+// updateHealth applies a change, and logs the state if it has changed.
 func (c *Client) updateHealth(change func(*health)) Status {
 	h, now, s := &c.health, c.clock.Now(), c.session.Load()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	change(h)
-	state, problem := h.judge(s.valid(now), now)
+	state, problem := h.deriveState(s.isValid(now), now)
 	if state != h.state {
 		h.state, h.since = state, now
 		if problem != nil {
@@ -94,7 +94,7 @@ func (c *Client) updateHealth(change func(*health)) Status {
 		}
 	}
 	out := Status{Address: c.cfg.Address, LoginMethod: c.cfg.Login.Method, State: state, Since: h.since, Problem: problem}
-	if s.valid(now) {
+	if s.isValid(now) {
 		out.TokenExpires = s.ends
 	}
 	return out
@@ -112,7 +112,7 @@ func (c *Client) noteServer(o outcome, f *fault.Error) {
 
 // noteLogin records the result of a login, unless the server did not answer.
 func (c *Client) noteLogin(err error) {
-	if f := fault.From(err); f == nil || elsewhere(f) {
+	if f := fault.From(err); f == nil || serverResponds(f) {
 		c.updateHealth(func(h *health) { h.login = f })
 	}
 }
@@ -124,7 +124,7 @@ func (c *Client) noteKey(key string, err error) {
 		switch {
 		case f == nil:
 			delete(h.keys, key)
-		case elsewhere(f) && f.Reason != RateLimited && f.Reason != Behind && c.session.Load().valid(c.clock.Now()):
+		case serverResponds(f) && f.Reason != RateLimited && f.Reason != Behind && c.session.Load().isValid(c.clock.Now()):
 			h.keys[key] = keyProblem{f, c.clock.Now()}
 		}
 	})
@@ -132,7 +132,7 @@ func (c *Client) noteKey(key string, err error) {
 
 // Ready returns nil when Vault answers and accepts the controller's token.
 func (c *Client) Ready(ctx context.Context) error {
-	_, err := c.run(ctx, read(lookupSelf))
+	_, err := c.run(ctx, readCall(lookupSelf))
 	if err == nil || fault.HasReason(err, Denied) { // a policy need not permit the lookup
 		c.noLookup.Store(err != nil)
 		return nil
@@ -140,12 +140,12 @@ func (c *Client) Ready(ctx context.Context) error {
 	return err
 }
 
-// Test is like Ready, for use after a repair: it does not wait for the breaker, and it reports a login that will fail
-// when the current token expires. With retryLogin it sends a refused secret ID once more.
+// Test is like Ready, for use after a repair. It resets the breaker, and it reports a failing login even while the
+// current token is still valid. With retryLogin it sends a refused secret ID once more.
 func (c *Client) Test(ctx context.Context, retryLogin bool) error {
-	c.breaker.done(c.clock.Now(), answered, nil, 0)
+	c.breaker.recordOutcome(c.clock.Now(), answered, nil, 0)
 	if retryLogin {
-		release, err := c.hold(ctx)
+		release, err := c.acquireGate(ctx)
 		if err != nil {
 			return err
 		}
@@ -155,7 +155,7 @@ func (c *Client) Test(ctx context.Context, retryLogin bool) error {
 			return err
 		}
 	}
-	if _, err := c.tend(ctx); err != nil {
+	if _, err := c.refreshSession(ctx); err != nil {
 		return err
 	}
 	return c.Ready(ctx)

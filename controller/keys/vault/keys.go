@@ -17,9 +17,9 @@ import (
 
 // Key is a signing key in the transit engine. Its private half never leaves Vault.
 type Key struct {
-	// Name in the engine.
+	// Name is the key's name in the engine.
 	Name string
-	// Version of the key, from 1.
+	// Version is the key's version, starting at 1.
 	Version   int
 	Algorithm algorithm.Key
 	Public    crypto.PublicKey
@@ -27,11 +27,11 @@ type Key struct {
 	ID [sha256.Size]byte
 }
 
-// keyPrefix begins the names of all keys that the controllers make, so that one line of a policy covers them.
+// keyPrefix starts the name of every key that controllers create, so that one policy rule covers them all.
 const keyPrefix = "csm-"
 
-// transitName is the name in the engine for a key of the keyring. The engine allows no slashes; the hash keeps names apart that differ
-// only there.
+// transitName converts a keyring name to a name in the engine, which allows no slashes. The hash separates names that
+// would otherwise collide.
 func transitName(name string) string {
 	sum := sha256.Sum256([]byte(name))
 	return keyPrefix + strings.ReplaceAll(name, "/", ".") + "-" + hex.EncodeToString(sum[:4])
@@ -39,7 +39,7 @@ func transitName(name string) string {
 
 var transitTypes = map[algorithm.Key]string{algorithm.P384: "ecdsa-p384", algorithm.P521: "ecdsa-p521", algorithm.RSA4096: "rsa-4096"}
 
-// CreateKey makes a key that cannot be exported, for a name of the keyring. A name that has a key already is refused.
+// CreateKey creates a non-exportable key for a keyring name. It fails if that name already has a key.
 func (c *Client) CreateKey(ctx context.Context, name string, alg algorithm.Key) (Key, error) {
 	kind, ok := transitTypes[alg]
 	if !ok {
@@ -48,12 +48,12 @@ func (c *Client) CreateKey(ctx context.Context, name string, alg algorithm.Key) 
 	}
 	in := transitName(name)
 	path := c.cfg.Transit + "/keys/" + in
-	found, err := c.run(ctx, read(path))
+	found, err := c.run(ctx, readCall(path))
 	if err != nil {
 		return Key{}, err
 	}
 	if found == nil {
-		w := write(path, map[string]any{"type": kind, "exportable": false, "allow_plaintext_backup": false})
+		w := writeCall(path, map[string]any{"type": kind, "exportable": false, "allow_plaintext_backup": false})
 		w.once = true
 		if alg == algorithm.RSA4096 { // the search for primes can take many seconds
 			w.atLeast = maxTimeout
@@ -62,14 +62,14 @@ func (c *Client) CreateKey(ctx context.Context, name string, alg algorithm.Key) 
 			return Key{}, err
 		}
 		if found == nil || len(found.Warnings) == 0 { // a warning says that another controller was faster
-			return c.newest(ctx, in)
+			return c.newestVersion(ctx, in)
 		}
 	}
 	return Key{}, fault.New(fault.Conflict, "key-exists", "Vault has a key %s already", in).Do("use another name")
 }
 
-func (c *Client) newest(ctx context.Context, name string) (Key, error) {
-	all, err := c.versions(ctx, name)
+func (c *Client) newestVersion(ctx context.Context, name string) (Key, error) {
+	all, err := c.readVersions(ctx, name)
 	var newest Key
 	for _, k := range all {
 		if k.Version > newest.Version {
@@ -77,25 +77,25 @@ func (c *Client) newest(ctx context.Context, name string) (Key, error) {
 		}
 	}
 	if err == nil && newest.Version == 0 {
-		err = nothing(c.cfg.Transit + "/keys/" + name)
+		err = errNotFound(c.cfg.Transit + "/keys/" + name)
 	}
 	return newest, err
 }
 
-// FindKey finds the key with this ID among those that controllers made.
+// FindKey finds a key by ID among the keys that controllers created.
 func (c *Client) FindKey(ctx context.Context, id [sha256.Size]byte) (Key, error) {
 	if k, ok := c.keys.get(id); ok {
 		return k, nil
 	}
-	names, err := c.run(ctx, list(c.cfg.Transit+"/keys"))
+	names, err := c.run(ctx, listCall(c.cfg.Transit+"/keys"))
 	if err != nil {
 		return Key{}, err
 	}
-	for _, name := range texts(names, "keys") {
+	for _, name := range stringsField(names, "keys") {
 		if !strings.HasPrefix(name, keyPrefix) {
 			continue
 		}
-		if _, err := c.versions(ctx, name); err != nil {
+		if _, err := c.readVersions(ctx, name); err != nil {
 			return Key{}, err
 		}
 		if k, ok := c.keys.get(id); ok {
@@ -106,9 +106,9 @@ func (c *Client) FindKey(ctx context.Context, id [sha256.Size]byte) (Key, error)
 		Do("check vault.address, vault.namespace and vault.transit of this controller against those of the one that made the key")
 }
 
-// versions reads all versions of a key that can sign for a CA, and remembers them.
-func (c *Client) versions(ctx context.Context, name string) ([]Key, error) {
-	s, err := c.run(ctx, read(c.cfg.Transit+"/keys/"+name))
+// readVersions returns all versions of a key that can sign for a CA, and adds them to the index.
+func (c *Client) readVersions(ctx context.Context, name string) ([]Key, error) {
+	s, err := c.run(ctx, readCall(c.cfg.Transit+"/keys/"+name))
 	if err != nil || s == nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (c *Client) versions(ctx context.Context, name string) ([]Key, error) {
 		public, _ := fields["public_key"].(string)
 		b, _ := pem.Decode([]byte(public))
 		if b == nil {
-			continue // a key for encryption
+			continue // an encryption key
 		}
 		k := Key{Name: name, Version: version, ID: sha256.Sum256(b.Bytes)}
 		if k.Public, err = x509.ParsePKIXPublicKey(b.Bytes); err != nil {
@@ -134,7 +134,7 @@ func (c *Client) versions(ctx context.Context, name string) ([]Key, error) {
 	return out, nil
 }
 
-// keyIndex remembers keys by their ID. A key never changes, so nothing is ever removed.
+// keyIndex caches keys by ID. Keys never change, so it never removes one.
 type keyIndex struct {
 	mu   sync.Mutex
 	byID map[[sha256.Size]byte]Key

@@ -40,9 +40,9 @@ func (c *Config) checkLogins(p *config.Problems) {
 	}
 }
 
-// isLoginRole knows the paths MOUNT/creds/ROLE and MOUNT/static-creds/ROLE; a mount may have slashes.
+// isLoginRole reports whether path has the form MOUNT/creds/ROLE or MOUNT/static-creds/ROLE. MOUNT may contain slashes.
 func isLoginRole(path string) bool {
 	parts := strings.Split(path, "/")
 	n := len(parts)
-	return n >= 3 && !unclean(path) && (parts[n-2] == "creds" || parts[n-2] == "static-creds")
+	return n >= 3 && !isAmbiguousPath(path) && (parts[n-2] == "creds" || parts[n-2] == "static-creds")
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Lease is a user of a Cassandra cluster that the database engine lends.
+// Lease is a temporary Cassandra login from the database engine.
 type Lease struct {
-	// ID is Vault's. Empty for a static role, whose password Vault replaces when Lasts is over.
+	// ID is Vault's lease ID. It is empty for a static role, whose password Vault replaces after Lasts.
 	ID string
-	// Username and Password are empty where a lease was extended.
+	// Username and Password are empty if an existing lease was extended.
 	Username string
 	Password keyring.Secret
-	// Lasts counts from now.
+	// Lasts is the remaining lifetime.
 	Lasts time.Duration
 }
 
@@ -32,11 +32,11 @@ const (
 	loginsAtOnce = 1
 	// loginWait is how long a caller waits for its turn.
 	loginWait = 10 * time.Second
-	// loginPause is when a caller that had no turn may come again.
+	// loginPause is how long a caller should wait before retrying if it got no turn.
 	loginPause = 15 * time.Second
 )
 
-// loginRole is the role that gives a cluster its logins.
+// loginRole is the role that issues a cluster's logins.
 type loginRole struct {
 	path  string
 	turns chan struct{}
@@ -50,25 +50,25 @@ func loginRoles(all []CassandraLogin) map[string]loginRole {
 	return out
 }
 
-// gave reports whether a lease belongs to this role, so that a caller cannot extend or end another cluster's lease.
-func (r loginRole) gave(lease string) bool {
+// ownsLease reports whether a lease belongs to this role, so that a caller cannot extend or revoke another cluster's lease.
+func (r loginRole) ownsLease(lease string) bool {
 	id, ok := strings.CutPrefix(lease, r.path+"/")
-	return ok && id != "" && !strings.Contains(id, "/") && !unclean(id)
+	return ok && id != "" && !strings.Contains(id, "/") && !isAmbiguousPath(id)
 }
 
-// LeaseLogin returns a login for a cluster, given by its full name. It extends the current lease if Vault allows that,
-// and creates a new login otherwise.
+// LeaseLogin returns a login for the cluster with this full name. It extends the lease held if Vault allows that, and
+// creates a new login otherwise.
 func (c *Client) LeaseLogin(ctx context.Context, cluster, held string) (Lease, error) {
 	r, err := c.loginRole(cluster)
 	if err != nil {
 		return Lease{}, err
 	}
-	if r.gave(held) {
-		s, err := c.run(ctx, write("sys/leases/renew/"+held, nil))
+	if r.ownsLease(held) {
+		s, err := c.run(ctx, writeCall("sys/leases/renew/"+held, nil))
 		if err == nil && s != nil && s.LeaseID == held {
 			return Lease{ID: held, Lasts: seconds(s.LeaseDuration)}, nil
 		}
-		if f := fault.From(err); f != nil && down(f) {
+		if f := fault.From(err); f != nil && isDown(f) {
 			return Lease{}, f
 		}
 		c.log.Info("a lease was not extended; a new login takes its place", "cluster", cluster, "error", err)
@@ -76,18 +76,18 @@ func (c *Client) LeaseLogin(ctx context.Context, cluster, held string) (Lease, e
 	return c.newLogin(ctx, r)
 }
 
-// ReturnLogin ends a lease of a cluster. Vault removes the user from Cassandra, and tries again by itself while it cannot.
+// ReturnLogin revokes a cluster's lease. Vault removes the user from Cassandra, and keeps retrying if that fails.
 func (c *Client) ReturnLogin(ctx context.Context, cluster, lease string) error {
 	r, err := c.loginRole(cluster)
 	if err != nil {
 		return err
 	}
-	if !r.gave(lease) {
+	if !r.ownsLease(lease) {
 		return fault.New(fault.Refused, "not-your-lease", "this lease is not of the role that gives cluster %s its logins",
 			resource.Short(cluster)).
 			Do("nothing: Vault ends the lease when its time is over")
 	}
-	_, err = c.run(ctx, write("sys/leases/revoke/"+lease, nil))
+	_, err = c.run(ctx, writeCall("sys/leases/revoke/"+lease, nil))
 	return err
 }
 
@@ -99,15 +99,15 @@ func (c *Client) loginRole(cluster string) (loginRole, error) {
 	return r, nil
 }
 
-// NoLoginRole is the fault of a controller that has no logins for a cluster.
+// NoLoginRole returns the error for a cluster that has no role in this controller's configuration.
 func NoLoginRole(cluster string) error {
 	return fault.New(fault.NotFound, "no-login-role", "this controller has no role in Vault that gives logins to cluster %s",
 		resource.Short(cluster)).
 		Do("add the cluster to vault.cassandra_logins in controller.yaml of each controller, and restart the controller")
 }
 
-// newLogin has Vault make a user. It goes on when the caller gives up, because only the answer names the lease by which
-// the user can be removed.
+// newLogin asks Vault to create a user. It waits for the response even if the caller cancels, because it needs the
+// lease ID to remove the user again.
 func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 	t := c.clock.NewTimer(loginWait)
 	defer t.Stop()
@@ -118,30 +118,30 @@ func (c *Client) newLogin(caller context.Context, r loginRole) (Lease, error) {
 		return Lease{}, fault.New(fault.Exhausted, "too-many-logins", "too many agents ask Vault for a login at once").
 			Do("nothing: the agent asks again").After(loginPause)
 	case <-caller.Done():
-		return Lease{}, explain(caller.Err(), "read "+r.path)
+		return Lease{}, toFault(caller.Err(), "read "+r.path)
 	}
 	ctx := context.WithoutCancel(caller)
-	s, err := c.run(ctx, r.ask()) // a retry may leave an unused login, which expires by itself
+	s, err := c.run(ctx, r.credentialsCall()) // a retry may leave an unused login, which expires by itself
 	if err != nil {
 		return Lease{}, err
 	}
 	l, err := loginOf(s, r.path)
 	if gone := caller.Err(); gone != nil || err != nil {
 		if s != nil && s.LeaseID != "" {
-			_, _ = c.run(ctx, write("sys/leases/revoke/"+s.LeaseID, nil)) // else it ends by its time
+			_, _ = c.run(ctx, writeCall("sys/leases/revoke/"+s.LeaseID, nil)) // if this fails, the lease expires by itself
 		}
 		if err == nil {
-			err = explain(gone, "read "+r.path)
+			err = toFault(gone, "read "+r.path)
 		}
 		return Lease{}, err
 	}
 	return l, nil
 }
 
-// ask requests new credentials. Vault answers only after Cassandra has. A timeout counts as a failure of the engine,
-// because a slow cluster must not open the breaker for all uses of Vault.
-func (r loginRole) ask() call {
-	c := read(r.path)
+// credentialsCall returns the call that requests new credentials. Vault answers only after Cassandra has. A timeout
+// counts as a failure of the engine, because a slow cluster must not open the breaker for all uses of Vault.
+func (r loginRole) credentialsCall() call {
+	c := readCall(r.path)
 	do := c.do
 	c.do = func(ctx context.Context, v conn) (*api.Secret, error) {
 		s, err := do(ctx, v)
@@ -158,12 +158,12 @@ func (r loginRole) ask() call {
 
 func loginOf(s *api.Secret, path string) (Lease, error) {
 	if s == nil {
-		return Lease{}, nothing(path)
+		return Lease{}, errNotFound(path)
 	}
-	l := Lease{ID: s.LeaseID, Username: text(s, "username"), Password: keyring.NewSecret([]byte(text(s, "password"))),
+	l := Lease{ID: s.LeaseID, Username: stringField(s, "username"), Password: keyring.NewSecret([]byte(stringField(s, "password"))),
 		Lasts: seconds(s.LeaseDuration)}
 	if l.ID == "" {
-		ttl, _ := strconv.Atoi(text(s, "ttl"))
+		ttl, _ := strconv.Atoi(stringField(s, "ttl"))
 		l.Lasts = seconds(max(ttl, 0))
 	}
 	if l.Username == "" || l.Password.Len() == 0 {

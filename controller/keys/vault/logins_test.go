@@ -39,7 +39,7 @@ func TestOnlyLeasesOfTheClustersOwnRoleAreTouched(t *testing.T) {
 		"database/creds/csm-prod/..":                   false,
 		"database/creds/csm-prod/a?x=y":                false,
 	} {
-		if r.gave(lease) != ours {
+		if r.ownsLease(lease) != ours {
 			t.Errorf("%q: ours %v", lease, !ours)
 		}
 		if ours {

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// requestMetrics count the HTTP requests to Vault.
+// requestMetrics counts and times the HTTP requests to Vault.
 type requestMetrics struct {
 	total    *prometheus.CounterVec
 	duration *prometheus.HistogramVec
@@ -31,7 +31,7 @@ func (m requestMetrics) observe(operation string, took time.Duration, err error)
 	m.duration.WithLabelValues(operation).Observe(took.Seconds())
 }
 
-// Collectors are the metrics of the client's requests.
+// Collectors returns the client's request metrics.
 func (c *Client) Collectors() []prometheus.Collector {
 	return []prometheus.Collector{c.metrics.total, c.metrics.duration}
 }

@@ -11,10 +11,10 @@ import (
 // mounts is a path that needs no login. Every server answers it for an existing namespace.
 const mounts = "sys/internal/ui/mounts"
 
-// proveNamespaces refuses a server without namespaces where one is configured. Such a server ignores the namespace of a request and
-// answers from its root, so it is asked for a namespace that cannot exist too: one that answers all the same has none. The questions need
-// no login, so no credential goes to the wrong place.
-func (c *Client) proveNamespaces(ctx context.Context) error {
+// checkNamespace refuses a server without namespaces if one is configured. Such a server ignores a request's namespace
+// and answers from its root. To detect that, checkNamespace also asks for a random namespace, which only such a server
+// answers. These requests need no login, so no credential reaches the wrong place.
+func (c *Client) checkNamespace(ctx context.Context) error {
 	if c.cfg.Namespace == "" {
 		return nil
 	}
@@ -35,11 +35,11 @@ func (c *Client) proveNamespaces(ctx context.Context) error {
 }
 
 func (c *Client) hasNamespace(ctx context.Context, name string) (bool, error) {
-	v := c.anonymous()
+	v := c.anonymousConn()
 	v.namespace = name
 	s, err := v.read(ctx, mounts)
 	if err != nil {
-		if f := explain(err, "look for namespaces"); down(f) {
+		if f := toFault(err, "look for namespaces"); isDown(f) {
 			return false, f
 		}
 	}

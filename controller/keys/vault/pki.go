@@ -18,7 +18,7 @@ import (
 // Parent is an issuer in a PKI engine.
 type Parent struct {
 	Mount string
-	// Issuer is the name or ID of the issuer. Empty: the default issuer of the engine.
+	// Issuer is the name or ID of the issuer. If it is empty, the engine's default issuer is used.
 	Issuer string
 }
 
@@ -29,7 +29,7 @@ func ParseParent(s string) (Parent, error) {
 	if parts := strings.Split(s, "/"); len(parts) > 2 && parts[len(parts)-2] == "issuer" {
 		p = Parent{Mount: strings.Join(parts[:len(parts)-2], "/"), Issuer: parts[len(parts)-1]}
 	}
-	if unclean(s) {
+	if isAmbiguousPath(s) {
 		return Parent{}, fault.New(fault.Invalid, "bad-parent", "%.80q is not the path of a PKI engine", s).
 			Do("write vault:MOUNT or vault:MOUNT/issuer/NAME, for example vault:pki/issuer/root-2026")
 	}
@@ -48,25 +48,25 @@ type IntermediateRequest struct {
 	Parent   Parent
 	CSR      *x509.CertificateRequest
 	Lifetime time.Duration
-	// Root is the trust anchor at which the chain must end. Nil: the nearest root.
+	// Root is the trust anchor at which the chain must end. If it is nil, the nearest root is used.
 	Root *x509.Certificate
-	// KeyID is the subject key identifier that a renewed certificate must keep. Nil: Vault derives one.
+	// KeyID is the subject key identifier that a renewed certificate must keep. If it is nil, Vault derives one.
 	KeyID []byte
 }
 
 // Intermediate is the answer to an IntermediateRequest.
 type Intermediate struct {
-	// Signed is the new certificate. It is also set beside an error, if Vault signed a certificate that cannot be used.
+	// Signed is the new certificate. It is set even on error if Vault signed a certificate that cannot be used.
 	Signed *x509.Certificate
 	// Chain is one certification path: the new certificate first, the root last.
 	Chain []*x509.Certificate
 	// Shortened explains why the lifetime is less than was asked for. It is empty if Vault granted all of it.
 	Shortened string
-	// Warnings are Vault's other remarks.
+	// Warnings holds Vault's other warnings.
 	Warnings []string
 }
 
-// SignIntermediate has a PKI engine sign an issuing CA, which can issue certificates but no further CAs.
+// SignIntermediate asks a PKI engine to sign an issuing CA, which can issue certificates but no further CAs.
 func (c *Client) SignIntermediate(ctx context.Context, r IntermediateRequest) (Intermediate, error) {
 	path := r.Parent.signPath()
 	body := map[string]any{
@@ -80,37 +80,37 @@ func (c *Client) SignIntermediate(ctx context.Context, r IntermediateRequest) (I
 	if r.KeyID != nil {
 		body["skid"] = hex.EncodeToString(r.KeyID)
 	}
-	w := write(path, body)
+	w := writeCall(path, body)
 	w.once = true
 	s, err := c.run(ctx, w)
 	if err != nil {
 		return Intermediate{}, err
 	}
-	all := append([]string{text(s, "certificate"), text(s, "issuing_ca")}, texts(s, "ca_chain")...)
+	all := append([]string{stringField(s, "certificate"), stringField(s, "issuing_ca")}, stringsField(s, "ca_chain")...)
 	var certs []*x509.Certificate
 	for _, p := range all {
 		b, _ := pem.Decode([]byte(p))
 		if b == nil {
-			return Intermediate{}, unusable(path, "no certificate")
+			return Intermediate{}, errUnusableResponse(path, "no certificate")
 		}
 		made, err := x509.ParseCertificate(b.Bytes)
 		if err != nil {
-			return Intermediate{}, unusable(path, err.Error())
+			return Intermediate{}, errUnusableResponse(path, err.Error())
 		}
 		certs = append(certs, made)
 	}
 	if !bytes.Equal(certs[0].RawSubjectPublicKeyInfo, r.CSR.RawSubjectPublicKeyInfo) || !certs[0].IsCA {
-		return Intermediate{Signed: certs[0]}, unusable(path, "the certificate is not for the CA that asked")
+		return Intermediate{Signed: certs[0]}, errUnusableResponse(path, "the certificate is not for the CA that asked")
 	}
 	out := Intermediate{Signed: certs[0], Chain: shortestPath(certs[0], certs[1:], r.Root, c.clock.Now())}
 	if out.Chain == nil {
-		return out, noPath(r, certs[0])
+		return out, errNoPath(r, certs[0])
 	}
 	out.Shortened = explainLifetime(r, out.Chain)
 	for _, w := range s.Warnings {
-		// The path length is what the request asks for, and Shortened covers the TTL.
+		// Drop the warning about the path length, which was requested, and the one about the TTL if Shortened covers it.
 		if !strings.Contains(w, "path length") && (out.Shortened == "" || !strings.Contains(w, "maxTTL")) {
-			out.Warnings = append(out.Warnings, "Vault: "+words([]string{w}))
+			out.Warnings = append(out.Warnings, "Vault: "+joinMessages([]string{w}))
 		}
 	}
 	return out, nil
@@ -141,7 +141,7 @@ func shortestPath(from *x509.Certificate, pool []*x509.Certificate, root *x509.C
 	return nil
 }
 
-func noPath(r IntermediateRequest, signed *x509.Certificate) error {
+func errNoPath(r IntermediateRequest, signed *x509.Certificate) error {
 	if r.Root == nil {
 		return fault.New(fault.Invalid, "no-root", "Vault's chain for %s does not end in a valid root", signed.Issuer).
 			Do("add the missing certificates to the engine: `vault write %s/issuers/import/cert pem_bundle=@chain.pem`", r.Parent.Mount)
@@ -168,7 +168,7 @@ func explainLifetime(r IntermediateRequest, chain []*x509.Certificate) string {
 		cut, int(r.Lifetime.Hours()), r.Parent.Mount)
 }
 
-func unusable(path, why string) error {
+func errUnusableResponse(path, why string) error {
 	return fault.New(fault.Unavailable, Failing, "Vault's answer at %s cannot be used: %s", path, why).
 		Do("check the issuer of the PKI engine in Vault")
 }

@@ -8,25 +8,26 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Scheme begins the reference of a secret in Vault.
+// Scheme is the prefix of a reference to a secret in Vault.
 const Scheme = "vault://"
 
 // Reference names one field of a secret: "vault://mount/path#field".
 type Reference struct{ Path, Field string }
 
-// ParseReference reads a reference. The mount may have slashes, so it stays a part of the path; Vault says where it ends.
+// ParseReference parses a reference. The mount stays part of Path, because it may contain slashes and only Vault knows
+// where it ends.
 func ParseReference(s string) (Reference, error) {
 	path, field, ok := strings.Cut(strings.TrimPrefix(s, Scheme), "#")
 	path = strings.Trim(path, "/")
-	if !strings.HasPrefix(s, Scheme) || !ok || field == "" || !strings.Contains(path, "/") || unclean(path) {
+	if !strings.HasPrefix(s, Scheme) || !ok || field == "" || !strings.Contains(path, "/") || isAmbiguousPath(path) {
 		return Reference{}, fault.New(fault.Invalid, "vault-reference", "this is not a reference to a secret in Vault").
 			Do("write vault://MOUNT/PATH#FIELD, for example vault://secret/csm/cassandra#password")
 	}
 	return Reference{path, field}, nil
 }
 
-// unclean finds what a server or a proxy could take for another path.
-func unclean(path string) bool {
+// isAmbiguousPath reports whether a server or a proxy could interpret path as a different one.
+func isAmbiguousPath(path string) bool {
 	for part := range strings.SplitSeq(path, "/") {
 		if part == "" || part == "." || part == ".." {
 			return true
@@ -35,23 +36,23 @@ func unclean(path string) bool {
 	return strings.ContainsAny(path, "?%\\ \t\r\n")
 }
 
-// String is the reference as it is written.
+// String returns the reference in the form that ParseReference accepts.
 func (r Reference) String() string { return Scheme + r.Path + "#" + r.Field }
 
-// Read returns the secret that a reference names, from a key/value engine of version 1 or 2. While Vault does not answer it gives what it
-// read last, up to cache_for after that. The caller zeroes the secret.
+// Read returns the secret that a reference names, from a key/value engine of version 1 or 2. While Vault is down, it
+// returns the last value that it read, for up to cache_for. The caller must zero the secret.
 func (c *Client) Read(ctx context.Context, reference string) (keyring.Secret, error) {
 	r, err := ParseReference(reference)
 	if err != nil {
 		return keyring.Secret{}, err
 	}
-	value, err := c.fetch(ctx, r)
+	value, err := c.readField(ctx, r)
 	switch f := fault.From(err); {
 	case f == nil:
 		c.cache.put(r, value, c.clock.Now())
 		return keyring.NewSecret([]byte(value)), nil
-	case !down(f):
-		c.cache.drop(r)
+	case !isDown(f):
+		c.cache.invalidate(r)
 	default:
 		if kept, ok := c.cache.get(r, c.clock.Now(), c.cfg.CacheFor); ok {
 			return kept, nil
@@ -60,13 +61,13 @@ func (c *Client) Read(ctx context.Context, reference string) (keyring.Secret, er
 	return keyring.Secret{}, err
 }
 
-// Store writes the fields of a secret at "vault://mount/path", all of them at once. In an engine of version 2 this is a new version.
+// Store writes all fields of a secret to "vault://mount/path" at once. In a version 2 engine this creates a new version.
 func (c *Client) Store(ctx context.Context, where string, fields map[string]string) error {
 	r, err := ParseReference(where + "#all")
 	if err != nil {
 		return err
 	}
-	e, err := c.engine(ctx, r.Path)
+	e, err := c.findEngine(ctx, r.Path)
 	if err != nil {
 		return err
 	}
@@ -77,22 +78,22 @@ func (c *Client) Store(ctx context.Context, where string, fields map[string]stri
 	if e.versioned {
 		body = map[string]any{"data": body}
 	}
-	_, err = c.run(ctx, write(e.data(r.Path), body))
+	_, err = c.run(ctx, writeCall(e.dataPath(r.Path), body))
 	return err
 }
 
-func (c *Client) fetch(ctx context.Context, r Reference) (string, error) {
-	e, err := c.engine(ctx, r.Path)
+func (c *Client) readField(ctx context.Context, r Reference) (string, error) {
+	e, err := c.findEngine(ctx, r.Path)
 	if err != nil {
 		return "", err
 	}
-	path := e.data(r.Path)
-	s, err := c.run(ctx, read(path))
+	path := e.dataPath(r.Path)
+	s, err := c.run(ctx, readCall(path))
 	if err != nil {
 		return "", err
 	}
 	if s == nil {
-		return "", nothing(path)
+		return "", errNotFound(path)
 	}
 	fields := s.Data
 	if e.versioned {
@@ -109,7 +110,7 @@ func (c *Client) fetch(ctx context.Context, r Reference) (string, error) {
 		Do("store it as a string")
 }
 
-func nothing(path string) error {
+func errNotFound(path string) error {
 	return fault.New(fault.NotFound, NotFound, "Vault has nothing at %s", path).Do("check the path and that the engine is mounted")
 }
 
@@ -120,30 +121,30 @@ type engine struct {
 	versioned bool
 }
 
-// data returns the API path of a secret's path.
-func (e engine) data(path string) string {
+// dataPath returns the API path of a secret.
+func (e engine) dataPath(path string) string {
 	if e.versioned {
 		return e.mount + "data/" + strings.TrimPrefix(path, e.mount)
 	}
 	return path
 }
 
-// engine asks once under which mount a path lies and of which version it is.
-func (c *Client) engine(ctx context.Context, path string) (engine, error) {
-	if e, ok := c.cache.engine(path); ok {
+// findEngine returns the engine that is mounted at a prefix of path. It caches the result.
+func (c *Client) findEngine(ctx context.Context, path string) (engine, error) {
+	if e, ok := c.cache.getEngine(path); ok {
 		return e, nil
 	}
-	r := read(mounts + "/" + path)
-	r.what = "read " + path // that is what needs permission
+	r := readCall(mounts + "/" + path)
+	r.what = "read " + path // the permission that is needed is on the secret
 	s, err := c.run(ctx, r)
 	if err != nil {
 		return engine{}, err
 	}
-	e := engine{mount: text(s, "path")}
+	e := engine{mount: stringField(s, "path")}
 	if e.mount == "" || !strings.HasPrefix(path+"/", e.mount) {
-		return engine{}, nothing(path)
+		return engine{}, errNotFound(path)
 	}
-	if kind := text(s, "type"); kind != "kv" && kind != "generic" {
+	if kind := stringField(s, "type"); kind != "kv" && kind != "generic" {
 		return engine{}, fault.New(fault.Invalid, Rejected, "%s in Vault is an engine of type %s, not key/value", e.mount, kind).
 			Do("name a secret of a kv engine")
 	}

@@ -8,16 +8,16 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// session is one login. It never changes; a renewal makes a new one.
+// session is one login. It is immutable; a renewal creates a new one.
 type session struct {
 	conn conn
-	// ends is when the token expires; zero: never.
+	// ends is when the token expires, or zero if it never does.
 	ends time.Time
 	// due is when to renew or log in again. It has jitter, so that controllers do not act together.
 	due time.Time
-	// renew says which of the two.
+	// renew is true if the token is to be renewed, and false if it is to be replaced.
 	renew bool
-	// full is the lifetime that the login gave.
+	// full is the token's lifetime at login.
 	full time.Duration
 }
 
@@ -37,14 +37,13 @@ func newSession(v conn, now time.Time, ttl, full time.Duration, renewable bool, 
 	return s
 }
 
-func (s *session) valid(now time.Time) bool {
+func (s *session) isValid(now time.Time) bool {
 	return s != nil && (s.ends.IsZero() || now.Before(s.ends))
 }
 
-func (s *session) overdue(now time.Time) bool { return !s.due.IsZero() && !now.Before(s.due) }
+func (s *session) isDue(now time.Time) bool { return !s.due.IsZero() && !now.Before(s.due) }
 
-// hold takes the gate.
-func (c *Client) hold(ctx context.Context) (release func(), err error) {
+func (c *Client) acquireGate(ctx context.Context) (release func(), err error) {
 	select {
 	case c.gate <- struct{}{}:
 		return func() { <-c.gate }, nil
@@ -53,27 +52,27 @@ func (c *Client) hold(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// login returns the session, made now if there is none.
-func (c *Client) login(ctx context.Context) (*session, error) {
-	if s := c.session.Load(); s.valid(c.clock.Now()) {
+// ensureSession returns the current session, and logs in if there is no valid one.
+func (c *Client) ensureSession(ctx context.Context) (*session, error) {
+	if s := c.session.Load(); s.isValid(c.clock.Now()) {
 		return s, nil
 	}
-	release, err := c.hold(ctx)
+	release, err := c.acquireGate(ctx)
 	if err != nil {
-		return nil, explain(err, "log in")
+		return nil, toFault(err, "log in")
 	}
 	defer release()
-	if s := c.session.Load(); s.valid(c.clock.Now()) {
+	if s := c.session.Load(); s.isValid(c.clock.Now()) {
 		return s, nil
 	}
-	return c.enter(ctx)
+	return c.logIn(ctx)
 }
 
-// forget drops a session whose token is dead, unless another call has replaced it.
-func (c *Client) forget(s *session) { c.session.CompareAndSwap(s, nil) }
+// dropSession drops a session whose token is invalid, unless another call has already replaced it.
+func (c *Client) dropSession(s *session) { c.session.CompareAndSwap(s, nil) }
 
-// keep makes s the session. Its caller holds the gate.
-func (c *Client) keep(s *session) *session {
+// setSession makes s the current session and wakes Run. The caller must hold the gate.
+func (c *Client) setSession(s *session) *session {
 	c.session.Store(s)
 	c.noteLogin(nil)
 	select {
@@ -83,28 +82,28 @@ func (c *Client) keep(s *session) *session {
 	return s
 }
 
-// checkPause is the average time between two checks of Run; lastPause is the shortest.
+// checkPause is the average time between checks in Run, and minPause the shortest.
 const (
 	checkPause = 15 * time.Second
-	lastPause  = time.Second
+	minPause   = time.Second
 )
 
-// Run keeps the controller logged in and its Status current until ctx ends. Without it a call logs in when it must.
+// Run keeps the controller logged in and its Status current until ctx is done. Without Run, calls log in on demand.
 func (c *Client) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause := checkPause/2 + rand.N(checkPause)
-		if s, err := c.tend(ctx); err == nil {
+		if s, err := c.refreshSession(ctx); err == nil {
 			_ = c.Ready(ctx) // Status has the result
 			if !s.due.IsZero() {
-				pause = min(pause, max(s.due.Sub(c.clock.Now()), lastPause))
+				pause = min(pause, max(s.due.Sub(c.clock.Now()), minPause))
 			}
 		}
-		c.rest(ctx, pause)
+		c.sleep(ctx, pause)
 	}
 }
 
-// rest waits for a pause to pass, or for a call to log in.
-func (c *Client) rest(ctx context.Context, pause time.Duration) {
+// sleep waits until pause has passed, the session changes, or ctx is done.
+func (c *Client) sleep(ctx context.Context, pause time.Duration) {
 	t := c.clock.NewTimer(pause)
 	defer t.Stop()
 	select {
@@ -114,43 +113,44 @@ func (c *Client) rest(ctx context.Context, pause time.Duration) {
 	}
 }
 
-// tend logs in where there is no login, and renews or replaces one that is due.
-func (c *Client) tend(ctx context.Context) (*session, error) {
+// refreshSession logs in if there is no valid session, and renews or replaces one that is due.
+func (c *Client) refreshSession(ctx context.Context) (*session, error) {
 	s := c.session.Load()
-	if now := c.clock.Now(); s.valid(now) && !s.overdue(now) {
-		return s, nil // without a request, the breaker must not count an answer
+	if now := c.clock.Now(); s.isValid(now) && !s.isDue(now) {
+		return s, nil // no request was sent, so the breaker must not count a success
 	}
-	_, err := c.guarded(ctx, call{}, func(ctx context.Context) (*api.Secret, error) {
-		release, err := c.hold(ctx)
+	_, err := c.runWithRetries(ctx, call{}, func(ctx context.Context) (*api.Secret, error) {
+		release, err := c.acquireGate(ctx)
 		if err != nil {
-			return nil, explain(err, "log in")
+			return nil, toFault(err, "log in")
 		}
 		defer release()
 		now := c.clock.Now()
 		switch s = c.session.Load(); {
-		case !s.valid(now), s.overdue(now) && !s.renew:
-			s, err = c.enter(ctx)
-		case s.overdue(now):
-			s, err = c.extend(ctx, s)
+		case !s.isValid(now), s.isDue(now) && !s.renew:
+			s, err = c.logIn(ctx)
+		case s.isDue(now):
+			s, err = c.renewSession(ctx, s)
 		}
 		return nil, err
 	})
 	return s, err
 }
 
-// extend renews a login, or replaces it when Vault refuses to. The cert method refuses with status 500 after the certificate changed.
-func (c *Client) extend(ctx context.Context, s *session) (*session, error) {
+// renewSession renews the token, or logs in again if Vault refuses. The cert method refuses with status 500 after the
+// certificate has changed.
+func (c *Client) renewSession(ctx context.Context, s *session) (*session, error) {
 	r, err := s.conn.write(ctx, "auth/token/renew-self", nil)
 	if err != nil {
-		if f := explain(err, "renew its own token"); down(f) && f.Reason != Failing {
+		if f := toFault(err, "renew its own token"); isDown(f) && f.Reason != Failing {
 			return s, f
 		}
-		return c.enter(ctx)
+		return c.logIn(ctx)
 	}
 	if r == nil || r.Auth == nil {
-		return c.enter(ctx)
+		return c.logIn(ctx)
 	}
 	c.log.Debug("renewed the Vault login", "seconds", r.Auth.LeaseDuration)
-	return c.keep(newSession(s.conn, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full,
+	return c.setSession(newSession(s.conn, c.clock.Now(), time.Duration(r.Auth.LeaseDuration)*time.Second, s.full,
 		r.Auth.Renewable, rand.Float64())), nil
 }

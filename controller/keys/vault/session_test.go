@@ -23,7 +23,7 @@ func TestWhenToRenewAndWhenToLogInAnew(t *testing.T) {
 		for _, jitter := range []float64{0, 0.999} {
 			s := newSession(conn{}, now, c.ttl, c.full, c.renewable, jitter)
 			if c.first == 0 {
-				if !s.due.IsZero() || !s.valid(now.Add(1e6*time.Hour)) || s.overdue(now.Add(1e6*time.Hour)) {
+				if !s.due.IsZero() || !s.isValid(now.Add(1e6*time.Hour)) || s.isDue(now.Add(1e6*time.Hour)) {
 					t.Errorf("%s: %+v", name, s)
 				}
 				continue
@@ -31,7 +31,7 @@ func TestWhenToRenewAndWhenToLogInAnew(t *testing.T) {
 			if at := s.due.Sub(now); s.renew != c.renew || at < c.first || at > c.last {
 				t.Errorf("%s: renew %v at %s", name, s.renew, at)
 			}
-			if !s.valid(now.Add(c.ttl-1)) || s.valid(now.Add(c.ttl)) {
+			if !s.isValid(now.Add(c.ttl-1)) || s.isValid(now.Add(c.ttl)) {
 				t.Errorf("%s: does not end with its lifetime", name)
 			}
 		}

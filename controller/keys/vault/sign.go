@@ -13,7 +13,8 @@ import (
 
 var transitHashes = map[crypto.Hash]string{crypto.SHA256: "sha2-256", crypto.SHA384: "sha2-384", crypto.SHA512: "sha2-512"}
 
-// Sign signs a digest with the key of this ID, as crypto.Signer does: ECDSA in ASN.1, RSA by PKCS #1 v1.5 or, with *rsa.PSSOptions, PSS.
+// Sign signs a digest with the key that has this ID. Like crypto.Signer, it returns ASN.1 for ECDSA, and uses PKCS #1
+// v1.5 for RSA unless opts is an *rsa.PSSOptions.
 func (c *Client) Sign(ctx context.Context, id [sha256.Size]byte, digest []byte, opts crypto.SignerOpts) (_ []byte, err error) {
 	hash, ok := transitHashes[opts.HashFunc()]
 	if !ok || len(digest) != opts.HashFunc().Size() {
@@ -37,12 +38,12 @@ func (c *Client) Sign(ctx context.Context, id [sha256.Size]byte, digest []byte, 
 		body["marshaling_algorithm"] = "asn1"
 	}
 	path := c.cfg.Transit + "/sign/" + k.Name
-	s, err := c.run(ctx, write(path, body))
+	s, err := c.run(ctx, writeCall(path, body))
 	if err != nil {
 		return nil, err
 	}
-	// "vault:v1:" and base64
-	encoded := text(s, "signature")
+	// The signature is a prefix such as "vault:v1:" followed by base64.
+	encoded := stringField(s, "signature")
 	signature, err := base64.StdEncoding.DecodeString(encoded[strings.LastIndexByte(encoded, ':')+1:])
 	if err != nil || len(signature) == 0 {
 		return nil, fault.New(fault.Unavailable, Failing, "Vault gave no signature at %s", path).Do("see the log of Vault")

@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func transport(cfg Config) (*http.Client, error) {
+func newHTTPClient(cfg Config) (*http.Client, error) {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	t.MaxIdleConnsPerHost = 16
@@ -30,8 +30,8 @@ func transport(cfg Config) (*http.Client, error) {
 	return &http.Client{Transport: t, CheckRedirect: followStandby}, nil
 }
 
-// followStandby follows the one redirect by which a standby names the active server. The token never leaves TLS, and a write
-// never turns into a read.
+// followStandby follows a single redirect, which a standby uses to name the active server. It refuses one that would
+// send the token without TLS or turn a write into a read.
 func followStandby(next *http.Request, via []*http.Request) error {
 	if len(via) > 1 || next.URL.Scheme != "https" || next.Method != via[0].Method {
 		return http.ErrUseLastResponse

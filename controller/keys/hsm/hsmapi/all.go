@@ -13,50 +13,52 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// local calls this controller's service like a remote one.
-type local struct{ Service }
+// localClient implements tokenAdmin with direct calls to this controller.
+type localClient struct{ Service }
 
-func (l local) HSMTokens(ctx context.Context, r *clusterv1.HSMTokensRequest, _ ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error) {
+func (l localClient) HSMTokens(ctx context.Context, r *clusterv1.HSMTokensRequest, _ ...grpc.CallOption) (*clusterv1.HSMTokensResponse,
+	error) {
 	return l.Service.HSMTokens(ctx, r)
 }
 
-func (l local) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest, _ ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error) {
+func (l localClient) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest, _ ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error) {
 	return l.Service.HSMKeys(ctx, r)
 }
 
-func (l local) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest, _ ...grpc.CallOption) (*clusterv1.HSMTestResponse, error) {
+func (l localClient) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest, _ ...grpc.CallOption) (*clusterv1.HSMTestResponse, error) {
 	return l.Service.HSMTest(ctx, r)
 }
 
-func (l local) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest,
+func (l localClient) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest,
 	_ ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error) {
 	return l.Service.HSMActivate(ctx, r)
 }
 
-// administered holds the calls that administrators can make to any controller's tokens.
-type administered interface {
+// tokenAdmin holds the calls that administrators can make to any controller's tokens.
+type tokenAdmin interface {
 	HSMTokens(context.Context, *clusterv1.HSMTokensRequest, ...grpc.CallOption) (*clusterv1.HSMTokensResponse, error)
 	HSMKeys(context.Context, *clusterv1.HSMKeysRequest, ...grpc.CallOption) (*clusterv1.HSMKeysResponse, error)
 	HSMTest(context.Context, *clusterv1.HSMTestRequest, ...grpc.CallOption) (*clusterv1.HSMTestResponse, error)
 	HSMActivate(context.Context, *clusterv1.HSMActivateRequest, ...grpc.CallOption) (*clusterv1.HSMActivateResponse, error)
 }
 
-func (p *Peers) reach(ctx context.Context, controller string, own *hsm.Tokens) (administered, error) {
+func (p *Peers) adminClient(ctx context.Context, controller string, own *hsm.Tokens) (tokenAdmin, error) {
 	if controller == p.self {
-		return local{Service{Tokens: own}}, nil
+		return localClient{Service{Tokens: own}}, nil
 	}
-	return p.client(ctx, controller)
+	return p.dial(ctx, controller)
 }
 
-// of finds a token's controller. Both names may contain dots, so it matches the known controllers.
-func (p *Peers) of(ctx context.Context, name string, own *hsm.Tokens) (administered, string, error) {
+// resolveToken splits CONTROLLER.TOKEN and returns a client for the controller. Both parts may contain dots, so it
+// matches against the known controllers.
+func (p *Peers) resolveToken(ctx context.Context, name string, own *hsm.Tokens) (tokenAdmin, string, error) {
 	all, err := p.members.Members(ctx)
 	if err != nil {
 		return nil, "", err
 	}
 	for _, m := range all {
 		if token, found := strings.CutPrefix(name, m.Name+"."); found {
-			a, err := p.reach(ctx, m.Name, own)
+			a, err := p.adminClient(ctx, m.Name, own)
 			return a, token, err
 		}
 	}
@@ -64,7 +66,8 @@ func (p *Peers) of(ctx context.Context, name string, own *hsm.Tokens) (administe
 		Do("list them with `csm hsm list`: a name is CONTROLLER.TOKEN")
 }
 
-// Tokens describes the tokens of all controllers. One that does not answer is listed as such.
+// Tokens describes the tokens of all controllers. A controller that does not answer gets one entry with the state
+// "unreachable".
 func (p *Peers) Tokens(ctx context.Context, own *hsm.Tokens) (out []Token, err error) {
 	all, err := p.members.Members(ctx)
 	if err != nil {
@@ -76,7 +79,7 @@ func (p *Peers) Tokens(ctx context.Context, own *hsm.Tokens) (out []Token, err e
 	var wg sync.WaitGroup
 	ask := func(m consensus.Member) {
 		var r *clusterv1.HSMTokensResponse
-		a, err := p.reach(ctx, m.Name, own)
+		a, err := p.adminClient(ctx, m.Name, own)
 		if err == nil {
 			r, err = a.HSMTokens(ctx, &clusterv1.HSMTokensRequest{})
 		}

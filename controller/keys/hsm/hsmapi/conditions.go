@@ -21,8 +21,8 @@ func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
 	return tokenConditions(tokens, authorities, d.Env.Clock.Now()), err
 }
 
-// tokenConditions report tokens that are out of use, and the authorities that need an HSM if there is none. They give
-// a token time to open, and leave an unreachable controller to its own condition.
+// tokenConditions reports tokens that are out of use. If there is no token at all, it reports the authorities that need
+// one. It skips tokens that are still opening, and unreachable controllers, which have their own condition.
 func tokenConditions(tokens []Token, authorities []string, now time.Time) (out []health.Condition) {
 	severity := health.Error
 	if slices.ContainsFunc(tokens, func(t Token) bool { return t.State == "ready" || t.State == "opening" }) {

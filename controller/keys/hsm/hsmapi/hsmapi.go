@@ -18,7 +18,7 @@ type Deps struct {
 	Requiring func(context.Context, keyring.Protection) ([]string, error)
 	Tokens    *hsm.Tokens
 	Peers     *Peers
-	// Recorder writes down what the tokens do.
+	// Recorder records the tokens' operations.
 	Recorder *hsmlog.Recorder
 	Store    *state.Store
 	// Unsealed reports whether this controller may use keys.
@@ -30,11 +30,11 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, loops and metrics for HSM tokens.
 func Feature(d Deps) feature.Feature {
 	f := feature.Feature{Diagnose: d.diagnose,
 		Permissions: permissions, Routes: d.routes, Peers: d.servePeers}
-	if d.Tokens != nil { // the OpenAPI document is made without
+	if d.Tokens != nil { // nil while the OpenAPI document is generated
 		f.Metrics = []feature.Metrics{d.metrics()}
 		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run},
 			{Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
@@ -44,5 +44,5 @@ func Feature(d Deps) feature.Feature {
 
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
-	s.tokens()
+	s.registerTokens()
 }

@@ -16,7 +16,8 @@ var (
 	waiting = feature.Desc("csm_hsm_token_load", "Calls that run in the token or wait for it.", "token")
 )
 
-// resultOf keeps keys that are in other tokens apart from failures: a token is asked for each key now and then.
+// resultOf returns the result label of an operation. A missing key is not a failure, because each token is occasionally
+// asked for keys that only others hold.
 func resultOf(err error) string {
 	p := (*wire.Problem)(nil)
 	switch {

@@ -22,13 +22,13 @@ type Members interface {
 	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
 }
 
-// Peers use the tokens of the other controllers.
+// Peers implements hsm.Peers by calling the other controllers.
 type Peers struct {
 	self, region string
 	members      Members
 
 	mu sync.Mutex
-	// holders are the controllers that signed last, by public key.
+	// holders maps a public key to the controller that last signed with it.
 	holders map[string]string
 }
 
@@ -39,14 +39,14 @@ func NewPeers(self, region string, m Members) *Peers {
 	return &Peers{self: self, region: region, members: m, holders: map[string]string{}}
 }
 
-// askTimeout bounds the answer of one controller; the next one is asked then.
+// askTimeout is how long to wait for one controller before asking the next.
 const askTimeout = 3 * time.Second
 
-// findTimeout bounds a search by one controller, which takes several signatures.
+// findTimeout limits a search by one controller, which takes several signatures.
 const findTimeout = 10 * time.Second
 
-// others returns the other controllers: first the last one to use the key, then those of this region.
-func (p *Peers) others(ctx context.Context, public []byte) ([]consensus.Member, error) {
+// rankPeers returns the other controllers: first the last one to use the key, then those in this region, then the rest.
+func (p *Peers) rankPeers(ctx context.Context, public []byte) ([]consensus.Member, error) {
 	all, err := p.members.Members(ctx)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (p *Peers) others(ctx context.Context, public []byte) ([]consensus.Member, 
 	return all, nil
 }
 
-func (p *Peers) client(ctx context.Context, name string) (clusterv1.HSMServiceClient, error) {
+func (p *Peers) dial(ctx context.Context, name string) (clusterv1.HSMServiceClient, error) {
 	conn, err := p.members.Dial(ctx, name)
 	if err != nil {
 		return nil, err
@@ -78,14 +78,14 @@ func (p *Peers) client(ctx context.Context, name string) (clusterv1.HSMServiceCl
 
 // Sign implements hsm.Peers.
 func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
-	all, err := p.others(ctx, r.Key.Public)
+	all, err := p.rankPeers(ctx, r.Key.Public)
 	if err != nil {
 		return nil, err
 	}
 	err = fault.New(fault.Unavailable, "no-token", "no other controller")
 	var byToken error // a token's error is more useful than "no token" from the last controller
 	for _, m := range all {
-		c, cerr := p.client(ctx, m.Name)
+		c, cerr := p.dial(ctx, m.Name)
 		if cerr != nil {
 			err = cerr
 			continue
@@ -101,7 +101,7 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 			p.mu.Unlock()
 			return out.GetSignature(), nil
 		}
-		err = on(m.Name, cerr)
+		err = peerError(m.Name, cerr)
 		if slices.Contains([]string{"hsm-failed", "hsm-refused", "token-failing"}, fault.From(err).Reason) {
 			byToken = err
 		}
@@ -112,22 +112,22 @@ func (p *Peers) Sign(ctx context.Context, r wire.SignRequest) ([]byte, error) {
 	return nil, cmp.Or(byToken, err)
 }
 
-// on names the controller that gave an error.
-func on(controller string, err error) error {
+// peerError converts a gRPC error to a fault that names the controller.
+func peerError(controller string, err error) error {
 	f := *fault.From(fault.FromGRPC(err))
 	f.Message = "controller " + controller + ": " + f.Message
 	return &f
 }
 
-// Find implements hsm.Peers. A controller that cannot be asked, like one of an older release, has no such key.
+// Find implements hsm.Peers. It skips a controller that cannot be asked, such as one that runs an older release.
 func (p *Peers) Find(ctx context.Context, uri string, publics [][]byte) (wire.Key, error) {
-	all, err := p.others(ctx, nil)
+	all, err := p.rankPeers(ctx, nil)
 	if err != nil {
 		return wire.Key{}, err
 	}
 	var failed error = fault.New(fault.NotFound, "no-such-key", "no other controller has this key")
 	for _, m := range all {
-		c, err := p.client(ctx, m.Name)
+		c, err := p.dial(ctx, m.Name)
 		if err != nil {
 			continue
 		}
@@ -137,7 +137,7 @@ func (p *Peers) Find(ctx context.Context, uri string, publics [][]byte) (wire.Ke
 		if err == nil {
 			return wire.Key{Public: out.GetPublic(), ID: out.GetId()}, nil
 		}
-		if err = on(m.Name, err); fault.HasReason(err, "key-mismatch") || fault.HasReason(err, "hsm-failed") {
+		if err = peerError(m.Name, err); fault.HasReason(err, "key-mismatch") || fault.HasReason(err, "hsm-failed") {
 			failed = err
 		}
 	}
@@ -151,7 +151,7 @@ func (p *Peers) Generate(ctx context.Context, region string, r wire.GenerateRequ
 	if region == p.region {
 		return made, none
 	}
-	all, err := p.others(ctx, nil)
+	all, err := p.rankPeers(ctx, nil)
 	if err != nil {
 		return made, err
 	}
@@ -159,7 +159,7 @@ func (p *Peers) Generate(ctx context.Context, region string, r wire.GenerateRequ
 		if region != "" && m.Region != region {
 			continue
 		}
-		c, err := p.client(ctx, m.Name)
+		c, err := p.dial(ctx, m.Name)
 		if err != nil {
 			continue
 		}

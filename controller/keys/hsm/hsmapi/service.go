@@ -16,12 +16,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Service lets the other controllers use the tokens of this one. Open says whether this controller may use keys.
+// Service lets the other controllers use this controller's tokens. Open reports whether this controller may use keys.
 type Service struct {
 	clusterv1.UnimplementedHSMServiceServer
 	Tokens *hsm.Tokens
 	Open   func() bool
-	// Uses is the record of this controller's tokens.
+	// Uses records the operations of this controller's tokens.
 	Uses keyring.UseLog
 }
 
@@ -29,15 +29,15 @@ func (d Deps) servePeers(r grpc.ServiceRegistrar) {
 	clusterv1.RegisterHSMServiceServer(r, Service{Tokens: d.Tokens, Open: d.Unsealed, Uses: d.Recorder})
 }
 
-func (s Service) open() error {
+func (s Service) checkUnsealed() error {
 	if !s.Open() {
 		return fault.New(fault.Unavailable, "sealed", "the controller is sealed")
 	}
 	return nil
 }
 
-// elsewhere converts a token's error to a fault for the calling controller.
-func elsewhere(err error) error {
+// problemToFault converts a token's error to a fault for the calling controller.
+func problemToFault(err error) error {
 	p := (*wire.Problem)(nil)
 	if f := (*fault.Error)(nil); !errors.As(err, &f) && errors.As(err, &p) {
 		if p.Class == wire.Refused {
@@ -48,35 +48,35 @@ func elsewhere(err error) error {
 	return err
 }
 
-// HSMSign signs by a token of this controller.
+// HSMSign signs with one of this controller's tokens.
 func (s Service) HSMSign(ctx context.Context, r *clusterv1.HSMSignRequest) (*clusterv1.HSMSignResponse, error) {
-	if err := s.open(); err != nil {
+	if err := s.checkUnsealed(); err != nil {
 		return nil, err
 	}
 	key := wire.Key{Public: r.GetPublic(), ID: r.GetId(), Sealed: r.GetSealed()}
 	sig, err := s.Tokens.SignHere(withPurpose(ctx, r.GetPurpose()),
 		wire.SignRequest{Key: key, Digest: r.GetDigest(), Hash: uint(r.GetHash()), PSS: r.GetPss()})
 	if err == nil && r.GetPurpose().GetObject() == string(keyring.Certificate) {
-		err = s.Uses.Flush(ctx) // the other controller hands the certificate out, and this one may crash
+		err = s.Uses.Flush(ctx) // the caller will issue the certificate even if this controller crashes
 	}
 	if err != nil {
-		return nil, elsewhere(err)
+		return nil, problemToFault(err)
 	}
 	return &clusterv1.HSMSignResponse{Signature: sig}, nil
 }
 
 // HSMFind looks for a key in the tokens of this controller.
 func (s Service) HSMFind(ctx context.Context, r *clusterv1.HSMFindRequest) (*clusterv1.HSMFindResponse, error) {
-	if err := s.open(); err != nil {
+	if err := s.checkUnsealed(); err != nil {
 		return nil, err
 	}
 	key, err := s.Tokens.FindHere(withPurpose(ctx, r.GetPurpose()), r.GetUri(), r.GetPublics())
 	return &clusterv1.HSMFindResponse{Public: key.Public, Id: key.ID}, err
 }
 
-// HSMGenerate makes a key in a token of this controller.
+// HSMGenerate generates a key in one of this controller's tokens.
 func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateRequest) (*clusterv1.HSMGenerateResponse, error) {
-	if err := s.open(); err != nil {
+	if err := s.checkUnsealed(); err != nil {
 		return nil, err
 	}
 	made, err := s.Tokens.GenerateHere(withPurpose(ctx, r.GetPurpose()),
@@ -84,7 +84,7 @@ func (s Service) HSMGenerate(ctx context.Context, r *clusterv1.HSMGenerateReques
 	if err == nil {
 		err = s.Uses.Flush(ctx)
 	}
-	return &clusterv1.HSMGenerateResponse{Public: made.Public, Sealed: made.Sealed}, elsewhere(err)
+	return &clusterv1.HSMGenerateResponse{Public: made.Public, Sealed: made.Sealed}, problemToFault(err)
 }
 
 // HSMTokens describes the tokens of this controller.
@@ -110,10 +110,10 @@ func (s Service) HSMKeys(ctx context.Context, r *clusterv1.HSMKeysRequest) (*clu
 		out.Keys = append(out.Keys,
 			&clusterv1.HSMKey{Id: k.ID, Label: k.Label, Public: k.Public, Extractable: k.Extractable, Secret: k.Secret})
 	}
-	return out, elsewhere(err)
+	return out, problemToFault(err)
 }
 
-// HSMTest has one token sign.
+// HSMTest tests one token by signing with it.
 func (s Service) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest) (*clusterv1.HSMTestResponse, error) {
 	ctx = withPurpose(ctx, r.GetPurpose())
 	m, err := s.Tokens.Test(ctx, r.GetToken(), int(min(r.GetWorkers(), 256)),
@@ -123,13 +123,13 @@ func (s Service) HSMTest(ctx context.Context, r *clusterv1.HSMTestRequest) (*clu
 	}
 	return &clusterv1.HSMTestResponse{Algorithm: string(m.Algorithm), Signatures: uint64(m.Signatures),
 		Failed: uint64(m.Failed), TookUs: m.Took.Microseconds(),
-		P50Us: m.P50.Microseconds(), P99Us: m.P99.Microseconds()}, elsewhere(err)
+		P50Us: m.P50.Microseconds(), P99Us: m.P99.Microseconds()}, problemToFault(err)
 }
 
 // testAtMost limits a measurement, which competes with real signatures.
 const testAtMost = 30 * time.Second
 
-// HSMActivate opens a token that refused its PIN.
+// HSMActivate gives a token a custodian's share of its PIN. Without a share, it reopens the token.
 func (s Service) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest) (*clusterv1.HSMActivateResponse, error) {
 	if r.GetShare() != "" {
 		have, need, err := s.Tokens.HandIn(ctx, r.GetToken(), r.GetActor(), r.GetShare())

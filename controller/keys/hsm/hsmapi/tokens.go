@@ -50,7 +50,7 @@ func tokenOf(controller string, t *clusterv1.HSMToken) Token {
 
 func tokenName(controller, token string) string { return "system/tokens/" + controller + "." + token }
 
-// TokenKey is a private key in a token, or an AES key by which CSM encrypts others.
+// TokenKey is a private key in a token, or an AES key with which CSM encrypts other keys.
 type TokenKey struct {
 	ID          string `json:"id" doc:"CKA_ID in hex"`
 	Label       string `json:"label"`
@@ -86,7 +86,7 @@ func operationOf(u hsmlog.Use) TokenOperation {
 	return o
 }
 
-// Activation says how far the custodians are.
+// Activation says how many of the required shares a token has received.
 type Activation struct {
 	Have int `json:"have,omitempty" doc:"shares that were handed in"`
 	Need int `json:"need,omitempty" doc:"shares that open the token"`
@@ -98,7 +98,7 @@ type operationList struct {
 	}
 }
 
-// TokenTest is what came of a test.
+// TokenTest is the result of a test.
 type TokenTest struct {
 	Algorithm  string  `json:"algorithm"`
 	Signatures uint64  `json:"signatures"`
@@ -113,7 +113,7 @@ type TokenPath struct {
 	Token string `path:"token" maxLength:"127" doc:"controller and token, with a dot between them"`
 }
 
-func (s *api) tokens() {
+func (s *api) registerTokens() {
 	tags := []string{"hsm"}
 	const base = "/v1/system/tokens"
 	rest.Handle(s.API, huma.Operation{OperationID: "listTokens", Method: http.MethodGet, Path: base, Tags: tags,
@@ -150,12 +150,12 @@ func (s *api) tokens() {
 			}
 			return nil, err
 		})
-	s.tokenContent(base, tags)
-	s.tokenWork(base, tags)
+	s.registerTokenLists(base, tags)
+	s.registerTokenActions(base, tags)
 }
 
-// tokenContent serves a token's keys and operations.
-func (s *api) tokenContent(base string, tags []string) {
+// registerTokenLists serves a token's keys and operations.
+func (s *api) registerTokenLists(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "listTokenOperations", Method: http.MethodGet,
 		Path: base + "/{token}/operations", Tags: tags,
 		Summary: "List the operations of the last 90 days, the newest first: of a token, or of Vault under the name vault"}, "token:get",
@@ -183,7 +183,7 @@ func (s *api) tokenContent(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "listTokenKeys", Method: http.MethodGet, Path: base + "/{token}/keys",
 		Tags: tags, Summary: "List the private keys of a token, those of other programs too, and the AES keys of CSM"}, "token:get",
 		func(ctx context.Context, in *struct{ TokenPath }) (*keyList, error) {
-			c, token, err := s.Peers.of(ctx, in.Token, s.Tokens)
+			c, token, err := s.Peers.resolveToken(ctx, in.Token, s.Tokens)
 			if err != nil {
 				return nil, err
 			}
@@ -208,8 +208,8 @@ func (s *api) tokenContent(base string, tags []string) {
 		})
 }
 
-// tokenWork has a token do something.
-func (s *api) tokenWork(base string, tags []string) {
+// registerTokenActions serves the routes that test and activate a token.
+func (s *api) registerTokenActions(base string, tags []string) {
 	rest.Handle(s.API, huma.Operation{OperationID: "testToken", Method: http.MethodPost, Path: base + "/{token}:test", Tags: tags,
 		Summary: "Have a token sign a test text with a key of CSM, once or for some time, and verify it"}, "token:test",
 		func(ctx context.Context, in *struct {
@@ -223,7 +223,7 @@ func (s *api) tokenWork(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
-			c, token, err := s.Peers.of(ctx, in.Token, s.Tokens)
+			c, token, err := s.Peers.resolveToken(ctx, in.Token, s.Tokens)
 			if err != nil {
 				return nil, err
 			}
@@ -246,7 +246,7 @@ func (s *api) tokenWork(base string, tags []string) {
 				Share string `json:"share,omitempty" maxLength:"65536" doc:"share of the PIN, one line; each custodian hands in his own"`
 			}
 		}) (*rest.One[Activation], error) {
-			c, token, err := s.Peers.of(ctx, in.Token, s.Tokens)
+			c, token, err := s.Peers.resolveToken(ctx, in.Token, s.Tokens)
 			if err != nil || in.ValidateOnly {
 				return &rest.One[Activation]{}, err
 			}

@@ -1,8 +1,7 @@
-// Package hsmlog keeps a record of what HSMs and Vault did with the keys of CAs: each signature and each new key, with its
-// actor, its CA, the serial number of the certificate and the result. The records are part of the replicated state, and
-// expire after 90 days.
-//
-// Its invariant: the record of a signature is committed before the certificate is (keyring.AwaitRecord).
+// Package hsmlog records what HSMs and Vault do with the keys of CAs. Each signature and each new key gets a record
+// with the actor, the CA, the certificate's serial number and the result. The records are part of the replicated state,
+// and expire after 90 days.
+// The record of a signature is always committed before the certificate is; see keyring.AwaitRecord.
 package hsmlog
 
 import (
@@ -16,11 +15,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// From schema Records on, uses are recorded.
+// Records is the schema number from which uses are recorded.
 const Records = 750
 
-// From schema purposes on, a record names the CA and the certificate.
-const purposes = 850
+// schemaPurposes is the schema number from which a record names the CA and the certificate.
+const schemaPurposes = 850
 
 const purposesSchema = `
 ALTER TABLE hsm_uses ADD COLUMN key_name TEXT NOT NULL DEFAULT '';
@@ -48,36 +47,36 @@ const (
 	// keepFor is how long a record stays.
 	keepFor = 90 * 24 * time.Hour
 	// pruneAtMost limits what one command deletes. It exceeds what a command adds, so that pruning keeps up.
-	pruneAtMost = 2 * atMost
-	// pruneMore is how many more records than it added a command looks at, since the alteration purposes.
+	pruneAtMost = 2 * maxBatch
+	// From schemaPurposes on, a command examines pruneMore more of the oldest records than it added.
 	pruneMore = 100
-	// atMost bounds the records of one command.
-	atMost = 500
+	// maxBatch limits the records in one command.
+	maxBatch = 500
 )
 
-// Module is the table and its command.
+// Module registers the table of records and its command.
 func Module() state.Module {
 	return state.Module{
 		Name:       "hsm",
 		Migrations: []state.Migration{{Number: Records, SQL: schema, Opens: "records of what HSMs sign"}},
 		Alterations: []state.Alteration{
-			{Number: purposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
+			{Number: schemaPurposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
 		},
-		Commands: func(r *state.Registry) { state.HandleSince(r, Records, record) },
+		Commands: func(r *state.Registry) { state.HandleSince(r, Records, recordUses) },
 		TenantData: []state.TenantData{{Tables: "hsm_uses", Readable: "Uses of keys in HSMs and Vault: key, operation and actor",
 			Kept: "old records are pruned"}},
 	}
 }
 
-func record(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, error) {
-	if len(c.Uses) == 0 || len(c.Uses) > atMost {
-		return nil, fault.New(fault.Invalid, "bad-record", "a command records 1 to %d operations", atMost)
+func recordUses(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, error) {
+	if len(c.Uses) == 0 || len(c.Uses) > maxBatch {
+		return nil, fault.New(fault.Invalid, "bad-record", "a command records 1 to %d operations", maxBatch)
 	}
 	for n, u := range c.Uses {
 		insert := `INSERT INTO hsm_uses VALUES (?,?,?,?,?,?,?,?,?,?)`
 		values := []any{int64(a.Index), n, u.TimeMs, u.Token, u.Operation, append([]byte{}, u.KeySha256...), u.Mechanism, u.TookUs,
 			u.Problem, u.Actor}
-		if a.InForce(purposes) {
+		if a.InForce(schemaPurposes) {
 			insert = `INSERT INTO hsm_uses VALUES (?,?,?,?,?,?,?,?,?,?,?,?,?)`
 			values = append(values, u.KeyName, u.Object, u.Serial)
 		}
@@ -85,13 +84,13 @@ func record(a *state.Apply, c *clusterv1.RecordHSMUses) (*clusterv1.Empty, error
 			return nil, err
 		}
 	}
-	return &clusterv1.Empty{}, prune(a, len(c.Uses))
+	return &clusterv1.Empty{}, pruneExpired(a, len(c.Uses))
 }
 
-// prune removes expired records after some were added.
-func prune(a *state.Apply, added int) (err error) {
+// pruneExpired removes expired records after some were added.
+func pruneExpired(a *state.Apply, added int) (err error) {
 	expired := a.Now.Add(-keepFor).UnixMilli()
-	if a.InForce(purposes) { // it reads only the oldest rows: there may be a command for each certificate
+	if a.InForce(schemaPurposes) { // read only the oldest rows, because there may be one command per certificate
 		_, err = a.Exec(`DELETE FROM hsm_uses WHERE (idx, n) IN
 			(SELECT idx, n FROM (SELECT idx, n, time FROM hsm_uses ORDER BY idx, n LIMIT ?) WHERE time < ?)`, added+pruneMore, expired)
 		return err
@@ -105,17 +104,17 @@ func prune(a *state.Apply, added int) (err error) {
 type Use struct {
 	Time                        time.Time
 	Token, Operation, Mechanism string
-	// KeySHA256 is that of the public key, in hex.
+	// KeySHA256 is the SHA-256 of the public key, in hex.
 	KeySHA256 string
 	Took      time.Duration
 	Problem   string
-	// Purpose has only the actor in a record from before the alteration.
+	// Purpose has only the actor in a record that predates schemaPurposes.
 	keyring.Purpose
 }
 
 // List returns the last operations of a token, the newest first.
 func List(ctx context.Context, q state.Querier, token string, limit int) ([]Use, error) {
-	named, err := state.InForce(ctx, q, purposes)
+	named, err := state.InForce(ctx, q, schemaPurposes)
 	if err != nil {
 		return nil, err
 	}

@@ -24,15 +24,14 @@ import (
 )
 
 const (
-	// every is the interval for recording operations that no certificate waits for. After a failure, the pause is
-	// retry.
-	every = 10 * time.Second
-	retry = time.Second
+	// flushEvery is the interval for recording operations that no certificate waits for. After a failure, the pause is retryPause.
+	flushEvery = 10 * time.Second
+	retryPause = time.Second
 	// waitingAtMost limits the operations that wait for a quorum. Further ones are only counted.
 	waitingAtMost = 200_000
 )
 
-// Recorder writes what the tokens and the Vault of one controller do into the state.
+// Recorder writes the operations of one controller's tokens and Vault to the state.
 type Recorder struct {
 	controller string
 	log        state.Log
@@ -44,19 +43,19 @@ type Recorder struct {
 	mu      sync.Mutex
 	waiting []*clusterv1.HSMUse
 	lost    int
-	// noted counts the operations that were accepted, and committed those of them that are in the state.
+	// noted counts the accepted operations, and committed counts those that are in the state.
 	noted, committed int
 }
 
-// NewRecorder records for a controller.
+// NewRecorder returns a Recorder for the named controller.
 func NewRecorder(controller string, log state.Log, clock clockwork.Clock) *Recorder {
 	return &Recorder{controller: controller, log: log, clock: clock, sender: make(chan struct{}, 1)}
 }
 
-// Note takes one operation of a token, without waiting.
-func (r *Recorder) Note(u hsm.Use) { r.note(r.controller+"."+u.Token, mechanismOf(u), u) }
+// Note queues one operation of a token. It does not block.
+func (r *Recorder) Note(u hsm.Use) { r.enqueue(r.controller+"."+u.Token, mechanismOf(u), u) }
 
-func (r *Recorder) note(token, mechanism string, u hsm.Use) {
+func (r *Recorder) enqueue(token, mechanism string, u hsm.Use) {
 	v := &clusterv1.HSMUse{TimeMs: r.clock.Now().UnixMilli(), Token: token, Operation: u.Operation, TookUs: u.Took.Microseconds(),
 		Mechanism: mechanism, Actor: clip.Bytes(u.Actor, 256), KeyName: u.Key, Object: string(u.Object), Serial: u.Serial}
 	if len(u.Public) > 0 {
@@ -101,9 +100,9 @@ func mechanismOf(u hsm.Use) string {
 	return "CKM_RSA_PKCS"
 }
 
-// Run records until the context ends. What cannot be recorded now waits.
+// Run flushes the queue periodically until ctx is done. Operations that cannot be recorded stay queued.
 func (r *Recorder) Run(ctx context.Context) error {
-	for pause := every; ; {
+	for pause := flushEvery; ; {
 		select {
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -112,8 +111,8 @@ func (r *Recorder) Run(ctx context.Context) error {
 			return nil
 		case <-r.clock.After(pause):
 			err := errors.Unwrap(r.Flush(ctx))
-			if pause = every; err != nil {
-				pause = retry
+			if pause = flushEvery; err != nil {
+				pause = retryPause
 			}
 			if err != nil && !fault.Is(err, fault.Unavailable) && !fault.Is(err, fault.Unknown) && ctx.Err() == nil {
 				return err
@@ -122,46 +121,46 @@ func (r *Recorder) Run(ctx context.Context) error {
 	}
 }
 
-// Flush returns when every operation that was noted before is in the state. Callers at the same time share a command.
+// Flush returns once every operation that was noted before the call is in the state. Concurrent callers share a command.
 func (r *Recorder) Flush(ctx context.Context) error {
 	r.mu.Lock()
 	target := r.noted
 	r.mu.Unlock()
-	for !r.reached(target) {
+	for !r.hasCommitted(target) {
 		select {
 		case r.sender <- struct{}{}:
 		case <-ctx.Done():
-			return notRecorded(fault.From(ctx.Err()))
+			return errNotRecorded(fault.From(ctx.Err()))
 		}
-		err := r.send(ctx, target)
+		err := r.proposeBatch(ctx, target)
 		<-r.sender
 		if err != nil {
-			return notRecorded(err)
+			return errNotRecorded(err)
 		}
 	}
 	return nil
 }
 
-// notRecorded is always Unavailable: the caller has changed nothing and may retry.
-func notRecorded(err error) error {
+// errNotRecorded always has code Unavailable, because the caller has changed nothing and may retry.
+func errNotRecorded(err error) error {
 	return fault.Wrap(err, fault.Unavailable, "use-not-recorded", "the use of the HSM or of Vault could not be recorded")
 }
 
-func (r *Recorder) reached(target int) bool {
+func (r *Recorder) hasCommitted(target int) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.committed >= target
 }
 
-// send proposes one batch, unless another caller has committed enough meanwhile.
-func (r *Recorder) send(ctx context.Context, target int) error {
-	if r.reached(target) {
+// proposeBatch proposes one batch, unless another caller has already reached target.
+func (r *Recorder) proposeBatch(ctx context.Context, target int) error {
+	if r.hasCommitted(target) {
 		return nil
 	}
 	if r.sending.Command == nil {
-		r.next()
+		r.takeBatch()
 	}
-	// The same id again, until the outcome is known: nothing is recorded twice.
+	// The proposal keeps its ID until the outcome is known, so nothing is recorded twice.
 	if _, err := r.log.Propose(withoutValues{ctx}, r.sending); err != nil {
 		return err
 	}
@@ -172,17 +171,17 @@ func (r *Recorder) send(ctx context.Context, target int) error {
 	return nil
 }
 
-// withoutValues keeps only a request's deadline. A batch serves many requests, and one dry run must not make it a dry
-// run.
+// withoutValues keeps only a context's deadline and cancellation. A batch serves many requests, and one dry run must
+// not make it a dry run.
 type withoutValues struct{ context.Context }
 
 func (withoutValues) Value(any) any { return nil }
 
-// next takes a batch out of what waits.
-func (r *Recorder) next() {
+// takeBatch moves the next batch from the queue to r.sending.
+func (r *Recorder) takeBatch() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	n := min(len(r.waiting), atMost)
+	n := min(len(r.waiting), maxBatch)
 	reason := fmt.Sprintf("%d operations", n)
 	if r.lost > 0 {
 		reason += fmt.Sprintf("; %d more were not recorded while there was no quorum", r.lost)

@@ -10,10 +10,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// Vault stands in the records in place of a token. The name of a token always has a dot.
+// Vault is the token name in the records of Vault's operations. It cannot collide, because a real token's name always
+// has a dot.
 const Vault = "vault"
 
-// How Vault takes part in an operation.
+// The mechanisms in the records of Vault's operations.
 const (
 	// Transit is the transit engine.
 	Transit = "transit"
@@ -27,20 +28,20 @@ const (
 type VaultUse struct {
 	Operation, Mechanism string
 	keyring.Purpose
-	// SPKI is the public half of the key that the operation is about; nil if it is not known.
+	// SPKI is the public half of the key, or nil if it is not known.
 	SPKI []byte
 }
 
-// StartVault starts to time an operation of Vault. The function that it returns records the operation, without waiting.
+// StartVault starts timing an operation of Vault. The returned function queues its record and does not block.
 func (r *Recorder) StartVault() func(VaultUse, error) {
 	began := r.clock.Now()
 	return func(u VaultUse, err error) {
 		took := r.clock.Since(began)
-		r.note(Vault, u.Mechanism, hsm.Use{Operation: u.Operation, Purpose: u.Purpose, Public: u.SPKI, Took: took, Err: err})
+		r.enqueue(Vault, u.Mechanism, hsm.Use{Operation: u.Operation, Purpose: u.Purpose, Public: u.SPKI, Took: took, Err: err})
 	}
 }
 
-// VaultKeys records each use of the keys in Vault.
+// VaultKeys wraps h so that each use of a key is recorded.
 func (r *Recorder) VaultKeys(h keyring.Holder) keyring.Holder { return vaultKeys{h, r} }
 
 type vaultKeys struct {
@@ -75,7 +76,7 @@ func (v vaultKeys) SignNow(ctx context.Context, public crypto.PublicKey, referen
 func keyUse(ctx context.Context, operation string, public crypto.PublicKey, sealed []byte) VaultUse {
 	u := VaultUse{Operation: operation, Mechanism: Transit, Purpose: keyring.PurposeOf(ctx)}
 	if public != nil {
-		u.SPKI, _ = certificate.EncodePublicKey(public) // the record names the key without it too
+		u.SPKI, _ = certificate.EncodePublicKey(public) // on error, the record still has the key's name
 	}
 	if len(sealed) > 0 {
 		u.Mechanism = software

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// find looks for a private key that another program made. The token need not hold its public half.
-func (t *token) find(r wire.FindRequest) (out wire.Key, p *wire.Problem) {
+// findForeignKey looks for a private key that another program created. The token need not hold its public half.
+func (t *token) findForeignKey(r wire.FindRequest) (out wire.Key, p *wire.Problem) {
 	var names []*pkcs11.Attribute
 	if len(r.ID) > 0 {
 		names = append(names, pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID))
@@ -23,35 +23,35 @@ func (t *token) find(r wire.FindRequest) (out wire.Key, p *wire.Problem) {
 		names = append(names, pkcs11.NewAttribute(pkcs11.CKA_LABEL, r.Label))
 	}
 	if len(names) == 0 {
-		return out, refused("a key is found by its id or its label")
+		return out, newRefusal("a key is found by its id or its label")
 	}
-	p = t.with(func(s pkcs11.SessionHandle) *wire.Problem {
-		found, p := t.search(s, maxTwins, append(names, privateClass)...)
+	p = t.withSession(func(s pkcs11.SessionHandle) *wire.Problem {
+		found, p := t.findObjects(s, maxTwins, append(names, privateClass)...)
 		if p != nil {
 			return p
 		}
 		if len(found) == 0 {
 			return &wire.Problem{Class: wire.Missing, Text: "the token holds no such private key"}
 		}
-		out, p = t.match(s, found, r.Publics)
+		out, p = t.matchPublicKey(s, found, r.Publics)
 		return p
 	})
 	return out, p
 }
 
-// match says to which of the public keys one of the private keys belongs.
-func (t *token) match(s pkcs11.SessionHandle, private []pkcs11.ObjectHandle, publics [][]byte) (wire.Key, *wire.Problem) {
-	why := refused("the key belongs to none of the certificates")
+// matchPublicKey returns the first of publics that belongs to one of the private keys.
+func (t *token) matchPublicKey(s pkcs11.SessionHandle, private []pkcs11.ObjectHandle, publics [][]byte) (wire.Key, *wire.Problem) {
+	why := newRefusal("the key belongs to none of the certificates")
 	for _, spki := range publics {
 		public, err := certificate.ParsePublicKey(spki)
 		if err != nil {
 			continue
 		}
-		candidates, p := t.ofType(s, private, keyType(public))
+		candidates, p := t.filterByType(s, private, keyType(public))
 		if p != nil {
 			return wire.Key{}, p
 		}
-		switch h, p := t.proven(s, candidates, public); {
+		switch h, p := t.firstMatching(s, candidates, public); {
 		case p == nil:
 			id, p := t.shortID(s, h)
 			return wire.Key{Public: spki, ID: id}, p
@@ -64,11 +64,12 @@ func (t *token) match(s pkcs11.SessionHandle, private []pkcs11.ObjectHandle, pub
 	return wire.Key{}, why
 }
 
-// ofType keeps the keys of one CKA_KEY_TYPE. Some tokens answer a mechanism of another type like a broken token.
-func (t *token) ofType(s pkcs11.SessionHandle, keys []pkcs11.ObjectHandle,
+// filterByType returns the keys of one CKA_KEY_TYPE. Some tokens answer a mechanism for another type with an error that
+// looks like a broken token.
+func (t *token) filterByType(s pkcs11.SessionHandle, keys []pkcs11.ObjectHandle,
 	want *pkcs11.Attribute) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
 	for _, h := range keys {
-		typ, p := t.attribute(s, h, want.Type)
+		typ, p := t.readAttribute(s, h, want.Type)
 		if p != nil {
 			return nil, p
 		}
@@ -79,22 +80,22 @@ func (t *token) ofType(s pkcs11.SessionHandle, keys []pkcs11.ObjectHandle,
 	return out, nil
 }
 
-// digestMark begins an id that is a digest of the key's names and not its CKA_ID.
+// digestMark starts an ID that is a digest of the key's CKA_ID or label, rather than the CKA_ID itself.
 const digestMark = "csm#"
 
 func isDigestID(id []byte) bool {
 	return len(id) == wire.MaxID && bytes.HasPrefix(id, []byte(digestMark))
 }
 
-// shortID is the id under which the keyring stores a key: its CKA_ID if that fits, else a digest of it. A key without a
-// CKA_ID gets a digest of its label.
+// shortID returns the ID under which the keyring stores a key: its CKA_ID if that fits, or else a digest of it. A key
+// without a CKA_ID gets a digest of its label.
 func (t *token) shortID(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) ([]byte, *wire.Problem) {
-	name, p := t.attribute(s, h, pkcs11.CKA_ID)
+	name, p := t.readAttribute(s, h, pkcs11.CKA_ID)
 	if p != nil || len(name) > 0 && len(name) <= wire.MaxID {
 		return name, p
 	}
 	if len(name) == 0 {
-		if name, p = t.attribute(s, h, pkcs11.CKA_LABEL); p != nil {
+		if name, p = t.readAttribute(s, h, pkcs11.CKA_LABEL); p != nil {
 			return nil, p
 		}
 	}
@@ -102,11 +103,11 @@ func (t *token) shortID(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) ([]byte, 
 	return append([]byte(digestMark), sum[:]...)[:wire.MaxID], nil
 }
 
-// maxScanned bounds the private keys whose names are read to find one by a digest.
+// maxScanned limits the private keys that are read to find one by a digest ID.
 const maxScanned = 1000
 
-func (t *token) byDigestID(s pkcs11.SessionHandle, id []byte, public crypto.PublicKey) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
-	all, p := t.search(s, maxScanned, privateClass, keyType(public))
+func (t *token) findByDigestID(s pkcs11.SessionHandle, id []byte, public crypto.PublicKey) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
+	all, p := t.findObjects(s, maxScanned, privateClass, keyType(public))
 	if p != nil {
 		return nil, p
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// curves by the names of shared/algorithm. parameters is the object identifier of the curve in DER (RFC 5480, 2.1.1.1).
+// curves maps an algorithm to its curve. parameters is the curve's object identifier in DER (RFC 5480, 2.1.1.1).
 var curves = map[algorithm.Key]struct {
 	curve      elliptic.Curve
 	parameters []byte
@@ -26,29 +26,30 @@ var curves = map[algorithm.Key]struct {
 // ID, it returns that key.
 func (t *token) generate(r wire.GenerateRequest) (public []byte, p *wire.Problem) {
 	if len(r.ID) == 0 {
-		return nil, refused("a new key needs an id")
+		return nil, newRefusal("a new key needs an id")
 	}
-	p = t.with(func(s pkcs11.SessionHandle) *wire.Problem {
-		there, p := t.search(s, 1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY), pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID))
+	p = t.withSession(func(s pkcs11.SessionHandle) *wire.Problem {
+		there, p := t.findObjects(s, 1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY),
+			pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID))
 		if p != nil {
 			return p
 		}
 		if len(there) == 0 {
-			h, p := t.pair(s, r)
+			h, p := t.generatePair(s, r)
 			if p != nil {
 				return p
 			}
 			there = append(there, h)
 		}
-		if public = t.public(s, there[0]); public == nil {
-			return refused("the public half of the new key cannot be read")
+		if public = t.readPublicKey(s, there[0]); public == nil {
+			return newRefusal("the public half of the new key cannot be read")
 		}
 		return nil
 	})
 	return public, p
 }
 
-func (t *token) pair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.ObjectHandle, *wire.Problem) {
+func (t *token) generatePair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.ObjectHandle, *wire.Problem) {
 	mech := uint(pkcs11.CKM_RSA_PKCS_KEY_PAIR_GEN)
 	public := []*pkcs11.Attribute{
 		pkcs11.NewAttribute(pkcs11.CKA_TOKEN, true), pkcs11.NewAttribute(pkcs11.CKA_VERIFY, true),
@@ -64,7 +65,7 @@ func (t *token) pair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.Obj
 		public = append(public, pkcs11.NewAttribute(pkcs11.CKA_MODULUS_BITS, 4096),
 			pkcs11.NewAttribute(pkcs11.CKA_PUBLIC_EXPONENT, []byte{1, 0, 1}))
 	} else {
-		return 0, refused("%s keys are not made in tokens", r.Algorithm)
+		return 0, newRefusal("%s keys are not made in tokens", r.Algorithm)
 	}
 	private := []*pkcs11.Attribute{
 		pkcs11.NewAttribute(pkcs11.CKA_TOKEN, true), pkcs11.NewAttribute(pkcs11.CKA_PRIVATE, true),
@@ -72,30 +73,30 @@ func (t *token) pair(s pkcs11.SessionHandle, r wire.GenerateRequest) (pkcs11.Obj
 		pkcs11.NewAttribute(pkcs11.CKA_SENSITIVE, true), pkcs11.NewAttribute(pkcs11.CKA_EXTRACTABLE, false),
 		pkcs11.NewAttribute(pkcs11.CKA_LABEL, r.Label), pkcs11.NewAttribute(pkcs11.CKA_ID, r.ID),
 	}
-	public, private = amended(public, t.request.Public), amended(private, t.request.Private)
-	deniedPublic, deniedPrivate := denied(unusedByPublic, t.request.Public), denied(unusedByPrivate, t.request.Private)
+	public, private = applyProfile(public, t.request.Public), applyProfile(private, t.request.Private)
+	deniedPublic, deniedPrivate := deniedUsages(unusedByPublic, t.request.Public), deniedUsages(unusedByPrivate, t.request.Private)
 	mechanism := []*pkcs11.Mechanism{pkcs11.NewMechanism(mech, nil)}
 	pub, priv, err := t.ctx.GenerateKeyPair(s, mechanism, slices.Concat(public, deniedPublic), slices.Concat(private, deniedPrivate))
 	if templateRefused(err) {
 		if pub, priv, err = t.ctx.GenerateKeyPair(s, mechanism, public, private); err == nil {
-			t.deny(s, pub, deniedPublic)
-			t.deny(s, priv, deniedPrivate)
+			t.denyUsages(s, pub, deniedPublic)
+			t.denyUsages(s, priv, deniedPrivate)
 		}
 	}
 	if err != nil {
-		return 0, problem("C_GenerateKeyPair", err)
+		return 0, newProblem("C_GenerateKeyPair", err)
 	}
-	for _, a := range t.attributes(s, priv, pkcs11.CKA_EXTRACTABLE) {
-		if yes(a) {
+	for _, a := range t.readAttributes(s, priv, pkcs11.CKA_EXTRACTABLE) {
+		if isTrue(a) {
 			_, _ = t.ctx.DestroyObject(s, priv), t.ctx.DestroyObject(s, pub)
-			return 0, refused("the token made a key that can leave it; the key was destroyed")
+			return 0, newRefusal("the token made a key that can leave it; the key was destroyed")
 		}
 	}
 	return pub, nil
 }
 
-// amended puts the attributes of a profile over the defaults.
-func amended(defaults []*pkcs11.Attribute, profile []wire.Attribute) (out []*pkcs11.Attribute) {
+// applyProfile returns defaults with the profile's attributes replacing or omitting them.
+func applyProfile(defaults []*pkcs11.Attribute, profile []wire.Attribute) (out []*pkcs11.Attribute) {
 	said := map[uint]wire.Attribute{}
 	for _, a := range profile {
 		said[a.Type] = a

@@ -20,9 +20,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// private finds the private key for a public one. Labels and IDs can be duplicated, or belong to an older key after a
-// restore, so each candidate must prove itself by a signature. The handle is cached until the next login.
-func (t *token) private(s pkcs11.SessionHandle, k wire.Key, public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
+// findPrivateKey finds the private key for a public one. Labels and IDs can be duplicated, or belong to an older key
+// after a restore, so each candidate is checked with a test signature. The handle is cached until the next login.
+func (t *token) findPrivateKey(s pkcs11.SessionHandle, k wire.Key, public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
 	t.mu.Lock()
 	known, ok := t.keys[string(k.Public)]
 	logins := t.logins
@@ -30,11 +30,11 @@ func (t *token) private(s pkcs11.SessionHandle, k wire.Key, public crypto.Public
 	if ok {
 		return known.handle, nil
 	}
-	candidates, p := t.candidates(s, k.ID, public)
+	candidates, p := t.findCandidates(s, k.ID, public)
 	if p != nil {
 		return 0, p
 	}
-	h, p := t.proven(s, candidates, public)
+	h, p := t.firstMatching(s, candidates, public)
 	if p != nil {
 		return 0, p
 	}
@@ -46,8 +46,8 @@ func (t *token) private(s pkcs11.SessionHandle, k wire.Key, public crypto.Public
 	return h, nil
 }
 
-// candidates are the private keys that have this id, or the id of an equal public key in the token.
-func (t *token) candidates(s pkcs11.SessionHandle, id []byte, public crypto.PublicKey) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
+// findCandidates returns the private keys that have this ID, or the ID of an equal public key in the token.
+func (t *token) findCandidates(s pkcs11.SessionHandle, id []byte, public crypto.PublicKey) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
 	ids, p := t.idsOf(s, public)
 	if p != nil {
 		return nil, p
@@ -57,24 +57,24 @@ func (t *token) candidates(s pkcs11.SessionHandle, id []byte, public crypto.Publ
 		ids = slices.Insert(ids, 0, id)
 	}
 	for _, id := range ids {
-		found, p := t.search(s, maxTwins, privateClass, keyType(public), pkcs11.NewAttribute(pkcs11.CKA_ID, id))
+		found, p := t.findObjects(s, maxTwins, privateClass, keyType(public), pkcs11.NewAttribute(pkcs11.CKA_ID, id))
 		if p != nil {
 			return nil, p
 		}
 		out = append(out, found...)
 	}
 	if len(out) == 0 && isDigestID(id) {
-		return t.byDigestID(s, id, public)
+		return t.findByDigestID(s, id, public)
 	}
 	return out, nil
 }
 
-// proven returns the first candidate that signs for the public key. If none does, it prefers a refusal to "missing".
-func (t *token) proven(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle,
+// firstMatching returns the first candidate that signs for the public key. If none does, it prefers a refusal to "missing".
+func (t *token) firstMatching(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle,
 	public crypto.PublicKey) (pkcs11.ObjectHandle, *wire.Problem) {
 	why := &wire.Problem{Class: wire.Missing, Text: "the token does not hold this key"}
 	for _, h := range candidates {
-		switch same, p := t.proves(s, h, public); {
+		switch same, p := t.matchesPublic(s, h, public); {
 		case same:
 			return h, nil
 		case p == nil:
@@ -89,7 +89,7 @@ func (t *token) proven(s pkcs11.SessionHandle, candidates []pkcs11.ObjectHandle,
 
 var privateClass = pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PRIVATE_KEY)
 
-// maxTwins bounds the keys of one id that are tried.
+// maxTwins limits how many keys with the same ID are tried.
 const maxTwins = 16
 
 func keyType(public crypto.PublicKey) *pkcs11.Attribute {
@@ -109,11 +109,11 @@ func (t *token) idsOf(s pkcs11.SessionHandle, public crypto.PublicKey) (ids [][]
 	case *ecdsa.PublicKey:
 		point, err := k.Bytes()
 		if err != nil {
-			return nil, refused("the public key cannot be encoded")
+			return nil, newRefusal("the public key cannot be encoded")
 		}
 		wrapped, err := asn1.Marshal(point)
 		if err != nil {
-			return nil, refused("the public key cannot be encoded")
+			return nil, newRefusal("the public key cannot be encoded")
 		}
 		// PKCS#11 2.40 asks for the point inside an OCTET STRING; older modules store it bare.
 		forms = []*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_EC_POINT, wrapped), pkcs11.NewAttribute(pkcs11.CKA_EC_POINT, point)}
@@ -123,12 +123,12 @@ func (t *token) idsOf(s pkcs11.SessionHandle, public crypto.PublicKey) (ids [][]
 		forms = []*pkcs11.Attribute{pkcs11.NewAttribute(pkcs11.CKA_VALUE, k.Bytes())}
 	}
 	for _, form := range forms {
-		found, p := t.search(s, maxTwins, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY), form)
+		found, p := t.findObjects(s, maxTwins, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY), form)
 		if p != nil {
 			return nil, p
 		}
 		for _, h := range found {
-			id, p := t.attribute(s, h, pkcs11.CKA_ID)
+			id, p := t.readAttribute(s, h, pkcs11.CKA_ID)
 			if p != nil {
 				return nil, p
 			}
@@ -140,15 +140,15 @@ func (t *token) idsOf(s pkcs11.SessionHandle, public crypto.PublicKey) (ids [][]
 	return ids, nil
 }
 
-// search finds objects, at most limit.
-func (t *token) search(s pkcs11.SessionHandle, limit int, template ...*pkcs11.Attribute) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
+// findObjects returns up to limit objects that match the template.
+func (t *token) findObjects(s pkcs11.SessionHandle, limit int, template ...*pkcs11.Attribute) (out []pkcs11.ObjectHandle, _ *wire.Problem) {
 	if err := t.ctx.FindObjectsInit(s, template); err != nil {
-		return nil, problem("C_FindObjectsInit", err)
+		return nil, newProblem("C_FindObjectsInit", err)
 	}
 	for len(out) < limit {
 		found, _, err := t.ctx.FindObjects(s, min(limit-len(out), 256))
 		if err != nil {
-			return nil, problem("C_FindObjects", err)
+			return nil, newProblem("C_FindObjects", err)
 		}
 		if len(found) == 0 {
 			break
@@ -156,23 +156,23 @@ func (t *token) search(s pkcs11.SessionHandle, limit int, template ...*pkcs11.At
 		out = append(out, found...)
 	}
 	if err := t.ctx.FindObjectsFinal(s); err != nil {
-		return nil, problem("C_FindObjectsFinal", err)
+		return nil, newProblem("C_FindObjectsFinal", err)
 	}
 	return out, nil
 }
 
-// list describes the private keys of the token, and CSM's AES keys.
-func (t *token) list(limit int) (out *wire.Keys) {
+// listKeys describes the token's private keys and CSM's AES keys.
+func (t *token) listKeys(limit int) (out *wire.Keys) {
 	out = &wire.Keys{}
-	out.Problem = t.with(func(s pkcs11.SessionHandle) *wire.Problem {
+	out.Problem = t.withSession(func(s pkcs11.SessionHandle) *wire.Problem {
 		out.Keys = nil
 		for _, class := range []uint{pkcs11.CKO_PRIVATE_KEY, pkcs11.CKO_SECRET_KEY} {
-			found, p := t.search(s, limit+1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, class))
+			found, p := t.findObjects(s, limit+1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, class))
 			if p != nil {
 				return p
 			}
 			for _, h := range found {
-				d, p := t.describe(s, h)
+				d, p := t.describeKey(s, h)
 				if p != nil {
 					return p
 				}
@@ -189,34 +189,35 @@ func (t *token) list(limit int) (out *wire.Keys) {
 	return out
 }
 
-func (t *token) describe(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) (d wire.Described, p *wire.Problem) {
-	for _, a := range t.attributes(s, h, pkcs11.CKA_ID, pkcs11.CKA_LABEL, pkcs11.CKA_EXTRACTABLE) {
+func (t *token) describeKey(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) (d wire.Described, p *wire.Problem) {
+	for _, a := range t.readAttributes(s, h, pkcs11.CKA_ID, pkcs11.CKA_LABEL, pkcs11.CKA_EXTRACTABLE) {
 		switch a.Type {
 		case pkcs11.CKA_ID:
 			d.ID = a.Value
 		case pkcs11.CKA_LABEL:
 			d.Label = string(a.Value)
 		case pkcs11.CKA_EXTRACTABLE:
-			d.Extractable = yes(a)
+			d.Extractable = isTrue(a)
 		}
 	}
 	if len(d.ID) == 0 {
 		return d, nil
 	}
-	publics, p := t.search(s, 1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY), pkcs11.NewAttribute(pkcs11.CKA_ID, d.ID))
+	publics, p := t.findObjects(s, 1, pkcs11.NewAttribute(pkcs11.CKA_CLASS, pkcs11.CKO_PUBLIC_KEY),
+		pkcs11.NewAttribute(pkcs11.CKA_ID, d.ID))
 	if p == nil && len(publics) == 1 {
-		d.Public = t.public(s, publics[0])
+		d.Public = t.readPublicKey(s, publics[0])
 	}
 	return d, p
 }
 
-func yes(a *pkcs11.Attribute) bool { return len(a.Value) > 0 && a.Value[0] != 0 }
+func isTrue(a *pkcs11.Attribute) bool { return len(a.Value) > 0 && a.Value[0] != 0 }
 
-// attribute is the value of one attribute; empty if the object does not have it or does not show it.
-func (t *token) attribute(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, typ uint) ([]byte, *wire.Problem) {
+// readAttribute returns the value of one attribute. It is empty if the object lacks the attribute or does not reveal it.
+func (t *token) readAttribute(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, typ uint) ([]byte, *wire.Problem) {
 	a, err := t.ctx.GetAttributeValue(s, h, []*pkcs11.Attribute{pkcs11.NewAttribute(typ, nil)})
 	if err != nil && wire.ClassOf(codeOf(err)) != wire.Refused {
-		return nil, problem("C_GetAttributeValue", err)
+		return nil, newProblem("C_GetAttributeValue", err)
 	}
 	if len(a) == 0 {
 		return nil, nil
@@ -224,8 +225,8 @@ func (t *token) attribute(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, typ uin
 	return a[0].Value, nil
 }
 
-// attributes reads an object's attributes one by one, because a token rejects a whole list if one attribute is unknown.
-func (t *token) attributes(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, types ...uint) (out []*pkcs11.Attribute) {
+// readAttributes reads an object's attributes one by one, because a token rejects a whole list if one attribute is unknown.
+func (t *token) readAttributes(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, types ...uint) (out []*pkcs11.Attribute) {
 	for _, typ := range types {
 		if a, err := t.ctx.GetAttributeValue(s, h, []*pkcs11.Attribute{pkcs11.NewAttribute(typ, nil)}); err == nil {
 			out = append(out, a...)
@@ -234,14 +235,14 @@ func (t *token) attributes(s pkcs11.SessionHandle, h pkcs11.ObjectHandle, types 
 	return out
 }
 
-// public reads a public key as SubjectPublicKeyInfo; nil when it is of a kind that CSM does not know.
-func (t *token) public(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) []byte {
+// readPublicKey returns a public key as SubjectPublicKeyInfo, or nil if CSM does not support its kind.
+func (t *token) readPublicKey(s pkcs11.SessionHandle, h pkcs11.ObjectHandle) []byte {
 	if der := t.postQuantumPublic(s, h); der != nil {
 		return der
 	}
 	var curve elliptic.Curve
 	var point, modulus, exponent []byte
-	for _, a := range t.attributes(s, h, pkcs11.CKA_EC_PARAMS, pkcs11.CKA_EC_POINT, pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT) {
+	for _, a := range t.readAttributes(s, h, pkcs11.CKA_EC_PARAMS, pkcs11.CKA_EC_POINT, pkcs11.CKA_MODULUS, pkcs11.CKA_PUBLIC_EXPONENT) {
 		switch a.Type {
 		case pkcs11.CKA_EC_PARAMS:
 			for _, c := range curves {

@@ -19,8 +19,9 @@ import "C"
 
 import "unsafe"
 
-// unloadable says why the system's loader refuses a library; empty when it does not. pkcs11.New does not tell.
-func unloadable(path string) string {
+// loadError returns the dynamic loader's reason for refusing a library, or "" if it loads. pkcs11.New does not report
+// that reason.
+func loadError(path string) string {
 	p := C.CString(path)
 	defer C.free(unsafe.Pointer(p))
 	if why := C.unloadable(p); why != nil {

@@ -12,15 +12,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// Service answers the controller, for net/rpc. Calls run side by side, as many as there are sessions.
+// Service is the net/rpc service that the controller calls. It handles one call per session concurrently.
 type Service struct {
 	mu    sync.Mutex
 	token *token
 }
 
-var closed = refused("the token is not open")
+var closed = newRefusal("the token is not open")
 
-func (s *Service) current() *token {
+func (s *Service) currentToken() *token {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.token
@@ -31,19 +31,19 @@ func (s *Service) Open(r wire.OpenRequest, out *wire.Opened) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.token != nil {
-		out.Problem = refused("the token is open already")
+		out.Problem = newRefusal("the token is open already")
 		return nil
 	}
-	t, opened := open(r)
+	t, opened := openToken(r)
 	s.token, *out = t, *opened
 	if t == nil {
 		return nil
 	}
-	return s.listen(r.Sessions)
+	return s.serveLines(r.Sessions)
 }
 
-// listen serves lines, each by a goroutine of its own.
-func (s *Service) listen(lines int) error {
+// serveLines starts one goroutine to serve each line.
+func (s *Service) serveLines(lines int) error {
 	server := rpc.NewServer()
 	if err := server.RegisterName(wire.Service, s); err != nil {
 		return err
@@ -64,19 +64,19 @@ func (s *Service) listen(lines int) error {
 
 // Sign signs a digest.
 func (s *Service) Sign(r wire.SignRequest, out *wire.Signature) error {
-	if out.Problem = closed; s.current() != nil {
-		out.Bytes, out.Problem = s.current().sign(r)
+	if out.Problem = closed; s.currentToken() != nil {
+		out.Bytes, out.Problem = s.currentToken().sign(r)
 	}
 	return nil
 }
 
-// Generate makes a key pair: in the token, or sealed by it where the token does not know the algorithm.
+// Generate generates a key pair in the token. If the token does not support the algorithm, it seals a software key instead.
 func (s *Service) Generate(r wire.GenerateRequest, out *wire.Generated) error {
-	t := s.current()
+	t := s.currentToken()
 	switch {
 	case t == nil:
 		out.Problem = closed
-	case t.holds(algorithm.Key(r.Algorithm)):
+	case t.supportsAlgorithm(algorithm.Key(r.Algorithm)):
 		out.Public, out.Problem = t.generate(r)
 	default:
 		out.Public, out.Sealed, out.Problem = t.generateSealed(r)
@@ -84,44 +84,44 @@ func (s *Service) Generate(r wire.GenerateRequest, out *wire.Generated) error {
 	return nil
 }
 
-// Find looks for a private key that another program made.
+// Find looks for a private key that another program created.
 func (s *Service) Find(r wire.FindRequest, out *wire.Found) error {
-	if out.Problem = closed; s.current() != nil {
-		out.Key, out.Problem = s.current().find(r)
+	if out.Problem = closed; s.currentToken() != nil {
+		out.Key, out.Problem = s.currentToken().findForeignKey(r)
 	}
 	return nil
 }
 
-// Seal encrypts a small secret by an AES key that is made at the first time.
+// Seal encrypts a small secret with an AES key, which it creates on first use.
 func (s *Service) Seal(r wire.SealRequest, out *wire.Sealed) error {
-	if out.Problem = closed; s.current() != nil {
-		out.Data, out.Problem = s.current().seal(r)
+	if out.Problem = closed; s.currentToken() != nil {
+		out.Data, out.Problem = s.currentToken().seal(r)
 	}
 	return nil
 }
 
 // Unseal reverses Seal.
 func (s *Service) Unseal(r wire.SealRequest, out *wire.Sealed) error {
-	if out.Problem = closed; s.current() != nil {
-		out.Data, out.Problem = s.current().open(r)
+	if out.Problem = closed; s.currentToken() != nil {
+		out.Data, out.Problem = s.currentToken().unseal(r)
 	}
 	return nil
 }
 
 // Keys lists private keys, and CSM's AES keys.
 func (s *Service) Keys(r wire.KeysRequest, out *wire.Keys) error {
-	if out.Problem = closed; s.current() != nil {
-		*out = *s.current().list(r.Limit)
+	if out.Problem = closed; s.currentToken() != nil {
+		*out = *s.currentToken().listKeys(r.Limit)
 	}
 	return nil
 }
 
-// Check tests the token. It signs with a different known key each time and verifies the result. Without a known key, it
+// Check tests the token. It signs with a randomly chosen known key and verifies the result. Without a known key, it
 // asks for random bytes.
 func (s *Service) Check(_ wire.CheckRequest, out *wire.Checked) error {
-	t := s.current()
+	t := s.currentToken()
 	if out.Problem = closed; t != nil {
-		out.Problem = t.with(t.check)
+		out.Problem = t.withSession(t.checkHealth)
 	}
 	return nil
 }

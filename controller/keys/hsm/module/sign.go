@@ -17,7 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// sign finds the key and signs. The digest is made outside of the token: many know no mechanism that hashes too.
+// sign finds the key and signs. The caller computes the digest, because many tokens have no mechanism that also hashes.
 func (t *token) sign(r wire.SignRequest) (out []byte, p *wire.Problem) {
 	if len(r.Key.Sealed) > 0 {
 		return t.signSealed(r)
@@ -28,34 +28,34 @@ func (t *token) sign(r wire.SignRequest) (out []byte, p *wire.Problem) {
 	if public == nil {
 		var err error
 		if public, err = certificate.ParsePublicKey(r.Key.Public); err != nil {
-			return nil, refused("the public key cannot be read")
+			return nil, newRefusal("the public key cannot be read")
 		}
 	}
-	mech, data, p := mechanism(public, r)
+	mech, data, p := signMechanism(public, r)
 	if p != nil {
 		return nil, p
 	}
-	p = t.with(func(s pkcs11.SessionHandle) *wire.Problem {
-		key, p := t.private(s, r.Key, public)
+	p = t.withSession(func(s pkcs11.SessionHandle) *wire.Problem {
+		key, p := t.findPrivateKey(s, r.Key, public)
 		if p == nil {
-			out, p = t.operate(s, key, public, mech, data)
+			out, p = t.signWithHandle(s, key, public, mech, data)
 		}
 		return p
 	})
 	return out, p
 }
 
-// mechanism chooses how a key signs a digest, and what it is given.
-func mechanism(public crypto.PublicKey, r wire.SignRequest) (*pkcs11.Mechanism, []byte, *wire.Problem) {
+// signMechanism returns the mechanism for a signature and the data to pass to it.
+func signMechanism(public crypto.PublicKey, r wire.SignRequest) (*pkcs11.Mechanism, []byte, *wire.Problem) {
 	if k, ok := public.(*algorithm.PublicKey); ok {
 		if parameterSets[k.Algorithm()] == 0 || r.Hash != 0 {
-			return nil, nil, refused("%s signs no such request in a token", k.Algorithm())
+			return nil, nil, newRefusal("%s signs no such request in a token", k.Algorithm())
 		}
 		return pkcs11.NewMechanism(mlDSA, nil), r.Digest, nil
 	}
 	hash := crypto.Hash(r.Hash)
 	if !hash.Available() || len(r.Digest) != hash.Size() {
-		return nil, nil, refused("a digest of %d bytes does not fit its hash", len(r.Digest))
+		return nil, nil, newRefusal("a digest of %d bytes does not fit its hash", len(r.Digest))
 	}
 	switch public.(type) {
 	case *ecdsa.PublicKey:
@@ -63,17 +63,17 @@ func mechanism(public crypto.PublicKey, r wire.SignRequest) (*pkcs11.Mechanism, 
 	case *rsa.PublicKey:
 		h, known := rsaHashes[hash]
 		if !known {
-			return nil, nil, refused("RSA signs no digest of %s here", hash)
+			return nil, nil, newRefusal("RSA signs no digest of %s here", hash)
 		}
 		if r.PSS {
 			return pkcs11.NewMechanism(pkcs11.CKM_RSA_PKCS_PSS, pkcs11.NewPSSParams(h.mechanism, h.mgf, uint(hash.Size()))), r.Digest, nil
 		}
 		return pkcs11.NewMechanism(pkcs11.CKM_RSA_PKCS, nil), append(h.prefix[:len(h.prefix):len(h.prefix)], r.Digest...), nil
 	}
-	return nil, nil, refused("keys of type %T are not used in tokens", public)
+	return nil, nil, newRefusal("keys of type %T are not used in tokens", public)
 }
 
-// rsaHashes has the DigestInfo in front of a digest (RFC 8017, 9.2, note 1), and the numbers for RSASSA-PSS.
+// rsaHashes holds, for each hash, the DigestInfo prefix (RFC 8017, 9.2, note 1) and the parameters for RSASSA-PSS.
 var rsaHashes = map[crypto.Hash]struct {
 	prefix         []byte
 	mechanism, mgf uint
@@ -86,61 +86,61 @@ var rsaHashes = map[crypto.Hash]struct {
 		0x00, 0x04, 0x40}, pkcs11.CKM_SHA512, pkcs11.CKG_MGF1_SHA512},
 }
 
-func (t *token) operate(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey, m *pkcs11.Mechanism,
+func (t *token) signWithHandle(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey, m *pkcs11.Mechanism,
 	data []byte) ([]byte, *wire.Problem) {
 	if err := t.ctx.SignInit(s, []*pkcs11.Mechanism{m}, key); err != nil {
-		return nil, problem("C_SignInit", err)
+		return nil, newProblem("C_SignInit", err)
 	}
 	raw, err := t.ctx.Sign(s, data)
 	if err != nil {
-		return nil, problem("C_Sign", err)
+		return nil, newProblem("C_Sign", err)
 	}
 	if _, ec := public.(*ecdsa.PublicKey); !ec {
 		return raw, nil
 	}
-	// PKCS#11 gives r and s side by side, each as long as the order of the curve.
+	// PKCS#11 returns r and s concatenated, each as long as the order of the curve.
 	if len(raw) == 0 || len(raw)%2 != 0 {
 		return nil, &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature has an odd length"}
 	}
 	out, err := asn1.Marshal(struct{ R, S *big.Int }{new(big.Int).SetBytes(raw[:len(raw)/2]), new(big.Int).SetBytes(raw[len(raw)/2:])})
 	if err != nil {
-		return nil, refused("the signature cannot be encoded")
+		return nil, newRefusal("the signature cannot be encoded")
 	}
 	return out, nil
 }
 
-// question is the digest that a key signs to identify itself.
-var question = sha512.Sum384([]byte("csm: which key is this?"))
+// probeDigest is the digest that a key signs to identify itself.
+var probeDigest = sha512.Sum384([]byte("csm: which key is this?"))
 
-// proves reports whether a private key in the token matches this public key. It retries one wrong signature, because a
-// token with a rare fault still holds the key.
-func (t *token) proves(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey) (same bool, p *wire.Problem) {
+// matchesPublic reports whether a private key in the token matches this public key. It retries one wrong signature,
+// because a token with a rare fault still holds the key.
+func (t *token) matchesPublic(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey) (same bool, p *wire.Problem) {
 	for range 2 {
-		if same, p = t.proof(s, key, public); same || p != nil {
+		if same, p = t.verifyProbe(s, key, public); same || p != nil {
 			break
 		}
 	}
 	return same, p
 }
 
-func (t *token) proof(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey) (bool, *wire.Problem) {
+func (t *token) verifyProbe(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, public crypto.PublicKey) (bool, *wire.Problem) {
 	hash := crypto.SHA384
 	if _, whole := public.(*algorithm.PublicKey); whole {
 		hash = 0
 	}
-	mech, data, p := mechanism(public, wire.SignRequest{Digest: question[:], Hash: uint(hash)})
+	mech, data, p := signMechanism(public, wire.SignRequest{Digest: probeDigest[:], Hash: uint(hash)})
 	if p != nil {
 		return false, p
 	}
-	sig, p := t.operate(s, key, public, mech, data)
+	sig, p := t.signWithHandle(s, key, public, mech, data)
 	if p != nil {
 		return false, p
 	}
-	return algorithm.Verify(public, question[:], sig, hash), nil
+	return algorithm.Verify(public, probeDigest[:], sig, hash), nil
 }
 
-// check has one of the known keys prove itself.
-func (t *token) check(s pkcs11.SessionHandle) *wire.Problem {
+// checkHealth checks the login, and tests the token with one of the known keys.
+func (t *token) checkHealth(s pkcs11.SessionHandle) *wire.Problem {
 	t.mu.Lock()
 	logins := t.logins
 	t.mu.Unlock()
@@ -150,21 +150,21 @@ func (t *token) check(s pkcs11.SessionHandle) *wire.Problem {
 	t.mu.Lock()
 	var k key
 	for _, k = range t.keys {
-		break // the order of a map is random
+		break // map order is random
 	}
 	t.mu.Unlock()
 	if k.public == nil || k.opened != nil {
 		if _, err := t.ctx.GenerateRandom(s, 16); err != nil && wire.ClassOf(codeOf(err)) != wire.Refused {
-			return problem("C_GenerateRandom", err)
+			return newProblem("C_GenerateRandom", err)
 		}
-		return t.present()
+		return t.checkPresent()
 	}
-	same, p := t.proves(s, k.handle, k.public)
+	same, p := t.matchesPublic(s, k.handle, k.public)
 	switch {
 	case p == nil && !same:
 		return &wire.Problem{Function: "C_Sign", Code: wire.GeneralError, Text: "the signature is wrong"}
-	case p != nil && p.Class == wire.Refused: // this key may not sign any more; the token works
-		t.forget()
+	case p != nil && p.Class == wire.Refused: // the token works, but this key may no longer sign
+		t.forgetKeys()
 		return nil
 	}
 	return p

@@ -17,21 +17,21 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/backoff"
 )
 
-// token is one open token. A Ctx may be used by many goroutines at once; a session by one.
+// token is one open token. Many goroutines may use a Ctx at once, but only one may use a session.
 type token struct {
 	ctx     *pkcs11.Ctx
 	slot    uint
 	pin     string
 	request wire.OpenRequest
-	// idle holds every session that is not in use; a slot without an open session holds the zero value.
+	// idle holds the sessions that are not in use. A zero value stands for a session that is not open yet.
 	idle chan session
 
 	mu sync.Mutex
 	// logins counts logins. Handles of private objects are valid within one login only (PKCS#11 2.40, 4.4).
 	logins int
-	// refused is set when the token refused the PIN. No session tries it again, because tokens lock themselves.
+	// refused is set once the token has refused the PIN. It is not tried again, because tokens lock after a few wrong PINs.
 	refused *wire.Problem
-	// anchor is an idle session. The login would end with the process's last session.
+	// anchor is an idle session that keeps the login alive, because closing the last session logs the process out.
 	anchor pkcs11.SessionHandle
 	// keys holds the private keys that were verified or decrypted since the login, by SubjectPublicKeyInfo.
 	keys map[string]key
@@ -40,7 +40,7 @@ type token struct {
 type key struct {
 	handle pkcs11.ObjectHandle
 	public crypto.PublicKey
-	// opened is set instead of the handle for a key that the token had only encrypted.
+	// opened is set instead of handle for a key that the token only encrypts.
 	opened crypto.Signer
 }
 
@@ -53,19 +53,19 @@ type session struct {
 const sessionFlags = pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION
 
 // open loads the library and logs in.
-func open(r wire.OpenRequest) (*token, *wire.Opened) {
+func openToken(r wire.OpenRequest) (*token, *wire.Opened) {
 	if r.Version != wire.Version {
-		return nil, &wire.Opened{Problem: refused("csm-pkcs11 and csm-controller are of different releases: install both from one package")}
+		return nil, &wire.Opened{Problem: newRefusal("csm-pkcs11 and csm-controller are of different releases: install both from one package")}
 	}
-	if why := unloadable(r.Module); why != "" {
-		return nil, &wire.Opened{Problem: refused("the PKCS#11 module cannot be loaded: %s", why)}
+	if why := loadError(r.Module); why != "" {
+		return nil, &wire.Opened{Problem: newRefusal("the PKCS#11 module cannot be loaded: %s", why)}
 	}
 	ctx := pkcs11.New(r.Module)
 	if ctx == nil {
-		return nil, &wire.Opened{Problem: refused("%s is no PKCS#11 module", r.Module)}
+		return nil, &wire.Opened{Problem: newRefusal("%s is no PKCS#11 module", r.Module)}
 	}
 	if err := ctx.Initialize(); err != nil && codeOf(err) != wire.AlreadyInitialized {
-		return nil, &wire.Opened{Problem: problem("C_Initialize", err)}
+		return nil, &wire.Opened{Problem: newProblem("C_Initialize", err)}
 	}
 	t := &token{ctx: ctx, pin: string(r.PIN), request: r, keys: map[string]key{}}
 	info, p := t.findSlot()
@@ -82,20 +82,20 @@ func open(r wire.OpenRequest) (*token, *wire.Opened) {
 	}
 	n := max(1, r.Sessions)
 	if info.MaxRwSessionCount > 1 && info.MaxRwSessionCount < 1<<31 {
-		n = min(n, int(info.MaxRwSessionCount)-1) // the anchor is one
+		n = min(n, int(info.MaxRwSessionCount)-1) // the anchor takes one
 	}
 	t.idle = make(chan session, n)
 	for range n {
 		t.idle <- session{}
 	}
 	return t, &wire.Opened{Label: info.Label, Serial: info.SerialNumber, Manufacturer: info.ManufacturerID, Model: info.Model,
-		Firmware: fmt.Sprintf("%d.%d", info.FirmwareVersion.Major, info.FirmwareVersion.Minor), Sessions: n, Mechanisms: t.mechanisms()}
+		Firmware: fmt.Sprintf("%d.%d", info.FirmwareVersion.Major, info.FirmwareVersion.Minor), Sessions: n, Mechanisms: t.listMechanisms()}
 }
 
 func (t *token) findSlot() (info pkcs11.TokenInfo, _ *wire.Problem) {
 	slots, err := t.ctx.GetSlotList(true)
 	if err != nil {
-		return info, problem("C_GetSlotList", err)
+		return info, newProblem("C_GetSlotList", err)
 	}
 	var seen []string
 	found := 0
@@ -114,14 +114,14 @@ func (t *token) findSlot() (info pkcs11.TokenInfo, _ *wire.Problem) {
 	case found == 1:
 		return info, nil
 	case found > 1:
-		return info, refused("%d tokens are labelled %q: name the serial number of the one that is meant", found, t.request.Label)
+		return info, newRefusal("%d tokens are labelled %q: name the serial number of the one that is meant", found, t.request.Label)
 	}
 	slices.Sort(seen)
 	return info, &wire.Problem{Function: "C_GetSlotList", Code: wire.TokenNotPresent, Class: wire.Failover,
 		Text: fmt.Sprintf("no token %q with serial number %q; there are %s", t.request.Label, t.request.Serial, seen[:min(len(seen), 8)])}
 }
 
-func (t *token) mechanisms() (out []uint) {
+func (t *token) listMechanisms() (out []uint) {
 	list, err := t.ctx.GetMechanismList(t.slot)
 	if err != nil {
 		return nil
@@ -132,7 +132,7 @@ func (t *token) mechanisms() (out []uint) {
 	return out
 }
 
-// login logs in unless another caller did since login number seen.
+// login logs in, unless another caller has done so since the count of logins was seen.
 func (t *token) login(seen int) *wire.Problem {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -147,10 +147,10 @@ func (t *token) login(seen int) *wire.Problem {
 	}
 	var err error
 	if t.anchor, err = t.ctx.OpenSession(t.slot, sessionFlags); err != nil {
-		return problem("C_OpenSession", err)
+		return newProblem("C_OpenSession", err)
 	}
 	if err := t.ctx.Login(t.anchor, pkcs11.CKU_USER, t.pin); err != nil && codeOf(err) != wire.AlreadyLoggedIn {
-		p := problem("C_Login", err)
+		p := newProblem("C_Login", err)
 		if p.Class == wire.Locked {
 			t.refused = p
 		}
@@ -161,15 +161,15 @@ func (t *token) login(seen int) *wire.Problem {
 	return nil
 }
 
-// tries is how often a call is made in all, when sessions, handles or the login turn out to be stale.
+// tries is the total number of attempts for a call whose session, handle or login turns out to be stale.
 const tries = 4
 
 // throttleBackoff is the pause after a throttled call.
 var throttleBackoff = backoff.Policy{First: 10 * time.Millisecond, Max: 40 * time.Millisecond}
 
-// with runs do in a session. If the token has lost the session or the login, it restores them and runs do again. It
-// closes a session after an error, because an operation may still be active in it.
-func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Problem {
+// withSession runs do in a session. If the token has lost the session or the login, it restores them and runs do again.
+// It closes a session after an error, because an operation may still be active in it.
+func (t *token) withSession(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Problem {
 	s := <-t.idle
 	defer func() { t.idle <- s }()
 	var p *wire.Problem
@@ -177,7 +177,7 @@ func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Proble
 		t.mu.Lock()
 		logins := t.logins
 		t.mu.Unlock()
-		if p = t.ready(&s); p == nil {
+		if p = t.ensureOpen(&s); p == nil {
 			if p = do(s.handle); p == nil {
 				return nil
 			}
@@ -195,33 +195,34 @@ func (t *token) with(do func(h pkcs11.SessionHandle) *wire.Problem) *wire.Proble
 				return p
 			}
 		case p.Code == wire.KeyHandleInvalid, p.Code == wire.ObjectHandleInvalid:
-			t.forget()
+			t.forgetKeys()
 		case p.Class == wire.Again:
 		case p.Class == wire.Missing:
-			return cmp.Or(t.present(), p)
+			return cmp.Or(t.checkPresent(), p)
 		default:
 			return p
 		}
 	}
-	p.Class = wire.Failover // it goes stale faster than it can be used
+	p.Class = wire.Failover // the session or login keeps going stale
 	return p
 }
 
-// present fails if the token has gone. A library that lost its storage answers each search with an empty list.
-func (t *token) present() *wire.Problem {
+// checkPresent fails if the token is gone. This is needed because a library that lost its storage answers every search
+// with an empty list.
+func (t *token) checkPresent() *wire.Problem {
 	if _, err := t.ctx.GetTokenInfo(t.slot); err != nil && !slices.Contains(t.request.Throttled, codeOf(err)) {
-		return problem("C_GetTokenInfo", err)
+		return newProblem("C_GetTokenInfo", err)
 	}
 	return nil
 }
 
-func (t *token) ready(s *session) *wire.Problem {
+func (t *token) ensureOpen(s *session) *wire.Problem {
 	if s.open {
 		return nil
 	}
 	h, err := t.ctx.OpenSession(t.slot, sessionFlags)
 	if err != nil {
-		return problem("C_OpenSession", err)
+		return newProblem("C_OpenSession", err)
 	}
 	*s = session{handle: h, open: true}
 	return nil
@@ -239,7 +240,7 @@ func (t *token) loggedInSince(login int) bool {
 	return err == nil && (info.State == pkcs11.CKS_RW_USER_FUNCTIONS || info.State == pkcs11.CKS_RO_USER_FUNCTIONS)
 }
 
-func (t *token) forget() {
+func (t *token) forgetKeys() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	clear(t.keys)
@@ -253,11 +254,11 @@ func codeOf(err error) uint {
 	return wire.GeneralError
 }
 
-func problem(function string, err error) *wire.Problem {
+func newProblem(function string, err error) *wire.Problem {
 	code := codeOf(err)
 	return &wire.Problem{Function: function, Code: code, Class: wire.ClassOf(code)}
 }
 
-func refused(format string, args ...any) *wire.Problem {
+func newRefusal(format string, args ...any) *wire.Problem {
 	return &wire.Problem{Class: wire.Refused, Text: fmt.Sprintf(format, args...)}
 }

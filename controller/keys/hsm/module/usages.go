@@ -17,8 +17,8 @@ var (
 	unusedBySecret  = []uint{pkcs11.CKA_WRAP, pkcs11.CKA_UNWRAP, pkcs11.CKA_DERIVE, pkcs11.CKA_SIGN, pkcs11.CKA_VERIFY}
 )
 
-// denied sets usages to false, except those that the profile decides.
-func denied(usages []uint, profile []wire.Attribute) (out []*pkcs11.Attribute) {
+// deniedUsages returns attributes that set the usages to false, except those that the profile mentions.
+func deniedUsages(usages []uint, profile []wire.Attribute) (out []*pkcs11.Attribute) {
 	for _, usage := range usages {
 		if !slices.ContainsFunc(profile, func(a wire.Attribute) bool { return a.Type == usage }) {
 			out = append(out, pkcs11.NewAttribute(usage, false))
@@ -34,9 +34,9 @@ func templateRefused(err error) bool {
 		pkcs11.CKR_ATTRIBUTE_READ_ONLY, pkcs11.CKR_TEMPLATE_INCONSISTENT}, codeOf(err))
 }
 
-// deny takes usages from a key one at a time, for a token that rejected them as a whole.
-func (t *token) deny(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, usages []*pkcs11.Attribute) {
+// denyUsages removes usages from a key one at a time, for a token that rejected them in the template.
+func (t *token) denyUsages(s pkcs11.SessionHandle, key pkcs11.ObjectHandle, usages []*pkcs11.Attribute) {
 	for _, usage := range usages {
-		_ = t.ctx.SetAttributeValue(s, key, []*pkcs11.Attribute{usage}) // it fails for those that the token does not know
+		_ = t.ctx.SetAttributeValue(s, key, []*pkcs11.Attribute{usage}) // fails for usages that the token does not know
 	}
 }

@@ -21,30 +21,31 @@ import (
 
 // Profile describes a kind of HSM.
 type Profile struct {
-	// Name and Vendor are for people.
+	// Name and Vendor are for display only.
 	Name   string `yaml:"name" json:"name"`
 	Vendor string `yaml:"vendor" json:"vendor"`
 	// Sessions is how many calls the token processes at once.
 	Sessions int `yaml:"sessions"`
-	// Timeout after which a call counts as lost.
+	// Timeout is the time after which a call counts as lost.
 	Timeout time.Duration `yaml:"timeout"`
-	// Throttled are error codes by which the HSM says that it is busy: the call is made again after a pause, on the same token.
+	// Throttled lists the error codes with which the HSM signals that it is busy. The call is then retried on the same
+	// token after a pause.
 	Throttled []string `yaml:"throttled"`
 	// PrivateKey and PublicKey override the default attributes of new keys: true, false, or omit.
 	PrivateKey map[string]string `yaml:"private_key"`
 	PublicKey  map[string]string `yaml:"public_key"`
-	// KeyWrap is the number of the mechanism of AES key wrap with padding (RFC 5649) by which C_Encrypt encrypts keys,
-	// for tokens whose AES-GCM is not that of PKCS#11. Without it they are encrypted by AES-GCM.
+	// KeyWrap is the mechanism number of AES key wrap with padding (RFC 5649), for tokens whose AES-GCM deviates from
+	// PKCS#11. C_Encrypt then uses it to encrypt keys. If it is zero, keys are encrypted with AES-GCM.
 	KeyWrap uint `yaml:"key_wrap"`
-	// TokenMakesIV is for tokens that choose the IV of AES-GCM and take only zeros from the caller.
+	// TokenMakesIV is for tokens that choose the AES-GCM IV themselves and accept only zeros from the caller.
 	TokenMakesIV bool `yaml:"token_makes_iv"`
-	// Environment of the vendor's library, as NAME=value. The token's configuration takes precedence.
+	// Environment holds variables for the vendor's library, as NAME=value. The token's configuration takes precedence.
 	Environment []string `yaml:"environment"`
 	// Notes are quirks that the operator should know, each with its source.
 	Notes []Note `yaml:"notes"`
 }
 
-// Note is something to know about a kind of HSM.
+// Note describes a quirk of a kind of HSM.
 type Note struct {
 	Text   string `yaml:"text"`
 	Source string `yaml:"source"`
@@ -53,7 +54,7 @@ type Note struct {
 //go:embed known/*.yaml
 var known embed.FS
 
-// Names are those of the built-in profiles.
+// Names returns the names of the built-in profiles.
 func Names() (out []string) {
 	files, _ := known.ReadDir("known") // embedded: cannot fail
 	for _, f := range files {
@@ -62,17 +63,17 @@ func Names() (out []string) {
 	return out
 }
 
-// MaxSessions bounds the calls that one token gets at once.
+// MaxSessions is the maximum number of concurrent calls to one token.
 const MaxSessions = 256
 
-// attributeNames are those that a profile may set.
+// attributeNames lists the attributes that a profile may set.
 var attributeNames = map[string]uint{"CKA_TOKEN": 0x1, "CKA_PRIVATE": 0x2, "CKA_SENSITIVE": 0x103, "CKA_ENCRYPT": 0x104,
 	"CKA_DECRYPT": 0x105, "CKA_WRAP": 0x106, "CKA_UNWRAP": 0x107,
 	"CKA_SIGN": 0x108, "CKA_SIGN_RECOVER": 0x109, "CKA_VERIFY": 0x10a, "CKA_VERIFY_RECOVER": 0x10b, "CKA_DERIVE": 0x10c,
 	"CKA_EXTRACTABLE": 0x162, "CKA_MODIFIABLE": 0x170}
 
-// Read reads a built-in profile, or a file when the name is an absolute path. Without a name it is that of softhsm, whose values suit
-// any token.
+// Read reads a built-in profile, or a file if name is an absolute path. An empty name selects softhsm, whose values
+// suit any token.
 func Read(name string) (Profile, error) {
 	if filepath.IsAbs(name) {
 		text, err := readFile(name)
@@ -111,7 +112,7 @@ func parse(name string, text []byte) (Profile, error) {
 	return p, nil
 }
 
-// attributeValues maps what people write for an attribute to its value.
+// attributeValues maps each accepted spelling of a value to its canonical form.
 var attributeValues = map[string]string{
 	"true": "true", "yes": "true", "ck_true": "true", "false": "false", "no": "false", "ck_false": "false", "omit": "omit",
 }
@@ -156,7 +157,7 @@ func checkAttributes(out *config.Problems, prefix string, attributes map[string]
 	}
 }
 
-// Attributes are those of new keys, of the private or the public half, in a fixed order.
+// Attributes converts a profile's PrivateKey or PublicKey to attributes, sorted by type.
 func Attributes(m map[string]string) (out []wire.Attribute) {
 	for name, v := range m {
 		out = append(out, wire.Attribute{Type: attributeNames[name], Value: v == "true", Omit: v == "omit"})

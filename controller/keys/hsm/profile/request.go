@@ -2,7 +2,7 @@ package profile
 
 import "github.com/cassandra-security-manager/csm/controller/keys/hsm/wire"
 
-// Request completes a request to open a token with what the profile says of its kind.
+// Request returns r with the profile's settings added.
 func (p Profile) Request(r wire.OpenRequest) wire.OpenRequest {
 	r.Version, r.KeyWrap, r.TokenMakesIV = wire.Version, p.KeyWrap, p.TokenMakesIV
 	r.Private, r.Public = Attributes(p.PrivateKey), Attributes(p.PublicKey)

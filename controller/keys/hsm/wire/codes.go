@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// Class of a problem: what to do about it.
+// Class says how to react to a Problem.
 type Class int
 
 // The classes.
 const (
 	// Failover means that the token or its connection is broken. Another token does the work, and this one is reopened.
 	Failover Class = iota
-	// Again: the session or a handle is stale. The same call in a new session may work.
+	// Again means that the session or a handle is stale. The same call may work in a new session.
 	Again
-	// Login: the token has forgotten the login.
+	// Login means that the token has lost the login.
 	Login
-	// Locked: the PIN was refused. It is never tried twice, because tokens lock themselves.
+	// Locked means that the PIN was refused. It is not tried again, because tokens lock after a few wrong PINs.
 	Locked
-	// Missing: the token works and does not hold the key.
+	// Missing means that the token works but does not hold the key.
 	Missing
-	// Refused means that the token works but will never do this.
+	// Refused means that the token works but will never accept this request.
 	Refused
-	// Busy: the token works and throttles calls. Which codes mean this depends on its profile.
+	// Busy means that the token works but throttles calls. Its profile lists the codes that mean this.
 	Busy
 )
 
@@ -109,7 +109,7 @@ var codes = map[uint]struct {
 	NotInitialized:        {"CKR_CRYPTOKI_NOT_INITIALIZED", Failover},
 	AlreadyInitialized:    {"CKR_CRYPTOKI_ALREADY_INITIALIZED", Again},
 
-	// These blame the request, the key or the mechanism. The token goes on working for other keys.
+	// These codes concern the request, the key or the mechanism. The token keeps working for other keys.
 	0x10:  {"CKR_ATTRIBUTE_READ_ONLY", Refused},
 	0x11:  {"CKR_ATTRIBUTE_SENSITIVE", Refused},
 	0x1b:  {"CKR_ACTION_PROHIBITED", Refused},
@@ -128,7 +128,7 @@ var codes = map[uint]struct {
 	0x1b9: {"CKR_PUBLIC_KEY_INVALID", Refused},
 	0x200: {"CKR_FUNCTION_REJECTED", Refused},
 
-	// These blame the token or its library. They are listed for their names.
+	// These codes concern the token or its library. They have the default class and are listed only for their names.
 	0x09:  {"CKR_NEED_TO_CREATE_THREADS", Failover},
 	0x0a:  {"CKR_CANT_LOCK", Failover},
 	0x50:  {"CKR_FUNCTION_CANCELED", Failover},
@@ -141,10 +141,10 @@ var codes = map[uint]struct {
 	0x1b7: {"CKR_LIBRARY_LOAD_FAILED", Failover},
 }
 
-// ClassOf says what to do about a CKR_… number. One that is not known, like a vendor's own, is a broken token.
+// ClassOf returns the class of a CKR_… code. An unknown code, such as a vendor's own, is Failover.
 func ClassOf(code uint) Class { return codes[code].class }
 
-// Name of a CKR_… number.
+// Name returns the name of a CKR_… code.
 func Name(code uint) string {
 	if c, ok := codes[code]; ok {
 		return c.name
@@ -152,7 +152,7 @@ func Name(code uint) string {
 	return fmt.Sprintf("CKR 0x%x", code)
 }
 
-// CodeOf is the number of a CKR_… name.
+// CodeOf returns the code of a CKR_… name.
 func CodeOf(name string) (uint, bool) {
 	for n, c := range codes {
 		if c.name == name {
@@ -162,7 +162,7 @@ func CodeOf(name string) (uint, bool) {
 	return 0, false
 }
 
-// mechanisms that matter to CSM; the post-quantum ones are of PKCS#11 3.2.
+// mechanisms lists the mechanisms that matter to CSM. The post-quantum ones are from PKCS#11 3.2.
 var mechanisms = []struct {
 	number uint
 	name   string
@@ -173,7 +173,7 @@ var mechanisms = []struct {
 	{0x002e, "CKM_SLH_DSA"}, {0x000f, "CKM_ML_KEM_KEY_PAIR_GEN"}, {0x0017, "CKM_ML_KEM"},
 }
 
-// Mechanisms names those of a token's mechanisms that matter to CSM.
+// Mechanisms returns the names of those mechanisms in of that matter to CSM.
 func Mechanisms(of []uint) (out []string) {
 	for _, m := range mechanisms {
 		if slices.Contains(of, m.number) {

@@ -9,19 +9,17 @@ import (
 	"time"
 )
 
-// Pipes are both directions as one connection.
+// Pipes combines two pipes into one connection.
 type Pipes struct{ Reader, Writer *os.File }
 
 func (p Pipes) Read(b []byte) (int, error)  { return p.Reader.Read(b) }
 func (p Pipes) Write(b []byte) (int, error) { return p.Writer.Write(b) }
 
-// Close closes both.
+// Close closes both pipes.
 func (p Pipes) Close() error { return errors.Join(p.Reader.Close(), p.Writer.Close()) }
 
-// Line carries one call at a time, in the format of net/rpc. The calling goroutine reads the answer itself, and the
-// reading goroutine answers itself. rpc.Client and rpc.Server.ServeConn hand over to other goroutines, which costs more
-// than the pipes.
-//
+// Line carries one call at a time, in the format of net/rpc. On each side a single goroutine both reads and writes.
+// rpc.Client and rpc.Server.ServeConn hand each call to another goroutine, which costs more than the pipes do.
 // A Line is also the codec for rpc.Server.ServeRequest.
 type Line struct {
 	Pipes
@@ -30,13 +28,13 @@ type Line struct {
 	buffer *bufio.Writer
 }
 
-// NewLine makes a line of pipes that nothing was read from yet.
+// NewLine returns a Line over p. Nothing may have been read from p yet.
 func NewLine(p Pipes) *Line {
 	buffer := bufio.NewWriter(p)
 	return &Line{Pipes: p, in: gob.NewDecoder(p), out: gob.NewEncoder(buffer), buffer: buffer}
 }
 
-// Call makes a call and waits for its answer. After an error, such as os.ErrDeadlineExceeded, the line is of no more use.
+// Call makes a call and waits for its answer. After an error, such as os.ErrDeadlineExceeded, the line must not be used again.
 func (l *Line) Call(method string, in, out any, timeout time.Duration) error {
 	if err := l.Reader.SetReadDeadline(time.Now().Add(timeout)); err != nil {
 		return err
@@ -58,11 +56,11 @@ func (l *Line) send(header, body any) error {
 	return errors.Join(l.out.Encode(header), l.out.Encode(body), l.buffer.Flush())
 }
 
-// ReadRequestHeader is for rpc.Server.
+// ReadRequestHeader implements rpc.ServerCodec.
 func (l *Line) ReadRequestHeader(r *rpc.Request) error { return l.in.Decode(r) }
 
-// ReadRequestBody is for rpc.Server.
+// ReadRequestBody implements rpc.ServerCodec.
 func (l *Line) ReadRequestBody(body any) error { return l.in.Decode(body) }
 
-// WriteResponse is for rpc.Server.
+// WriteResponse implements rpc.ServerCodec.
 func (l *Line) WriteResponse(r *rpc.Response, body any) error { return l.send(r, body) }

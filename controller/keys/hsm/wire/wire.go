@@ -7,11 +7,11 @@ package wire
 import "fmt"
 
 const (
-	// Version of these messages.
+	// Version is the version of this protocol.
 	Version = 4
 	// Requests and Answers are the helper's file descriptors. Its standard output is left to the vendor's library.
 	Requests, Answers = 3, 4
-	// Lines is the first descriptor of further such pairs, OpenRequest.Sessions of them. Each is a Line.
+	// Lines is the first of the following file descriptors, which form one pair per session. Each pair is a Line.
 	Lines = 5
 	// Service is the name of the helper's service: "Token.Sign".
 	Service = "Token"
@@ -22,22 +22,22 @@ type OpenRequest struct {
 	Version int
 	// Module is the path of the vendor's library.
 	Module string
-	// Label and Serial find the token; numbers of slots change. Serial may be empty.
+	// Label and Serial identify the token, because slot numbers change. Serial may be empty.
 	Label, Serial string
 	PIN           []byte
-	// Sessions is how many calls the token gets at once.
+	// Sessions is the number of concurrent calls.
 	Sessions int
-	// Private and Public are attributes of new keys, over the defaults.
+	// Private and Public override the default attributes of new keys.
 	Private, Public []Attribute
-	// KeyWrap is the mechanism by which the token encrypts keys; 0: AES-GCM.
+	// KeyWrap is the mechanism with which the token encrypts keys. Zero means AES-GCM.
 	KeyWrap uint
-	// TokenMakesIV: the token chooses the IV of AES-GCM, and takes only zeros from the caller.
+	// TokenMakesIV is true if the token chooses the AES-GCM IV and accepts only zeros from the caller.
 	TokenMakesIV bool
-	// Throttled are the codes by which the token says that it is busy.
+	// Throttled lists the codes with which the token signals that it is busy.
 	Throttled []uint
 }
 
-// Attribute of a new key: a true or false value, or one that is left out because a token refuses it.
+// Attribute is a boolean attribute of a new key. Omit leaves it out of the template, for a token that refuses it.
 type Attribute struct {
 	Type  uint
 	Value bool
@@ -47,15 +47,15 @@ type Attribute struct {
 // Opened describes an open token.
 type Opened struct {
 	Problem *Problem
-	// Label to Firmware are what the token says of itself.
+	// These fields come from C_GetTokenInfo.
 	Label, Serial, Manufacturer, Model, Firmware string
-	// Sessions that may be used at once: what was asked for, or what the token permits.
+	// Sessions is the number of concurrent calls: as requested, or fewer if the token has a limit.
 	Sessions int
-	// Mechanisms are the numbers (CKM_…) of what it can do.
+	// Mechanisms lists the CKM_… numbers that the token supports.
 	Mechanisms []uint
 }
 
-// Key says which key is meant. The public key decides; ID (CKA_ID) is where it is looked for first.
+// Key identifies a key by its public half. ID is the CKA_ID under which the helper looks first.
 type Key struct {
 	// Public is the SubjectPublicKeyInfo in DER.
 	Public []byte
@@ -75,7 +75,7 @@ type SignRequest struct {
 	PSS bool
 }
 
-// Signature is ASN.1 for ECDSA, as crypto.Signer gives it.
+// Signature is the answer to a SignRequest. An ECDSA signature is in ASN.1, as crypto.Signer returns it.
 type Signature struct {
 	Problem *Problem
 	Bytes   []byte
@@ -85,38 +85,38 @@ type Signature struct {
 type GenerateRequest struct {
 	ID    []byte
 	Label string
-	// Algorithm is a name of shared/algorithm.
+	// Algorithm is an algorithm.Key.
 	Algorithm string
 }
 
-// Generated is the public half of a new key, and the key as in Key.Sealed where the token does not know its kind.
+// Generated holds the public half of a new key. Sealed is set as in Key.
 type Generated struct {
 	Problem        *Problem
 	Public, Sealed []byte
 }
 
-// FindRequest asks for a private key that another program made. The key must prove by a signature that it belongs to
-// one of the public keys.
+// FindRequest asks for a private key that another program created. A test signature must show that it belongs to one of
+// the public keys.
 type FindRequest struct {
-	// ID (CKA_ID) and Label (CKA_LABEL) of the private key. An empty one matches any key, but one of them must be set.
+	// ID and Label are the private key's CKA_ID and CKA_LABEL. An empty one matches any key, but one of them must be set.
 	ID    []byte
 	Label string
 	// Publics are SubjectPublicKeyInfos in DER.
 	Publics [][]byte
 }
 
-// Found is the key that a FindRequest meant. Its ID has at most MaxID bytes, and finds the key again in a SignRequest.
+// Found is the answer to a FindRequest. The key's ID has at most MaxID bytes, and can be used in a SignRequest.
 type Found struct {
 	Problem *Problem
 	Key     Key
 }
 
-// MaxID is the size of the longest id that the keyring stores, in bytes.
+// MaxID is the maximum length of an ID that the keyring stores, in bytes.
 const MaxID = 16
 
-// SealRequest has data encrypted or decrypted by an AES key in the token.
+// SealRequest asks to encrypt or decrypt data with an AES key in the token.
 type SealRequest struct {
-	// Label of the key. ID is its CKA_ID; it decides instead of the label when it is not empty.
+	// The key is found by ID, its CKA_ID, or by Label if ID is empty.
 	Label string
 	ID    []byte
 	Data  []byte
@@ -124,16 +124,16 @@ type SealRequest struct {
 	Bound []byte
 }
 
-// Sealed is the other form of the data.
+// Sealed is the answer to a SealRequest: the ciphertext for Seal, and the plaintext for Unseal.
 type Sealed struct {
 	Problem *Problem
 	Data    []byte
 }
 
-// KeysRequest asks for the private keys of the token and the AES keys of CSM, at most Limit of each.
+// KeysRequest asks for the token's private keys and CSM's AES keys, at most Limit in total.
 type KeysRequest struct{ Limit int }
 
-// Keys are keys of a token, as far as it tells.
+// Keys is the answer to a KeysRequest.
 type Keys struct {
 	Problem *Problem
 	Keys    []Described
@@ -141,33 +141,33 @@ type Keys struct {
 	More bool
 }
 
-// Described is one key.
+// Described describes one key in a token.
 type Described struct {
 	ID    []byte
 	Label string
-	// Public is the SubjectPublicKeyInfo; empty when the token has no public key beside it.
+	// Public is the SubjectPublicKeyInfo. It is empty if the token has no public key with the same ID.
 	Public []byte
 	// Extractable keys can leave the token.
 	Extractable bool
-	// Secret is set for an AES key, by which CSM encrypts other keys. It has no public half.
+	// Secret is set for an AES key with which CSM encrypts other keys. It has no public half.
 	Secret bool
 }
 
 // CheckRequest asks the token to prove that it works.
 type CheckRequest struct{}
 
-// Checked answers it.
+// Checked is the answer to a CheckRequest.
 type Checked struct{ Problem *Problem }
 
 // Problem explains why a token call failed.
 type Problem struct {
-	// Function of PKCS#11 that failed, "C_Sign"; empty when the helper itself refused.
+	// Function is the PKCS#11 function that failed, such as "C_Sign". It is empty if the helper itself refused.
 	Function string
-	// Code is the CKR_… number; 0 when the helper itself refused.
+	// Code is the CKR_… number, or 0 if the helper itself refused.
 	Code uint
-	// Text says more, in words.
+	// Text gives details.
 	Text string
-	// Class says what to do about it.
+	// Class says how to react.
 	Class Class
 }
 

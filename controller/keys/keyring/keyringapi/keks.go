@@ -41,7 +41,7 @@ func kekOf(s keyring.KEKStatus) KEK {
 	return v
 }
 
-// Custodians are those who together open controllers.
+// Custodians describes the people whose shares together unseal a controller.
 type Custodians struct {
 	Name       string    `json:"name"`
 	Set        string    `json:"set" doc:"names their shares"`
@@ -58,7 +58,7 @@ type Unsealing struct {
 	Open       bool   `json:"open"`
 }
 
-func (s *api) keks() {
+func (s *api) registerKEKs() {
 	tags := []string{"keys"}
 	rest.Handle(s.API, huma.Operation{OperationID: "listKeks", Method: http.MethodGet, Path: "/v1/system/keks", Tags: tags,
 		Summary: "List the key encryption keys of the controllers and of the recovery share, what opens them, and which are sealed"},
@@ -103,7 +103,7 @@ func (s *api) keks() {
 		})
 }
 
-func (s *api) custodians() {
+func (s *api) registerCustodians() {
 	tags := []string{"keys"}
 	rest.Handle(s.API, huma.Operation{OperationID: "getCustodians", Method: http.MethodGet,
 		Path: "/v1/" + keyring.CustodiansName, Tags: tags,
@@ -135,8 +135,8 @@ func (s *api) custodians() {
 			return nil, rest.Effect(s.Keyring.SetCustodians(ctx,
 				keyring.Custodians{Set: b.Set, Need: b.Need, Of: b.Of, Public: b.Public}, rest.Actor(ctx), b.Reason))
 		})
-	// While all controllers are sealed, an expiring client certificate cannot be renewed. The share is the real
-	// credential here.
+	// While all controllers are sealed, an expiring client certificate cannot be renewed. So this route accepts an expired
+	// one; the share is the real credential.
 	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "unsealController", Method: http.MethodPost,
 		Path: "/v1/system/controllers/{controller}:unseal", Tags: tags,
 		Summary:     "Give the share of a custodian to a sealed controller. With the last one that it needs, it opens",
@@ -149,7 +149,7 @@ func (s *api) custodians() {
 				Share string `json:"share" minLength:"1" maxLength:"65536" doc:"one line; each custodian gives his own"`
 			}
 		}) (*rest.One[Unsealing], error) {
-			p, err := s.give(ctx, in.Controller, rest.Actor(ctx), in.Body.Share, in.ValidateOnly)
+			p, err := s.giveShare(ctx, in.Controller, rest.Actor(ctx), in.Body.Share, in.ValidateOnly)
 			return &rest.One[Unsealing]{Body: Unsealing{Controller: resource.Controller(in.Controller), Have: p.Have,
 				Need: p.Need, Open: p.Open}}, err
 		})

@@ -1,4 +1,5 @@
-// Package keyringapi serves the keyring over REST, and passes shares of custodians on to other controllers. No key leaves the keyring.
+// Package keyringapi serves the keyring over REST, and forwards custodians' shares to other controllers. No key leaves
+// the keyring.
 package keyringapi
 
 import (
@@ -22,7 +23,7 @@ import (
 type Deps struct {
 	Keyring *keyring.Keyring
 	Jobs    *jobs.Jobs
-	// Keeper is that of this controller.
+	// Keeper maintains this controller's key encryption key.
 	Keeper  *localkek.Keeper
 	Members Members
 	// RewrapInVault re-encrypts the signing keys that Vault encrypts, of one tenant or of all. Optional.
@@ -34,27 +35,27 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the keyring's routes, jobs and loops.
 func Feature(d Deps) feature.Feature {
 	f := feature.Feature{Conditions: d.conditions,
 		Permissions: permissions, Peers: d.servePeers, Routes: func(a *rest.API) {
 			s := &api{a, d}
-			s.keys()
-			s.keks()
-			s.custodians()
-			s.plans()
+			s.registerDataKeys()
+			s.registerKEKs()
+			s.registerCustodians()
+			s.registerPlans()
 		}}
 	f.Jobs = []jobs.Kind{d.rotationJob()}
 	f.Events = []events.Type{keyring.EventBind}
 	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", Every: 10 * time.Second, Rest: 50 * time.Millisecond,
 		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings}}
-	if d.Keeper != nil { // the OpenAPI document is made without
+	if d.Keeper != nil { // nil while the OpenAPI document is generated
 		f.Loops = append(f.Loops, feature.Loop{Name: "look after the key encryption key", Run: d.Keeper.Run})
 	}
 	return f
 }
 
-// DataKey is one data encryption key: what keys and secrets in the state are encrypted with.
+// DataKey is a data encryption key, which encrypts keys and secrets in the state.
 type DataKey struct {
 	Name       string    `json:"name"`
 	UID        string    `json:"uid"`
@@ -74,14 +75,14 @@ func keyOf(k keyring.DataKey) DataKey {
 	return v
 }
 
-// Rotated says what a rotation did.
+// Rotated is the result of a rotation.
 type Rotated struct {
 	Resealed     int    `json:"resealed" doc:"signing keys that are encrypted by the new keys now"`
 	Rewrapped    int    `json:"rewrapped,omitempty" doc:"signing keys that moved to a newer version of Vault's transit key"`
 	VaultProblem string `json:"vaultProblem,omitempty" doc:"why a key that Vault encrypts was not encrypted again"`
 }
 
-func (s *api) keys() {
+func (s *api) registerDataKeys() {
 	tags := []string{"keys"}
 	rest.Handle(s.API, huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks",
 		Tags: tags, Summary: "List the data encryption keys"}, "dek:list",
@@ -112,7 +113,7 @@ func (s *api) keys() {
 			if in.ValidateOnly {
 				return &rest.One[Rotated]{}, nil
 			}
-			out, err := s.rotate(ctx, in.Body.Tenant, in.Body.Reason)
+			out, err := s.rotateAndWait(ctx, in.Body.Tenant, in.Body.Reason)
 			return &rest.One[Rotated]{Body: out}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "shredTenant", Method: http.MethodPost, Path: "/v1/tenants/{tenant}:shred", Tags: tags,
@@ -126,7 +127,7 @@ func (s *api) keys() {
 			}
 		}) (*struct{}, error) {
 			if in.ValidateOnly {
-				if err := s.known(ctx, in.Tenant); err != nil {
+				if err := s.checkShreddable(ctx, in.Tenant); err != nil {
 					return nil, err
 				}
 			}
@@ -134,8 +135,8 @@ func (s *api) keys() {
 		})
 }
 
-// known refuses a tenant without anything to shred.
-func (s *api) known(ctx context.Context, tenant string) error {
+// checkShreddable refuses a tenant that has nothing to shred.
+func (s *api) checkShreddable(ctx context.Context, tenant string) error {
 	found, err := s.Keyring.Shreddable(ctx, tenant)
 	if err == nil && !found {
 		err = fault.New(fault.NotFound, "no-dek", "the tenant %.63q has no signing key that CSM encrypts", tenant).

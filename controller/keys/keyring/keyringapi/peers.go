@@ -16,7 +16,7 @@ type Members interface {
 	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
 }
 
-// unsealService takes shares that custodians gave to other controllers.
+// unsealService receives the shares that other controllers forward.
 type unsealService struct {
 	clusterv1.UnimplementedUnsealServiceServer
 	keeper *localkek.Keeper
@@ -32,11 +32,11 @@ func (s unsealService) GiveShare(ctx context.Context, r *clusterv1.GiveShareRequ
 	return &clusterv1.GiveShareResponse{Have: uint32(p.Have), Need: uint32(p.Need), Open: p.Open}, err
 }
 
-// giveWithin bounds the answer to a share: it is recorded first, which may wait for an election.
+// giveWithin is the timeout for giving a share. The share is audited first, which may have to wait for an election.
 const giveWithin = 15 * time.Second
 
-// give hands a share to a controller: this one, or another.
-func (d Deps) give(ctx context.Context, controller, actor, share string, dryRun bool) (localkek.Progress, error) {
+// giveShare passes a share to the named controller, which may be this one.
+func (d Deps) giveShare(ctx context.Context, controller, actor, share string, dryRun bool) (localkek.Progress, error) {
 	ctx, cancel := context.WithTimeout(ctx, giveWithin)
 	defer cancel()
 	if controller == d.Keeper.Controller {

@@ -7,8 +7,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
-// plans leaves the plan of shredTenant to package tenantapi, which knows the tenant's CAs.
-func (s *api) plans() {
+// registerPlans leaves the plan of shredTenant to package tenantapi, which knows the tenant's CAs.
+func (s *api) registerPlans() {
 	s.Dangerous(rest.Danger{Effects: []string{"the current recovery share opens only backups that were made until now"}},
 		"replaceRecoveryKey")
 	s.Dangerous(rest.Danger{Describe: func(ctx context.Context, _ *rest.Call, p *plan.Plan) error {

@@ -27,8 +27,8 @@ func (d Deps) rotationJob() jobs.Kind {
 		CanRun: func(jobs.Job) bool { return d.Keyring.Unsealed() }}
 }
 
-// rotate runs a rotation as a job and waits for it.
-func (d Deps) rotate(ctx context.Context, tenant, reason string) (out Rotated, err error) {
+// rotateAndWait runs a rotation as a job and waits for it.
+func (d Deps) rotateAndWait(ctx context.Context, tenant, reason string) (out Rotated, err error) {
 	// A sealed controller refuses before it creates a job, so that the client tries the next one.
 	if err := d.Keyring.Unseal(ctx); err != nil {
 		return out, err

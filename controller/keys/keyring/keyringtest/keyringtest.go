@@ -1,4 +1,4 @@
-// Package keyringtest gives tests the keyrings of several controllers in different regions, on one state.
+// Package keyringtest creates keyrings for tests: several controllers in different regions that share one state.
 package keyringtest
 
 import (
@@ -15,7 +15,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
-// Admit makes a controller an unsealed member. The state needs the module of package members.
+// Admit adds a controller as an unsealed member. The state must include the module of package members.
 func Admit(t testing.TB, l *statetest.Log, name, region string, kekPublic []byte) {
 	t.Helper()
 	key := sha256.Sum256([]byte(name))

@@ -25,7 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Quorum is what the keeper needs of consensus.
+// Quorum is the part of consensus that Keeper uses.
 type Quorum interface {
 	state.Log
 	IsLeader() bool
@@ -39,9 +39,9 @@ type Store interface {
 	Watch(names ...string) *state.Watch
 }
 
-// Keeper is that of one controller.
+// Keeper maintains the key encryption key of one controller.
 type Keeper struct {
-	// Controller is its name.
+	// Controller is the controller's name.
 	Controller string
 	KEK        *keyring.KEK
 	Ring       *keyring.Keyring
@@ -49,20 +49,21 @@ type Keeper struct {
 	Store      Store
 	Clock      clockwork.Clock
 	Logger     *slog.Logger
-	// Outside lists the kinds of seals that may be unreachable at startup, Vault and HSMs. They are retried.
+	// Outside lists the kinds of seal that may be unreachable at startup, such as Vault and HSMs. Keeper retries them.
 	Outside []string
-	// refused holds a seal's refusal. That seal is not retried, because an HSM locks after a few wrong PINs.
+	// refused is the error with which an outside seal refused to open. There is no retry after that, because an HSM locks
+	// after a few wrong PINs.
 	refused error
 
-	// giving is held while a share is judged, recorded and counted, and while the shares are reported.
+	// giving is held while a share is checked, audited and counted, and while the count is reported.
 	giving sync.Mutex
 	shares shamir.Gathering
 }
 
-// Progress says how far the custodians are.
+// Progress says how many of the required shares a controller has received.
 type Progress struct {
 	Have, Need int
-	// Open says that the key can be used.
+	// Open is true if the key can be used.
 	Open bool
 }
 
@@ -71,7 +72,7 @@ type Progress struct {
 func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Progress, error) {
 	k.giving.Lock()
 	defer k.giving.Unlock()
-	share, p, err := k.judge(actor, line, dryRun)
+	share, p, err := k.checkShare(actor, line, dryRun)
 	if dryRun {
 		return p, err
 	}
@@ -104,15 +105,15 @@ func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Pro
 	own := keyring.NewSecret(secret)
 	defer own.Zero()
 	if err := k.KEK.OpenTogether(own); err != nil {
-		k.tell(ctx, "system", "the shares did not open "+k.Controller, err)
+		k.tryReport(ctx, "system", "the shares did not open "+k.Controller, err)
 		return p, err
 	}
 	p.Open = true
-	return p, k.opened(ctx, "system", fmt.Sprintf("%d custodians opened %s", have, k.Controller))
+	return p, k.unsealAndReport(ctx, "system", fmt.Sprintf("%d custodians opened %s", have, k.Controller))
 }
 
-// judge reports whether a share can be taken.
-func (k *Keeper) judge(actor, line string, dryRun bool) (share shamir.Share, p Progress, err error) {
+// checkShare parses a share and returns an error if it cannot be accepted.
+func (k *Keeper) checkShare(actor, line string, dryRun bool) (share shamir.Share, p Progress, err error) {
 	c, ok := k.KEK.Custodians()
 	p = Progress{Have: k.shares.Have(k.Clock.Now()), Need: c.Need, Open: !k.KEK.Sealed()}
 	switch {
@@ -121,7 +122,7 @@ func (k *Keeper) judge(actor, line string, dryRun bool) (share shamir.Share, p P
 			k.Controller).
 			Do("`csm key kek list` shows what opens each controller")
 	case p.Open && !dryRun:
-		return share, p, isOpen(k.Controller)
+		return share, p, errAlreadyOpen(k.Controller)
 	}
 	if share, err = shamir.Parse(line); err != nil {
 		return share, p, err
@@ -138,52 +139,52 @@ func (k *Keeper) OpenHere(ctx context.Context, actor string, lines []string) err
 	k.giving.Lock()
 	defer k.giving.Unlock()
 	if !k.KEK.Sealed() {
-		return isOpen(k.Controller)
+		return errAlreadyOpen(k.Controller)
 	}
 	if err := k.KEK.OpenByShares(lines); err != nil {
 		return err
 	}
-	return k.opened(ctx, actor, fmt.Sprintf("%d shares opened %s on its host", len(lines), k.Controller))
+	return k.unsealAndReport(ctx, actor, fmt.Sprintf("%d shares opened %s on its host", len(lines), k.Controller))
 }
 
-func (k *Keeper) opened(ctx context.Context, actor, reason string) error {
+func (k *Keeper) unsealAndReport(ctx context.Context, actor, reason string) error {
 	k.Logger.Info("the key encryption key is open", "how", reason)
 	err := k.Ring.Unseal(ctx)
-	k.tell(ctx, actor, reason, nil)
+	k.tryReport(ctx, actor, reason, nil)
 	return err
 }
 
-func isOpen(controller string) error {
+func errAlreadyOpen(controller string) error {
 	return fault.New(fault.Conflict, "kek-open", "%s is open", controller).Do("keep the share for the next start; --dry-run checks it")
 }
 
-// tell reports the key's status. Run retries after a failure.
-func (k *Keeper) tell(ctx context.Context, actor, reason string, problem error) {
-	if err := k.report(ctx, actor, reason, problem); err != nil {
+// tryReport reports the key's status and only logs a failure, because Run retries.
+func (k *Keeper) tryReport(ctx context.Context, actor, reason string, problem error) {
+	if err := k.reportStatus(ctx, actor, reason, problem); err != nil {
 		k.Logger.Debug("the state of the key encryption key is not reported yet", "error", err)
 	}
 }
 
-// orphaned is the age at which the leader finishes an interrupted replacement of the recovery share.
-const orphaned = 30 * time.Second
+// orphanedAfter is the age at which the leader finishes an interrupted replacement of the recovery share.
+const orphanedAfter = 30 * time.Second
 
 // The pauses of Run: when idle, before a retry, and during an upgrade.
 const (
-	rest  = time.Minute
-	soon  = 5 * time.Second
-	begin = time.Second
+	idlePause    = time.Minute
+	retryPause   = 5 * time.Second
+	upgradePause = time.Second
 )
 
-// Run looks after the key until the context ends.
+// Run maintains the key until ctx is done.
 func (k *Keeper) Run(ctx context.Context) error {
 	w := k.Store.Watch(keyring.KEKs, keyring.CustodiansName)
 	defer w.Close()
 	for {
-		pause := begin
-		if known, err := k.known(ctx); err == nil && known {
-			pause = rest
-			if err := k.keep(ctx); err != nil || k.KEK.Sealed() {
-				pause = soon
+		pause := upgradePause
+		if known, err := k.renewalsInForce(ctx); err == nil && known {
+			pause = idlePause
+			if err := k.reconcile(ctx); err != nil || k.KEK.Sealed() {
+				pause = retryPause
 			}
 		}
 		select {
@@ -195,7 +196,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 	}
 }
 
-func (k *Keeper) known(ctx context.Context) (known bool, err error) {
+func (k *Keeper) renewalsInForce(ctx context.Context) (known bool, err error) {
 	err = k.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		known, err = state.InForce(ctx, q, keyring.Renewals)
 		return err
@@ -203,27 +204,27 @@ func (k *Keeper) known(ctx context.Context) (known bool, err error) {
 	return known, err
 }
 
-// keep does what is due and reports the result.
-func (k *Keeper) keep(ctx context.Context) error {
+// reconcile opens or maintains the key, and reports the result.
+func (k *Keeper) reconcile(ctx context.Context) error {
 	var problem error
 	if k.KEK.Sealed() {
-		problem = k.retry(ctx)
+		problem = k.retryOutsideSeals(ctx)
 	}
 	if k.KEK.Sealed() {
 		k.yieldLeadership(ctx)
 	} else {
-		problem = k.tend(ctx)
+		problem = k.maintainOpenKey(ctx)
 	}
-	k.giving.Lock() // a share counts just after the state has recorded it
+	k.giving.Lock() // a share is counted only after the state has recorded it
 	defer k.giving.Unlock()
-	if err := k.report(ctx, "system", "", problem); err != nil {
+	if err := k.reportStatus(ctx, "system", "", problem); err != nil {
 		return err
 	}
 	return problem
 }
 
-// tend seals an open key to its custodians, and replaces it.
-func (k *Keeper) tend(ctx context.Context) error {
+// maintainOpenKey reseals the key if its seals or custodians have changed, and carries out requested replacements.
+func (k *Keeper) maintainOpenKey(ctx context.Context) error {
 	c, _, err := k.Ring.NamedCustodians(ctx)
 	if err != nil {
 		return err
@@ -240,13 +241,13 @@ func (k *Keeper) tend(ctx context.Context) error {
 		return err
 	}
 	if k.Quorum.IsLeader() && k.Ring.Unsealed() {
-		return k.Ring.FinishRecovery(ctx, k.Clock.Now().Add(-orphaned))
+		return k.Ring.FinishRecovery(ctx, k.Clock.Now().Add(-orphanedAfter))
 	}
 	return nil
 }
 
-// retry opens the key by a seal that was out of reach.
-func (k *Keeper) retry(ctx context.Context) error {
+// retryOutsideSeals tries to open the key with a seal that was unreachable.
+func (k *Keeper) retryOutsideSeals(ctx context.Context) error {
 	if len(k.Outside) == 0 || k.refused != nil {
 		return k.refused
 	}
@@ -287,15 +288,15 @@ func (k *Keeper) yieldLeadership(ctx context.Context) {
 	}
 }
 
-// report records the key's status in the state if it has changed.
-func (k *Keeper) report(ctx context.Context, actor, reason string, problem error) error {
+// reportStatus records the key's status in the state if it has changed.
+func (k *Keeper) reportStatus(ctx context.Context, actor, reason string, problem error) error {
 	now := &clusterv1.ReportKek{Controller: k.Controller, Seals: k.KEK.Seals(), Sealed: k.KEK.Sealed()}
 	now.Custodians = k.KEK.Set()
 	if c, ok := k.KEK.Custodians(); ok && now.Sealed {
 		now.Have, now.Need = uint32(k.shares.Have(k.Clock.Now())), uint32(c.Need)
 	}
 	if problem != nil {
-		text := fault.From(problem).Message // without its cause, which may name another port each time
+		text := fault.From(problem).Message // omit the cause, which may name a different port each time
 		now.Problem = clip.Bytes(text, 500)
 	}
 	all, err := k.Ring.KEKStatuses(ctx)
@@ -303,7 +304,7 @@ func (k *Keeper) report(ctx context.Context, actor, reason string, problem error
 		return err
 	}
 	i := slices.IndexFunc(all, func(s keyring.KEKStatus) bool { return s.Name == k.Controller })
-	if i < 0 { // it is not let in yet
+	if i < 0 { // this controller is not admitted yet
 		return nil
 	}
 	s := all[i]
@@ -315,14 +316,14 @@ func (k *Keeper) report(ctx context.Context, actor, reason string, problem error
 		k.Logger.Warn("the key encryption key needs attention", "error", problem)
 	}
 	if reason == "" {
-		reason = explain(s, now)
+		reason = auditReason(s, now)
 	}
 	_, err = k.Quorum.Propose(ctx, state.Proposal{Command: now, Actor: actor, Reason: reason})
 	return err
 }
 
-// explain returns the audit reason for a report that no operator caused.
-func explain(before keyring.KEKStatus, now *clusterv1.ReportKek) string {
+// auditReason returns the audit reason for a report that no operator caused.
+func auditReason(before keyring.KEKStatus, now *clusterv1.ReportKek) string {
 	switch {
 	case now.Sealed && before.SealedSince.IsZero():
 		return now.Controller + " started sealed"

@@ -17,15 +17,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// mostKeys is how many keys have a table of 420 kB. One more key clears all tables.
-const mostKeys = 64
+// maxTables limits the number of cached tables, which take 420 kB each. Exceeding it clears the cache.
+const maxTables = 64
 
 var tables struct {
 	sync.Mutex
 	of map[string]func() *table
 }
 
-// Verify reports whether sig is the signature of a public key over a digest, made as crypto.Signer makes it with these options.
+// Verify reports whether sig is a valid signature of digest by public. sig and opts have the same meaning as for crypto.Signer.
 func Verify(public crypto.PublicKey, digest, sig []byte, opts crypto.SignerOpts) bool {
 	if k, ok := public.(*ecdsa.PublicKey); ok && k.Curve == elliptic.P384() && !fips140.Enabled() {
 		if t := tableOf(k); t != nil {
@@ -35,7 +35,7 @@ func Verify(public crypto.PublicKey, digest, sig []byte, opts crypto.SignerOpts)
 	return algorithm.Verify(public, digest, sig, opts)
 }
 
-// tableOf returns nil for a key that is none.
+// tableOf returns the cached table of k, or nil if k is not a valid key.
 func tableOf(k *ecdsa.PublicKey) *table {
 	point, err := k.Bytes()
 	if err != nil {
@@ -44,7 +44,7 @@ func tableOf(k *ecdsa.PublicKey) *table {
 	tables.Lock()
 	t := tables.of[string(point)]
 	if t == nil {
-		if tables.of == nil || len(tables.of) >= mostKeys {
+		if tables.of == nil || len(tables.of) >= maxTables {
 			tables.of = map[string]func() *table{}
 		}
 		t = sync.OnceValue(func() *table { return newTable(point) })

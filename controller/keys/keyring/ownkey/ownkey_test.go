@@ -39,7 +39,7 @@ func TestItAcceptsWhatCryptoAccepts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			r, s, ok := parse(good)
+			r, s, ok := parseSignature(good)
 			if !ok {
 				t.Fatal("a good signature cannot be read")
 			}
@@ -94,12 +94,12 @@ func TestManyKeysTakeNoMoreRoom(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostKeys + 1 {
+	for range maxTables + 1 {
 		if other := generate(t, elliptic.P384()); Verify(&other.PublicKey, digest[:], sig, crypto.SHA384) {
 			t.Fatal("the signature of another key was accepted")
 		}
 	}
-	if len(tables.of) > mostKeys || !Verify(&k.PublicKey, digest[:], sig, crypto.SHA384) {
+	if len(tables.of) > maxTables || !Verify(&k.PublicKey, digest[:], sig, crypto.SHA384) {
 		t.Errorf("%d tables", len(tables.of))
 	}
 }

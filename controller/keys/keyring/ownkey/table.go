@@ -10,14 +10,15 @@ import (
 	"golang.org/x/crypto/cryptobyte/asn1"
 )
 
-// size of a coordinate and of a scalar of P-384, in bytes.
+// size is the length of a P-384 coordinate or scalar, in bytes.
 const size = 48
 
-// Bits in a digit of a scalar. One more doubles a table, and all keys share that of the generator.
+// The number of bits in one digit of a scalar. Each extra bit almost doubles a table. The generator's table can be
+// larger because all keys share it.
 const keyDigit, generatorDigit = 5, 8
 
-// table holds a multiple of one point for each value of each digit of a scalar, the lowest first: multiplying is then adding one entry
-// for each digit.
+// table holds a multiple of one point for each value of each digit of a scalar, lowest digit first. A multiplication
+// then costs one addition per digit.
 type table struct {
 	bits      int
 	multiples [][]*nistec.P384Point
@@ -46,8 +47,8 @@ func multiplesOf(p *nistec.P384Point, bits int) *table {
 	return t
 }
 
-// add adds k times its point to sum.
-func (t *table) add(sum *nistec.P384Point, k *big.Int) {
+// addMultiple adds k times the table's point to sum.
+func (t *table) addMultiple(sum *nistec.P384Point, k *big.Int) {
 	for place, multiples := range t.multiples {
 		var digit uint
 		for i := range t.bits {
@@ -61,17 +62,17 @@ func (t *table) add(sum *nistec.P384Point, k *big.Int) {
 
 var order = elliptic.P384().Params().N
 
-// verify is ECDSA's (FIPS 186-5, 6.4.2).
+// verify implements ECDSA verification (FIPS 186-5, 6.4.2).
 func (t *table) verify(digest, sig []byte) bool {
-	r, s, ok := parse(sig)
+	r, s, ok := parseSignature(sig)
 	if !ok || r.Sign() <= 0 || s.Sign() <= 0 || r.Cmp(order) >= 0 || s.Cmp(order) >= 0 {
 		return false
 	}
 	e := new(big.Int).SetBytes(digest[:min(len(digest), size)])
 	w := new(big.Int).ModInverse(s, order)
 	point := nistec.NewP384Point()
-	generator().add(point, scalar(e, w))
-	t.add(point, scalar(r, w))
+	generator().addMultiple(point, mulModOrder(e, w))
+	t.addMultiple(point, mulModOrder(r, w))
 	x, err := point.BytesX()
 	if err != nil { // the point at infinity
 		return false
@@ -80,13 +81,13 @@ func (t *table) verify(digest, sig []byte) bool {
 	return v.Mod(v, order).Cmp(r) == 0
 }
 
-// scalar is a*b modulo the order of the curve.
-func scalar(a, b *big.Int) *big.Int {
+// mulModOrder returns a*b modulo the order of the curve.
+func mulModOrder(a, b *big.Int) *big.Int {
 	p := new(big.Int).Mul(a, b)
 	return p.Mod(p, order)
 }
 
-func parse(sig []byte) (r, s *big.Int, ok bool) {
+func parseSignature(sig []byte) (r, s *big.Int, ok bool) {
 	in, both := cryptobyte.String(sig), cryptobyte.String(nil)
 	r, s = new(big.Int), new(big.Int)
 	return r, s, in.ReadASN1(&both, asn1.SEQUENCE) && in.Empty() && both.ReadASN1Integer(r) && both.ReadASN1Integer(s) && both.Empty()

@@ -1,8 +1,6 @@
-// Package pair makes the key pairs that encrypt other keys: those of controllers, of the recovery share, and of the
-// custodians. Each is an HPKE pair (RFC 9180: DHKEM(P-384, HKDF-SHA384), HKDF-SHA384, AES-256-GCM) in a key set of
-// tink.
-//
-// It holds no state, so csm makes pairs with it without a controller: then only the public half is sent.
+// Package pair creates the key pairs that encrypt other keys: those of controllers, of the recovery share, and of the
+// custodians. Each is an HPKE pair (RFC 9180: DHKEM(P-384, HKDF-SHA384), HKDF-SHA384, AES-256-GCM) in a Tink key set.
+// The package holds no state, so csm can create a pair locally and send only its public half to a controller.
 package pair
 
 import (
@@ -21,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxPublic bounds a public key set, in bytes.
+// MaxPublic is the maximum size of a public key set, in bytes.
 const MaxPublic = 1024
 
 // Pair is a key pair.
@@ -30,7 +28,7 @@ type Pair struct {
 	public []byte
 }
 
-// New makes a pair.
+// New generates a pair.
 func New() (*Pair, error) {
 	params, err := hpke.NewParameters(hpke.ParametersOpts{KEMID: hpke.DHKEM_P384_HKDF_SHA384, KDFID: hpke.HKDFSHA384,
 		AEADID: hpke.AES256GCM, Variant: hpke.VariantTink})
@@ -49,10 +47,10 @@ func New() (*Pair, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pair: make key: %w", err)
 	}
-	return of(h)
+	return fromHandle(h)
 }
 
-func of(h *keyset.Handle) (*Pair, error) {
+func fromHandle(h *keyset.Handle) (*Pair, error) {
 	pub, err := h.Public()
 	if err != nil {
 		return nil, fmt.Errorf("pair: public half: %w", err)
@@ -64,19 +62,19 @@ func of(h *keyset.Handle) (*Pair, error) {
 	return &Pair{handle: h, public: b.Bytes()}, nil
 }
 
-// Parse reads what Private gave.
+// Parse parses the output of Private.
 func Parse(private []byte) (*Pair, error) {
 	h, err := insecurecleartextkeyset.Read(keyset.NewBinaryReader(bytes.NewReader(private)))
 	if err != nil {
 		return nil, errors.New("not a key pair") // tink's own error could quote the bytes
 	}
-	return of(h)
+	return fromHandle(h)
 }
 
-// Public is the public key set (tink, binary), at most MaxPublic bytes.
+// Public returns the public key set in Tink's binary form. It has at most MaxPublic bytes.
 func (p *Pair) Public() []byte { return bytes.Clone(p.public) }
 
-// Private is the whole key set in the clear.
+// Private returns the whole key set, unencrypted.
 func (p *Pair) Private() ([]byte, error) {
 	var b bytes.Buffer
 	if err := insecurecleartextkeyset.Write(p.handle, keyset.NewBinaryWriter(&b)); err != nil {
@@ -97,14 +95,14 @@ func (p *Pair) Decrypt(ciphertext, context []byte) ([]byte, error) {
 // Encrypt encrypts a short secret to a public key set. Decryption needs the same context. An invalid public key has the
 // reason "bad-kek".
 func Encrypt(public, secret, context []byte) ([]byte, error) {
-	e, err := encrypter(public)
+	e, err := newEncrypter(public)
 	if err != nil {
 		return nil, err
 	}
 	return e.Encrypt(secret, context)
 }
 
-func encrypter(public []byte) (interface {
+func newEncrypter(public []byte) (interface {
 	Encrypt(_, _ []byte) ([]byte, error)
 }, error) {
 	bad := fault.New(fault.Invalid, "bad-kek", "this is not the public half of a key pair")
@@ -122,13 +120,13 @@ func encrypter(public []byte) (interface {
 	return e, nil
 }
 
-// CheckPublic refuses what is no public half.
+// CheckPublic returns an error if public is not a valid public key set.
 func CheckPublic(public []byte) error {
-	_, err := encrypter(public)
+	_, err := newEncrypter(public)
 	return err
 }
 
-// Fingerprint is the SHA-256 of a public key set in hex: what two people compare.
+// Fingerprint returns the SHA-256 of a public key set in hex, for people to compare.
 func Fingerprint(public []byte) string {
 	sum := sha256.Sum256(public)
 	return hex.EncodeToString(sum[:])
@@ -136,7 +134,7 @@ func Fingerprint(public []byte) string {
 
 const sharePrefix = "csm-recovery-1:"
 
-// Share is the pair as one line of text, to be written down: the recovery share.
+// Share encodes the pair as a recovery share, which is one line of text.
 func (p *Pair) Share() ([]byte, error) {
 	private, err := p.Private()
 	if err != nil {

@@ -22,8 +22,8 @@ func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
 	return vaultConditions(vaults, authorities, d.Env.Clock.Now()), err
 }
 
-// vaultConditions report controllers that cannot use Vault, and the authorities that need Vault if no controller has
-// one. They leave an unreachable controller to its own condition.
+// vaultConditions reports controllers that cannot use Vault. If no controller has a Vault, it reports the authorities
+// that need one. It skips unreachable controllers, which have their own condition.
 func vaultConditions(vaults []Vault, authorities []string, now time.Time) (out []health.Condition) {
 	if len(vaults) == 0 {
 		for _, name := range authorities {

@@ -19,12 +19,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Local is one controller's use of Vault.
+// Local holds this controller's Vault client and the keys that depend on it.
 type Local struct {
 	Controller string
 	// Client is nil if the controller has no Vault.
 	Client *vault.Client
-	// SealKey is the name of the transit key that seals KEK; empty if Vault is not one of its seals.
+	// SealKey is the name of the transit key that seals KEK. It is empty if Vault is not one of the seals.
 	SealKey     string
 	KEK         *keyring.KEK
 	Keyring     *keyring.Keyring
@@ -33,7 +33,7 @@ type Local struct {
 	Logger      *slog.Logger
 }
 
-// Authorities tells which keys the CAs need. *authority.Authorities implements it.
+// Authorities reports which keys the CAs need. *authority.Authorities implements it.
 type Authorities interface {
 	// Requiring returns the names of the authorities whose keys have that protection.
 	Requiring(ctx context.Context, p keyring.Protection) ([]string, error)
@@ -41,13 +41,13 @@ type Authorities interface {
 	IsActiveKey(ctx context.Context, key string) (bool, error)
 }
 
-func noVault(controller string) error {
+func errNoVault(controller string) error {
 	return fault.New(fault.NotFound, "no-vault", "the controller %s has no Vault", controller).
 		Do("set vault.address in its controller.yaml")
 }
 
-// describe returns the message and the remedy of an error, short enough for the protocol. Both are empty for nil.
-func describe(err error) (problem, remedy string) {
+// problemAndRemedy returns an error's message and remedy, truncated to fit the protocol. Both are empty if err is nil.
+func problemAndRemedy(err error) (problem, remedy string) {
 	f := fault.From(err)
 	if f == nil {
 		return "", ""
@@ -63,7 +63,7 @@ func (l *Local) status() *clusterv1.VaultStatusResponse {
 	out := &clusterv1.VaultStatusResponse{Address: s.Address, LoginMethod: s.LoginMethod, State: string(s.State),
 		Since: timestamppb.New(s.Since)}
 	if s.Problem != nil {
-		out.Problem, out.Remedy = describe(s.Problem)
+		out.Problem, out.Remedy = problemAndRemedy(s.Problem)
 	}
 	if !s.TokenExpires.IsZero() {
 		out.TokenExpires = timestamppb.New(s.TokenExpires)
@@ -71,14 +71,14 @@ func (l *Local) status() *clusterv1.VaultStatusResponse {
 	return out
 }
 
-// test tries what the controller needs now and after a restart: its login, its seal, and the keys of the active issuers.
-func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
+// runChecks tests what the controller needs now and after a restart: its login, its seal, and the keys of the active issuers.
+func (l *Local) runChecks(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
 	if l.Client == nil {
-		return nil, noVault(l.Controller)
+		return nil, errNoVault(l.Controller)
 	}
 	out := &clusterv1.VaultTestResponse{}
 	report := func(check, subject string, err error) {
-		problem, remedy := describe(err)
+		problem, remedy := problemAndRemedy(err)
 		out.Checks = append(out.Checks, &clusterv1.VaultCheck{Check: check, Subject: subject, Problem: problem, Remedy: remedy})
 	}
 	err := l.Client.Test(ctx, r.GetRetryLogin())
@@ -88,7 +88,7 @@ func (l *Local) test(ctx context.Context, r *clusterv1.VaultTestRequest) (*clust
 	if sealed, aad := l.KEK.CopyBy(string(keyring.Vault)); l.SealKey != "" && sealed != nil {
 		sealer := l.Client.Sealer(l.SealKey)
 		record := l.Uses.StartVault()
-		_, err := sealer.Rewrap(sealed, aad) // needs both permissions; the result is not kept
+		_, err := sealer.Rewrap(sealed, aad) // tests both decrypt and encrypt; the result is discarded
 		record(transitUse("test", r.GetActor(), kekName(l.Controller), nil), err)
 		report("seal", sealer.Path(), err)
 	}
@@ -121,10 +121,10 @@ func transitUse(operation, actor, key string, spki []byte) hsmlog.VaultUse {
 	return hsmlog.VaultUse{Operation: operation, Mechanism: hsmlog.Transit, Purpose: keyring.Purpose{Actor: actor, Key: key}, SPKI: spki}
 }
 
-// kekName is the name of a controller's key-encryption key.
+// kekName returns the resource name of a controller's key-encryption key.
 func kekName(controller string) string { return "system/keks/" + controller }
 
-// testSignature signs a fixed text that is no certificate. The keyring verifies the signature.
+// testSignature signs a fixed text that is not a certificate. The key's holder verifies the signature.
 func (l *Local) testSignature(ctx context.Context, key, actor string) error {
 	signer, err := l.Keyring.Signer(ctx, key)
 	if err != nil {
@@ -136,8 +136,8 @@ func (l *Local) testSignature(ctx context.Context, key, actor string) error {
 	return err
 }
 
-// reseal encrypts the key-encryption key with the newest version of its transit key.
-func (l *Local) reseal(r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
+// resealKEK encrypts the key-encryption key with the newest version of its transit key.
+func (l *Local) resealKEK(r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
 	if l.SealKey == "" {
 		return &clusterv1.VaultResealResponse{}, nil
 	}
@@ -170,20 +170,20 @@ func (l *Local) rewrapKeys(ctx context.Context, tenant, actor, reason string, dr
 			continue
 		}
 		if l.Client == nil {
-			return nil, noVault(l.Controller)
+			return nil, errNoVault(l.Controller)
 		}
 		version := vault.KeyVersion(key.Ciphertext)
 		item := Rewrapped{Name: key.Name, TransitKey: l.Client.KeySealer().Path(), PreviousVersion: version, Version: version}
 		if !dryRun {
 			item.Version, err = l.rewrapKey(ctx, key, actor, reason)
-			item.Problem, item.Remedy = describe(err)
+			item.Problem, item.Remedy = problemAndRemedy(err)
 		}
 		out = append(out, item)
 	}
 	return out, nil
 }
 
-// rewrapKey returns the version that encrypts the key afterwards.
+// rewrapKey re-encrypts one key and returns the version of the transit key that now encrypts it.
 func (l *Local) rewrapKey(ctx context.Context, key keyring.VaultKey, actor, reason string) (int, error) {
 	previous := vault.KeyVersion(key.Ciphertext)
 	record := l.Uses.StartVault()
@@ -202,7 +202,7 @@ func (l *Local) rewrapKey(ctx context.Context, key keyring.VaultKey, actor, reas
 // many keys moved to a newer version, and the first problem.
 func (l *Local) RewrapKeys(ctx context.Context, tenant, actor, reason string) (moved int, problem string) {
 	items, err := l.rewrapKeys(ctx, tenant, actor, reason, false)
-	problem, _ = describe(err)
+	problem, _ = problemAndRemedy(err)
 	for _, item := range items {
 		if item.Version != item.PreviousVersion {
 			moved++

@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// service answers other controllers.
+// service serves requests from other controllers.
 type service struct {
 	clusterv1.UnimplementedVaultServiceServer
 	local *Local
@@ -31,33 +31,35 @@ func (s service) VaultStatus(context.Context, *clusterv1.VaultStatusRequest) (*c
 
 // VaultTest tries the login, the seal and each key.
 func (s service) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest) (*clusterv1.VaultTestResponse, error) {
-	return s.local.test(ctx, r)
+	return s.local.runChecks(ctx, r)
 }
 
 // VaultReseal rewraps the key-encryption key.
 func (s service) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest) (*clusterv1.VaultResealResponse, error) {
-	return s.local.reseal(r)
+	return s.local.resealKEK(r)
 }
 
-// self is this controller, called like another one.
-type self struct{ local *Local }
+// localClient implements the peer client with direct calls to this controller.
+type localClient struct{ local *Local }
 
-func (s self) VaultStatus(context.Context, *clusterv1.VaultStatusRequest, ...grpc.CallOption) (*clusterv1.VaultStatusResponse, error) {
+func (s localClient) VaultStatus(context.Context, *clusterv1.VaultStatusRequest, ...grpc.CallOption) (*clusterv1.VaultStatusResponse,
+	error) {
 	return s.local.status(), nil
 }
 
-func (s self) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest, _ ...grpc.CallOption) (*clusterv1.VaultTestResponse, error) {
-	return s.local.test(ctx, r)
+func (s localClient) VaultTest(ctx context.Context, r *clusterv1.VaultTestRequest, _ ...grpc.CallOption) (*clusterv1.VaultTestResponse,
+	error) {
+	return s.local.runChecks(ctx, r)
 }
 
-func (s self) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest,
+func (s localClient) VaultReseal(_ context.Context, r *clusterv1.VaultResealRequest,
 	_ ...grpc.CallOption) (*clusterv1.VaultResealResponse, error) {
-	return s.local.reseal(r)
+	return s.local.resealKEK(r)
 }
 
-func (d Deps) reach(ctx context.Context, controller string) (clusterv1.VaultServiceClient, error) {
+func (d Deps) clientFor(ctx context.Context, controller string) (clusterv1.VaultServiceClient, error) {
 	if controller == d.Local.Controller {
-		return self{d.Local}, nil
+		return localClient{d.Local}, nil
 	}
 	conn, err := d.Members.Dial(ctx, controller)
 	if err != nil {
@@ -66,8 +68,8 @@ func (d Deps) reach(ctx context.Context, controller string) (clusterv1.VaultServ
 	return clusterv1.NewVaultServiceClient(conn), nil
 }
 
-// controllers are the names of the approved controllers, sorted.
-func (d Deps) controllers(ctx context.Context) (names []string, err error) {
+// controllerNames returns the names of the approved controllers, sorted.
+func (d Deps) controllerNames(ctx context.Context) (names []string, err error) {
 	all, err := d.Members.Members(ctx)
 	for _, m := range slices.DeleteFunc(slices.Clone(all), func(m consensus.Member) bool { return !m.Trusted() }) {
 		names = append(names, m.Name)
@@ -76,9 +78,9 @@ func (d Deps) controllers(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// askAll calls ask for all controllers at once, and returns the results in the order of their names.
+// askAll calls ask for all controllers concurrently, and returns the results sorted by controller name.
 func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, controller string) T) ([]T, error) {
-	names, err := d.controllers(ctx)
+	names, err := d.controllerNames(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -91,8 +93,8 @@ func askAll[T any](ctx context.Context, d Deps, ask func(ctx context.Context, co
 	return out, nil
 }
 
-// unanswered explains the failure of a call to a controller.
-func unanswered(controller string, err error) error {
+// peerError converts the error of a call to another controller to a fault.
+func peerError(controller string, err error) error {
 	if status.Code(err) == codes.Unimplemented {
 		return fault.New(fault.Unavailable, "older-controller", "%s runs an older release", controller).Do("upgrade it, then try again")
 	}

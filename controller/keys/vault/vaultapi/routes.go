@@ -26,7 +26,7 @@ type Vault struct {
 	Remedy          string    `json:"remedy,omitempty"`
 }
 
-// VaultCheck is one thing that a test tried.
+// VaultCheck is the result of one check in a test.
 type VaultCheck struct {
 	Check   string `json:"check" enum:"login,seal,sign,decrypt"`
 	Subject string `json:"subject" doc:"the login method, the transit key, or the issuer"`
@@ -80,12 +80,12 @@ func (s *api) routes() {
 		Summary: "Re-encrypt all that Vault encrypts with the newest versions of its transit keys"}, "vault:rewrap", s.rewrap)
 }
 
-// statusOf asks a controller. State is empty if it has no Vault.
+// statusOf asks a controller for its status. State is empty if the controller has no Vault.
 func (d Deps) statusOf(ctx context.Context, controller string) Vault {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	var r *clusterv1.VaultStatusResponse
-	c, err := d.reach(ctx, controller)
+	c, err := d.clientFor(ctx, controller)
 	if err == nil {
 		r, err = c.VaultStatus(ctx, &clusterv1.VaultStatusRequest{})
 	}
@@ -93,7 +93,7 @@ func (d Deps) statusOf(ctx context.Context, controller string) Vault {
 		Problem: r.GetProblem(), Remedy: r.GetRemedy()}
 	if err != nil {
 		v.State = "unknown"
-		v.Problem, v.Remedy = describe(unanswered(controller, err))
+		v.Problem, v.Remedy = problemAndRemedy(peerError(controller, err))
 	}
 	if t := r.GetSince(); t != nil {
 		v.StateTime = t.AsTime()
@@ -120,7 +120,7 @@ func (s *api) list(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutp
 }
 
 func (s *api) checkController(ctx context.Context, controller string) error {
-	names, err := s.controllers(ctx)
+	names, err := s.controllerNames(ctx)
 	if err == nil && !slices.Contains(names, controller) {
 		err = fault.New(fault.NotFound, "no-controller", "there is no controller %.63q", controller).Do("list them with `csm vault status`")
 	}
@@ -136,7 +136,7 @@ func (s *api) get(ctx context.Context, in *struct {
 	}
 	v := s.statusOf(ctx, in.Controller)
 	if v.State == "" {
-		return nil, noVault(in.Controller)
+		return nil, errNoVault(in.Controller)
 	}
 	return &rest.One[Vault]{Body: v}, nil
 }
@@ -154,13 +154,13 @@ func (s *api) test(ctx context.Context, in *struct {
 	}
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
-	c, err := s.reach(ctx, in.Controller)
+	c, err := s.clientFor(ctx, in.Controller)
 	if err != nil {
 		return nil, err
 	}
 	r, err := c.VaultTest(ctx, &clusterv1.VaultTestRequest{Actor: rest.Actor(ctx), RetryLogin: in.Body.RetryLogin})
 	if err != nil {
-		return nil, unanswered(in.Controller, err)
+		return nil, peerError(in.Controller, err)
 	}
 	for _, c := range r.GetChecks() {
 		out.Checks = append(out.Checks, VaultCheck{c.GetCheck(), c.GetSubject(), c.GetProblem(), c.GetRemedy()})
@@ -196,14 +196,14 @@ func (s *api) resealOn(ctx context.Context, controller string, request *clusterv
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
 	var r *clusterv1.VaultResealResponse
-	c, err := s.reach(ctx, controller)
+	c, err := s.clientFor(ctx, controller)
 	if err == nil {
 		r, err = c.VaultReseal(ctx, request)
 	}
 	out := Rewrapped{Name: kekName(controller), TransitKey: r.GetKey(), PreviousVersion: int(r.GetPreviousVersion()),
 		Version: int(r.GetVersion())}
 	if err != nil {
-		out.Problem, out.Remedy = describe(unanswered(controller, err))
+		out.Problem, out.Remedy = problemAndRemedy(peerError(controller, err))
 	}
 	return out
 }

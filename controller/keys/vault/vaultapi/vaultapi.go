@@ -23,7 +23,7 @@ type Members interface {
 // Deps are the packages behind the routes.
 type Deps struct {
 	Env feature.Env
-	// Local is nil when only the OpenAPI document is made.
+	// Local is nil while the OpenAPI document is generated.
 	Local   *Local
 	Members Members
 }
@@ -33,7 +33,7 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes, conditions and metrics for Vault.
 func Feature(d Deps) feature.Feature {
 	f := feature.Feature{Diagnose: d.diagnose,
 		Permissions: permissions, Routes: func(a *rest.API) { (&api{a, d}).routes() }, Peers: d.servePeers}

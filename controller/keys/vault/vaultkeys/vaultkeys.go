@@ -18,31 +18,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Keys are signing keys in the transit engine, for the keyring. The engine knows no post-quantum keys: it encrypts
-// them, and this process signs.
+// Keys is the keyring.Holder for Vault's transit engine. The engine does not support post-quantum keys, so it only
+// encrypts them, and this process signs.
 type Keys struct {
 	client *vault.Client
 	ring   *keyring.Keyring
 	mu     sync.Mutex
 	failed time.Time
-	// opened are the keys that the engine decrypted, by their SubjectPublicKeyInfo.
+	// opened caches the keys that the engine has decrypted, by SubjectPublicKeyInfo.
 	opened map[string]crypto.Signer
 }
 
-// New returns the holder of ring's keys in the Vault of c.
+// New returns a holder that keeps ring's keys in the Vault of c.
 func New(c *vault.Client, ring *keyring.Keyring) *Keys {
 	return &Keys{client: c, ring: ring, opened: map[string]crypto.Signer{}}
 }
 
 func (v *Keys) Generate(ctx context.Context, _ string, k algorithm.Key, _ []byte, label string) (crypto.PublicKey, []byte, error) {
 	if k.PostQuantum() {
-		return v.seal(ctx, k)
+		return v.generateSealed(ctx, k)
 	}
 	made, err := v.client.CreateKey(ctx, strings.TrimPrefix(label, "csm "), k)
 	return made.Public, nil, err
 }
 
-func (v *Keys) seal(ctx context.Context, k algorithm.Key) (crypto.PublicKey, []byte, error) {
+func (v *Keys) generateSealed(ctx context.Context, k algorithm.Key) (crypto.PublicKey, []byte, error) {
 	key, err := algorithm.Generate(k, rand.Reader)
 	if err != nil {
 		return nil, nil, err
@@ -65,8 +65,8 @@ func (v *Keys) seal(ctx context.Context, k algorithm.Key) (crypto.PublicKey, []b
 	return key.Public(), sealed, err
 }
 
-// open gives a key that the engine encrypted, and keeps it.
-func (v *Keys) open(ctx context.Context, spki, sealed []byte) (crypto.Signer, error) {
+// openKey decrypts a key that the engine has encrypted, and caches it.
+func (v *Keys) openKey(ctx context.Context, spki, sealed []byte) (crypto.Signer, error) {
 	v.mu.Lock()
 	known := v.opened[string(spki)]
 	v.mu.Unlock()
@@ -77,7 +77,7 @@ func (v *Keys) open(ctx context.Context, spki, sealed []byte) (crypto.Signer, er
 	if err != nil {
 		return nil, err
 	}
-	for _, key := range stored { // the caller's ciphertext may be from before a rewrap
+	for _, key := range stored { // the caller's ciphertext may predate a rewrap
 		if bytes.Equal(key.SPKI, spki) && vault.KeyVersion(key.Ciphertext) > vault.KeyVersion(sealed) {
 			sealed = key.Ciphertext
 		}
@@ -102,7 +102,7 @@ func (v *Keys) Sign(ctx context.Context, public crypto.PublicKey, reference, dig
 	if err != nil {
 		return nil, err
 	}
-	sig, err := v.sign(ctx, spki, reference, digest, opts)
+	sig, err := v.signUnverified(ctx, spki, reference, digest, opts)
 	if err == nil && !algorithm.Verify(public, digest, sig, opts) {
 		err = fault.New(fault.Unavailable, "wrong-signature", "Vault gave a wrong signature")
 	}
@@ -114,9 +114,9 @@ func (v *Keys) Sign(ctx context.Context, public crypto.PublicKey, reference, dig
 	return sig, err
 }
 
-func (v *Keys) sign(ctx context.Context, spki, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
+func (v *Keys) signUnverified(ctx context.Context, spki, reference, digest []byte, opts crypto.SignerOpts) ([]byte, error) {
 	if _, sealed := keyring.SplitReference(reference); len(sealed) > 0 {
-		key, err := v.open(ctx, spki, sealed)
+		key, err := v.openKey(ctx, spki, sealed)
 		if err != nil {
 			return nil, err
 		}
@@ -125,7 +125,7 @@ func (v *Keys) sign(ctx context.Context, spki, reference, digest []byte, opts cr
 	return v.client.Sign(ctx, sha256.Sum256(spki), digest, opts)
 }
 
-// SignNow is Sign: the client tries again within its time limit, and fails at once while Vault is known to be down.
+// SignNow is the same as Sign, because the client already fails at once while Vault is known to be down.
 func (v *Keys) SignNow(ctx context.Context, public crypto.PublicKey, reference, digest []byte,
 	opts crypto.SignerOpts) ([]byte, error) {
 	return v.Sign(ctx, public, reference, digest, opts)

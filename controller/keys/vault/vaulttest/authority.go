@@ -18,7 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// Authority is a CA whose certificates lie in files, as an operator would have them.
+// Authority is a test CA that writes its certificates to files.
 type Authority struct {
 	t    testing.TB
 	dir  string
@@ -26,30 +26,30 @@ type Authority struct {
 	key  crypto.Signer
 }
 
-// NewAuthority makes a CA that is good for a day.
+// NewAuthority creates a CA that is valid for a day.
 func NewAuthority(t testing.TB) *Authority {
 	t.Helper()
 	a := &Authority{t: t, dir: t.TempDir()}
-	a.cert, a.key = a.make("ca", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
+	a.cert, a.key = a.createCertificate("ca", &x509.Certificate{IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign})
 	return a
 }
 
-// Issue makes a certificate for 127.0.0.1, good for servers and clients.
+// Issue creates a server and client certificate for 127.0.0.1.
 func (a *Authority) Issue(name string) {
 	a.t.Helper()
-	a.make(name, &x509.Certificate{KeyUsage: x509.KeyUsageDigitalSignature, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
+	a.createCertificate(name, &x509.Certificate{KeyUsage: x509.KeyUsageDigitalSignature, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}})
 }
 
-// Path is the CA's own certificate.
+// Path returns the path of the CA's own certificate.
 func (a *Authority) Path() string { return filepath.Join(a.dir, "ca.pem") }
 
-// Files are a certificate and its private key.
+// Files returns the paths of a certificate and its private key.
 func (a *Authority) Files(name string) (cert, key string) {
 	return filepath.Join(a.dir, name+".pem"), filepath.Join(a.dir, name+".key")
 }
 
-func (a *Authority) make(name string, c *x509.Certificate) (*x509.Certificate, crypto.Signer) {
+func (a *Authority) createCertificate(name string, c *x509.Certificate) (*x509.Certificate, crypto.Signer) {
 	a.t.Helper()
 	key, err := algorithm.Generate(algorithm.Default, rand.Reader)
 	if err != nil {

@@ -13,10 +13,11 @@ import (
 	"syscall"
 )
 
-// Version of Vault that the tests install.
+// Version is the version of Vault that the tests install.
 const Version = "2.0.1"
 
-// program finds Vault: the one in build/tools, the one on the path, or one that micromamba installs from conda-forge into build/tools.
+// program returns the path of Vault. It looks in build/tools, then in PATH. Failing that, it installs Vault from
+// conda-forge into build/tools with micromamba.
 var program = sync.OnceValues(func() (string, error) {
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}").Output()
 	if err != nil {
@@ -44,7 +45,7 @@ var program = sync.OnceValues(func() (string, error) {
 	return path, install(path)
 })
 
-// install puts the program at path. What else the installation made is removed.
+// install installs the program at path and removes the rest of the installation.
 func install(path string) error {
 	mamba, err := exec.LookPath("micromamba")
 	if err != nil {

@@ -20,13 +20,13 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
-// Server is one Vault. It is unsealed when it starts, and ends with the test.
+// Server is a running Vault. It starts unsealed and stops when the test ends.
 type Server struct {
 	// Address is https://127.0.0.1:port. It stays the same after Kill and Restart.
 	Address string
 	// RootToken may do everything.
 	RootToken string
-	// CA verifies the server's certificate and signed it.
+	// CA signed the server's certificate.
 	CA *Authority
 
 	t       testing.TB
@@ -35,17 +35,17 @@ type Server struct {
 	process *process.Process
 }
 
-// threshold of shares unseal the server.
+// Any threshold of the shares unseal the server.
 const shares, threshold = 3, 2
 
-// Start starts a Vault that stores in a folder.
+// Start starts a Vault with file storage.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	dir := t.TempDir()
 	return start(t, dir, map[string]any{"file": map[string]any{"path": filepath.Join(dir, "storage")}})
 }
 
-// StartMember starts a Vault that can be active or standby, the only member of its cluster. It stores in memory.
+// StartMember starts a Vault with in-memory storage that supports high availability. It is the only member of its cluster.
 func StartMember(t testing.TB) *Server {
 	t.Helper()
 	return start(t, t.TempDir(), map[string]any{"inmem_ha": map[string]any{}})
@@ -56,7 +56,7 @@ func start(t testing.TB, dir string, storage map[string]any) *Server {
 	s := &Server{t: t, dir: dir, CA: NewAuthority(t)}
 	s.CA.Issue("server")
 	cert, key := s.CA.Files("server")
-	listen, cluster := address(t), address(t)
+	listen, cluster := freeAddress(t), freeAddress(t)
 	s.Address = "https://" + listen
 	config, err := json.Marshal(map[string]any{
 		"storage": storage, "api_addr": s.Address, "cluster_addr": "https://" + cluster, "disable_mlock": true, "log_level": "warn",
@@ -66,7 +66,7 @@ func start(t testing.TB, dir string, storage map[string]any) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(s.config(), config, 0o600); err != nil {
+	if err := os.WriteFile(s.configPath(), config, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	s.Restart()
@@ -74,7 +74,7 @@ func start(t testing.TB, dir string, storage map[string]any) *Server {
 	return s
 }
 
-func address(t testing.TB) string {
+func freeAddress(t testing.TB) string {
 	t.Helper()
 	n, err := port.Free()
 	if err != nil {
@@ -83,16 +83,16 @@ func address(t testing.TB) string {
 	return fmt.Sprintf("127.0.0.1:%d", n)
 }
 
-func (s *Server) config() string { return filepath.Join(s.dir, "vault.json") }
+func (s *Server) configPath() string { return filepath.Join(s.dir, "vault.json") }
 
-// Restart starts the server again with what it had stored, and unseals it.
+// Restart starts the server with its existing storage, and unseals it.
 func (s *Server) Restart() {
 	s.t.Helper()
 	path, err := program()
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.process, err = process.Start(process.Spec{Name: "vault", Path: path, Args: []string{"server", "-config", s.config()},
+	s.process, err = process.Start(process.Spec{Name: "vault", Path: path, Args: []string{"server", "-config", s.configPath()},
 		Log: filepath.Join(s.dir, "log")})
 	if err != nil {
 		s.t.Fatal(err)
@@ -119,7 +119,7 @@ func (s *Server) Restart() {
 // Kill ends the server as a crash would.
 func (s *Server) Kill() { s.process.Kill() }
 
-// Root is a client that may do everything.
+// Root returns a client with the root token.
 func (s *Server) Root() *api.Client {
 	s.t.Helper()
 	c := api.DefaultConfig()
@@ -136,7 +136,7 @@ func (s *Server) Root() *api.Client {
 	return v
 }
 
-// Write writes as root and gives the answer.
+// Write writes with the root token and returns the response.
 func (s *Server) Write(path string, body map[string]any) *api.Secret {
 	s.t.Helper()
 	out, err := s.Root().Logical().Write(path, body)
@@ -154,7 +154,7 @@ func (s *Server) Seal() {
 	}
 }
 
-// Unseal unseals it and waits until it serves.
+// Unseal unseals the server and waits until it serves requests.
 func (s *Server) Unseal() {
 	s.t.Helper()
 	root := s.Root()
