@@ -13,13 +13,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema Known on, tenants have templates and policies.
+// Known is the schema number from which tenants have templates and policies.
 const Known = 751
 
-// From schema regional on, every controller can read rules that name regions.
-const regional = 1331
+// schemaRegions is the schema number from which every controller can read rules that name regions.
+const schemaRegions = 1331
 
-// One row of rulebooks stands for all templates and policies of a tenant: its revision is the index of the newest change.
+// A row of rulebooks covers all templates and policies of a tenant. Its revision is the index of the newest change.
 const schema = `
 CREATE TABLE rulebooks (
   tenant TEXT PRIMARY KEY,
@@ -41,26 +41,26 @@ CREATE TABLE rules (
 `
 
 const (
-	// MaxText bounds a template or a policy, in bytes.
+	// MaxText is the maximum size of a template or a policy, in bytes.
 	MaxText = 32 << 10
-	// MaxNames is how many templates, and how many policies, a tenant has.
+	// MaxNames is the maximum number of templates, and of policies, per tenant.
 	MaxNames = 100
 )
 
-// Module is the tables and their command.
+// Module registers the tables of rules and their command.
 func Module() state.Module {
 	return state.Module{Name: "rulebook",
 		Migrations:  []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}},
-		Alterations: []state.Alteration{{Number: regional, Opens: "templates and policies that differ by region"}},
+		Alterations: []state.Alteration{{Number: schemaRegions, Opens: "templates and policies that differ by region"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Known, set)
+			state.HandleSince(r, Known, setRules)
 		},
 		TenantData:   []state.TenantData{{Tables: "rulebooks.tenant rules.tenant", Readable: "Templates and policies, with all versions"}},
 		DeleteTenant: announceDeletion, DeleteOrder: 3,
 	}
 }
 
-func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
+func setRules(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
 	kind := Kind(c.Kind)
 	if err := resource.CheckID(c.Kind, c.Name); err != nil {
 		return nil, err
@@ -115,14 +115,14 @@ func set(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error) {
 	return &clusterv1.RulesSet{Version: newest + 1}, nil
 }
 
-// Changed is the reason for refusing a certificate that outdated rules decided.
+// Changed is the fault reason for a certificate that was decided by outdated rules.
 const Changed = "rules-changed"
 
-// Guard refuses a certificate that was decided by old templates or policies, and asks the next guard about the rest.
-// The names that a node has by its template are compared here; the next guard knows those of the node alone.
+// Guard returns a guard that refuses a certificate decided by outdated templates or policies, and otherwise calls next.
+// It first removes the names that the template grants to the node, because next knows only the node's own names.
 func Guard(next ledger.Guard) ledger.Guard {
 	return func(a *state.Apply, c *clusterv1.RecordCertificate) error {
-		if c.Tenant == "" { // an identity of the system
+		if c.Tenant == "" { // a system identity
 			return next(a, c)
 		}
 		newest, err := state.Recall(a, "rules "+c.Tenant, func() (revision uint64, err error) {
@@ -139,7 +139,7 @@ func Guard(next ledger.Guard) ledger.Guard {
 		if newest == 0 || c.Node == "" {
 			return next(a, c)
 		}
-		own, err := ownNames(a, c)
+		own, err := withoutGrantedNames(a, c)
 		if err != nil {
 			return err
 		}
@@ -147,8 +147,8 @@ func Guard(next ledger.Guard) ledger.Guard {
 	}
 }
 
-// ownNames is the record without the names that the template gives the node.
-func ownNames(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordCertificate, error) {
+// withoutGrantedNames returns the record without the names that the template grants to the node.
+func withoutGrantedNames(a *state.Apply, c *clusterv1.RecordCertificate) (*clusterv1.RecordCertificate, error) {
 	var grants string
 	found, err := state.Found(a.QueryRow(`SELECT grants FROM rules WHERE tenant = ? AND kind = 'template' AND name = ? AND version = ?`,
 		c.Tenant, c.Template, c.TemplateVersion).Scan(&grants))

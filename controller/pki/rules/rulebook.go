@@ -1,8 +1,7 @@
 // Package rules holds the certificate templates and policies of tenants, with all their versions.
-//
 // A version never changes, and the newest one applies. A text that does not compile is refused before it is proposed.
-// Each signer caches a tenant's compiled rules as a Book. Guard refuses in Apply any certificate that an outdated Book
-// decided.
+// Each signer caches a tenant's compiled rules as a Book. In Apply, Guard refuses any certificate that was decided by
+// an outdated Book.
 package rules
 
 import (
@@ -21,7 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Kind of a rule.
+// Kind says whether a rule is a template or a policy.
 type Kind string
 
 // The kinds.
@@ -30,7 +29,7 @@ const (
 	Policies  Kind = "policy"
 )
 
-// Collection of the kind in names.
+// Collection returns the kind's collection in resource names.
 func (k Kind) Collection() string {
 	if k == Policies {
 		return "policies"
@@ -38,23 +37,23 @@ func (k Kind) Collection() string {
 	return "templates"
 }
 
-// Resource is the full name of a template or policy.
+// Resource returns the full name of a template or policy.
 func (k Kind) Resource(tenant, name string) string {
 	return resource.Tenant(tenant) + "/" + k.Collection() + "/" + name
 }
 
-// Book is what applies to a tenant at one moment, compiled. It is not changed after it was made.
+// Book is an immutable snapshot of a tenant's compiled templates and policies.
 type Book struct {
 	Tenant string
-	// Revision is the index of the newest change; 0: the tenant has no rules.
+	// Revision is the index of the newest change, or 0 if the tenant has no rules.
 	Revision  uint64
 	Templates []*template.Template
 	Policies  []*policy.Policy
-	// warnings say, by full name, why a version that an older release accepted could not be set today.
+	// warnings maps a rule's full name to the reason why its stored version would be refused if it were set today.
 	warnings map[string]string
 }
 
-// Template finds one by its name; nil if there is none.
+// Template returns the named template, or nil.
 func (b *Book) Template(name string) *template.Template {
 	for _, t := range b.Templates {
 		if t.Name == name {
@@ -64,7 +63,7 @@ func (b *Book) Template(name string) *template.Template {
 	return nil
 }
 
-// Uses reports whether a policy looks at a fact.
+// Uses reports whether any policy reads the named variable.
 func (b *Book) Uses(fact string) bool {
 	for _, p := range b.Policies {
 		if p.Uses(fact) {
@@ -79,7 +78,7 @@ func (b *Book) ByRegion() bool {
 	return b.Uses("region") || slices.ContainsFunc(b.Templates, func(t *template.Template) bool { return len(t.Replaces.Regions) > 0 })
 }
 
-// Rulebooks reads and sets them. It is safe for concurrent use.
+// Rulebooks reads, caches and sets the rules of all tenants. It is safe for concurrent use.
 type Rulebooks struct {
 	store *state.Store
 	log   state.Log
@@ -87,21 +86,21 @@ type Rulebooks struct {
 	bases template.Bases
 
 	mu     sync.RWMutex
-	cached map[string]remembered
+	cached map[string]cachedBook
 }
 
-type remembered struct {
+type cachedBook struct {
 	book    *Book
 	watch   *state.Watch
-	version uint64 // of the watch when book was read
+	version uint64 // the watch's version when book was read
 }
 
-// New reads the rules of a state. bases are the built-in templates.
+// New returns a Rulebooks for store. bases looks up the built-in templates.
 func New(store *state.Store, log state.Log, clock clockwork.Clock, bases template.Bases) *Rulebooks {
-	return &Rulebooks{store: store, log: log, clock: clock, bases: bases, cached: map[string]remembered{}}
+	return &Rulebooks{store: store, log: log, clock: clock, bases: bases, cached: map[string]cachedBook{}}
 }
 
-// For returns the book of a tenant. It is read again only when the state says that it changed.
+// For returns the book of a tenant. It is cached until the tenant's rules change.
 func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	r.mu.RLock()
 	c, known := r.cached[tenant]
@@ -113,12 +112,12 @@ func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	defer r.mu.Unlock()
 	if c, known = r.cached[tenant]; !known {
 		r.makeRoom()
-		c.watch = r.watch(tenant)
-	} else if c.version == c.watch.Version() { // another caller was first
+		c.watch = r.watchTenant(tenant)
+	} else if c.version == c.watch.Version() { // another caller has just read it
 		return c.book, nil
 	}
 	c.version = c.watch.Version()
-	book, err := r.read(ctx, tenant, c.book)
+	book, err := r.readBook(ctx, tenant, c.book)
 	if err != nil {
 		c.watch.Close()
 		delete(r.cached, tenant)
@@ -129,7 +128,7 @@ func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
 	return book, nil
 }
 
-// maxBooks bounds what is remembered: a request may name a tenant that does not exist.
+// maxBooks limits the cache, because a request may name a tenant that does not exist.
 const maxBooks = 10_000
 
 func (r *Rulebooks) makeRoom() {
@@ -142,12 +141,12 @@ func (r *Rulebooks) makeRoom() {
 	}
 }
 
-func (r *Rulebooks) watch(tenant string) *state.Watch {
+func (r *Rulebooks) watchTenant(tenant string) *state.Watch {
 	return r.store.Watch(Templates.Resource(tenant, ""), Policies.Resource(tenant, ""))
 }
 
-// read compiles the newest version of each rule. What an older book holds in the same version is taken from there.
-func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, error) {
+// readBook compiles the newest version of each rule. It reuses the compiled rules of old whose version is unchanged.
+func (r *Rulebooks) readBook(ctx context.Context, tenant string, old *Book) (*Book, error) {
 	b := &Book{Tenant: tenant, warnings: map[string]string{}}
 	var rules []Rule
 	err := r.store.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -156,7 +155,7 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 			return err
 		}
 		for _, k := range []Kind{Templates, Policies} {
-			list, err := newest(ctx, q, tenant, k)
+			list, err := readNewest(ctx, q, tenant, k)
 			if err != nil {
 				return err
 			}
@@ -168,8 +167,8 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 		return nil, err
 	}
 	for _, x := range rules {
-		if old.holds(x) {
-			b.take(old, x)
+		if old.hasVersion(x) {
+			b.copyRule(old, x)
 		} else if err := b.addStored(ctx, x, r.bases); ctx.Err() != nil {
 			return nil, fault.From(ctx.Err())
 		} else if err != nil {
@@ -180,7 +179,7 @@ func (r *Rulebooks) read(ctx context.Context, tenant string, old *Book) (*Book, 
 	return b, nil
 }
 
-func (b *Book) holds(x Rule) bool {
+func (b *Book) hasVersion(x Rule) bool {
 	if b == nil {
 		return false
 	}
@@ -188,11 +187,11 @@ func (b *Book) holds(x Rule) bool {
 		t := b.Template(x.Name)
 		return t != nil && t.Version == x.Version
 	}
-	p := b.policy(x.Name)
+	p := b.findPolicy(x.Name)
 	return p != nil && p.Version == x.Version
 }
 
-func (b *Book) policy(name string) *policy.Policy {
+func (b *Book) findPolicy(name string) *policy.Policy {
 	for _, p := range b.Policies {
 		if p.Name == name {
 			return p
@@ -201,29 +200,29 @@ func (b *Book) policy(name string) *policy.Policy {
 	return nil
 }
 
-func (b *Book) take(old *Book, x Rule) {
+func (b *Book) copyRule(old *Book, x Rule) {
 	b.warnings[x.resource()] = old.warnings[x.resource()]
 	if x.Kind == Templates {
 		b.Templates = append(b.Templates, old.Template(x.Name))
 	} else {
-		b.Policies = append(b.Policies, old.policy(x.Name))
+		b.Policies = append(b.Policies, old.findPolicy(x.Name))
 	}
 }
 
-// add compiles a version that is about to be set.
-func (b *Book) add(ctx context.Context, x Rule, bases template.Bases, exists policy.Exists) error {
+// addDraft compiles a version that is about to be set.
+func (b *Book) addDraft(ctx context.Context, x Rule, bases template.Bases, exists policy.Exists) error {
 	if x.Kind == Templates {
 		return b.keepTemplate(template.Compile(x.Name, x.Version, x.Text, bases, exists))
 	}
 	return b.keepPolicy(policy.Compile(ctx, x.Name, x.Version, x.Text, exists))
 }
 
-// addStored compiles a version from the state. One that could not be set today still applies, and gets a warning.
+// addStored compiles a version from the state. A version that would be refused today still applies, but gets a warning.
 func (b *Book) addStored(ctx context.Context, x Rule, bases template.Bases) error {
 	if x.Kind == Templates {
 		return b.addStoredTemplate(x, bases)
 	}
-	err := b.add(ctx, x, bases, nil)
+	err := b.addDraft(ctx, x, bases, nil)
 	if err == nil {
 		return nil
 	}
@@ -260,22 +259,23 @@ func (b *Book) keepPolicy(p *policy.Policy, err error) error {
 	return err
 }
 
-// Warning says why a version that applies could not be set today; "" if it could, or if it does not apply.
+// Warning returns the reason why x would be refused if it were set today. It returns "" if there is none, or if x is
+// not the current version.
 func (r *Rulebooks) Warning(ctx context.Context, x Rule) string {
 	b, err := r.For(ctx, x.Tenant)
-	if err != nil || !b.holds(x) {
+	if err != nil || !b.hasVersion(x) {
 		return ""
 	}
 	return b.warnings[x.resource()]
 }
 
-// catchUpFor is how long a signer waits for the rules by which Apply refused its certificate.
+// catchUpFor is how long a signer waits for newer rules after Apply has refused its certificate.
 const catchUpFor = 3 * time.Second
 
-// Await waits a few seconds for this controller to learn rules newer than a revision, so that a lagging controller does
+// Await waits up to catchUpFor for this controller to have newer rules than revision, so that a lagging controller does
 // not retry with the same rules.
 func (r *Rulebooks) Await(ctx context.Context, tenant string, revision uint64) {
-	w := r.watch(tenant)
+	w := r.watchTenant(tenant)
 	defer w.Close()
 	limit := r.clock.After(catchUpFor)
 	for {

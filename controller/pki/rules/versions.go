@@ -24,7 +24,7 @@ type Rule struct {
 	CreateTime time.Time
 	// Revision is the raft index that recorded it.
 	Revision uint64
-	// grants are those of a template, as they were stored with it.
+	// grants holds a template's grants as they were stored with it.
 	grants string
 }
 
@@ -32,33 +32,33 @@ func (x Rule) resource() string { return x.Kind.Resource(x.Tenant, x.Name) }
 
 const columns = `SELECT tenant, kind, name, version, text, actor, reason, create_time, revision, grants FROM rules `
 
-func scan(s state.Scanner) (x Rule, err error) {
+func scanRule(s state.Scanner) (x Rule, err error) {
 	var at int64
 	err = s.Scan(&x.Tenant, &x.Kind, &x.Name, &x.Version, &x.Text, &x.Actor, &x.Reason, &at, &x.Revision, &x.grants)
 	x.CreateTime = state.Time(at)
 	return x, err
 }
 
-func newest(ctx context.Context, q state.Querier, tenant string, k Kind) ([]Rule, error) {
+func readNewest(ctx context.Context, q state.Querier, tenant string, k Kind) ([]Rule, error) {
 	is := "="
-	if tenant == "-" { // all of them, as AIP-159 has it
+	if tenant == "-" { // all tenants (AIP-159)
 		is = "<>"
 	}
-	return state.Collect(ctx, q, scan,
+	return state.Collect(ctx, q, scanRule,
 		columns+`r WHERE tenant `+is+
 			` ? AND kind = ? AND version = (SELECT max(version) FROM rules n WHERE n.tenant = r.tenant AND n.kind = r.kind AND n.name = r.name) ORDER BY tenant, name`,
 		tenant, k)
 }
 
-// List returns the newest version of each template or policy of a tenant, by name; of all tenants for "-".
+// List returns the newest version of each template or policy of a tenant, sorted by name. The tenant "-" selects all tenants.
 func (r *Rulebooks) List(ctx context.Context, tenant string, k Kind) ([]Rule, error) {
-	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) { return newest(ctx, q, tenant, k) })
+	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) { return readNewest(ctx, q, tenant, k) })
 }
 
-// Get gives one version; the newest for 0.
+// Get returns one version of a rule, or the newest if version is 0.
 func (r *Rulebooks) Get(ctx context.Context, tenant string, k Kind, name string, version uint32) (Rule, error) {
 	list, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
-		return state.Collect(ctx, q, scan,
+		return state.Collect(ctx, q, scanRule,
 			columns+`WHERE tenant = ? AND kind = ? AND name = ? AND (version = ? OR ? = 0) ORDER BY version DESC LIMIT 1`,
 			tenant, k, name, version, version)
 	})
@@ -85,33 +85,33 @@ func (r *Rulebooks) CheckTemplate(ctx context.Context, tenant, name string) erro
 	return err
 }
 
-// maxVersions bounds a history that is shown.
+// maxVersions limits the result of Versions.
 const maxVersions = 1000
 
-// Versions returns the versions of one, the newest first.
+// Versions returns the versions of a rule, newest first.
 func (r *Rulebooks) Versions(ctx context.Context, tenant string, k Kind, name string) ([]Rule, error) {
 	if _, err := r.Get(ctx, tenant, k, name, 0); err != nil {
 		return nil, err
 	}
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
-		return state.Collect(ctx, q, scan, columns+`WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT ?`,
+		return state.Collect(ctx, q, scanRule, columns+`WHERE tenant = ? AND kind = ? AND name = ? ORDER BY version DESC LIMIT ?`,
 			tenant, k, name, maxVersions)
 	})
 }
 
-// Draft is the book of a tenant as it would be with another text of one rule. The error names the mistakes of the text.
-// With exists, a reference to something that does not exist is one of them.
+// Draft returns the book that a tenant would have if one rule had this text. The error lists the mistakes in the text.
+// If exists is not nil, a reference to a missing resource is a mistake too.
 func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text string, exists policy.Exists) (*Book, error) {
 	if len(text) > MaxText {
 		return nil, fault.New(fault.Invalid, "too-large", "a %s has at most %d KiB", k, MaxText>>10).Do("split it")
 	}
-	out, version, err := r.without(ctx, tenant, k, name)
+	out, version, err := r.bookWithout(ctx, tenant, k, name)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, policy.Timeout)
 	defer cancel()
-	if err := out.add(ctx, Rule{Kind: k, Name: name, Text: text, Version: version + 1}, r.bases, exists); err != nil {
+	if err := out.addDraft(ctx, Rule{Kind: k, Name: name, Text: text, Version: version + 1}, r.bases, exists); err != nil {
 		return nil, err
 	}
 	if k == Templates {
@@ -129,17 +129,17 @@ func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text
 	return out, nil
 }
 
-// With is the book of a tenant as it would be if a stored version were the newest.
+// With returns the book that a tenant would have if the stored version x were the newest.
 func (r *Rulebooks) With(ctx context.Context, x Rule) (*Book, error) {
-	out, _, err := r.without(ctx, x.Tenant, x.Kind, x.Name)
+	out, _, err := r.bookWithout(ctx, x.Tenant, x.Kind, x.Name)
 	if err != nil {
 		return nil, err
 	}
 	return out, out.addStored(ctx, x, r.bases)
 }
 
-// without copies the book of a tenant but for one rule, and returns the version that it leaves out; 0 if there is none.
-func (r *Rulebooks) without(ctx context.Context, tenant string, k Kind, name string) (out *Book, version uint32, err error) {
+// bookWithout returns a copy of a tenant's book without one rule, and that rule's version, or 0 if it does not exist.
+func (r *Rulebooks) bookWithout(ctx context.Context, tenant string, k Kind, name string) (out *Book, version uint32, err error) {
 	b, err := r.For(ctx, tenant)
 	if err != nil {
 		return nil, 0, err
@@ -162,7 +162,7 @@ func (r *Rulebooks) without(ctx context.Context, tenant string, k Kind, name str
 	return out, version, nil
 }
 
-// maxCost bounds what all policies of a tenant may cost for one certificate.
+// maxCost limits the combined cost of a tenant's policies for one certificate.
 const maxCost = 5 * policy.MaxCost
 
 // Set records the next version, which applies from then on. after is the newest version that the caller knows.
@@ -182,7 +182,7 @@ func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text s
 		noRules = err == nil && len(p.Rules()) == 0
 		byRegion = err == nil && p.Uses("region")
 	}
-	if byRegion && !r.store.InForce(regional) { // an earlier release could not read the version, and would stop issuing
+	if byRegion && !r.store.InForce(schemaRegions) { // an earlier release could not read the version, and would stop issuing
 		return 0, state.NotUpgraded("a %s can name regions once the upgrade is finalized", k)
 	}
 	set, err := state.Reply[*clusterv1.RulesSet](ctx, r.log, state.Proposal{Actor: actor, Tenant: tenant,
@@ -191,8 +191,8 @@ func (r *Rulebooks) Set(ctx context.Context, tenant string, k Kind, name, text s
 	return set.GetVersion(), err
 }
 
-// AppliedTo names the policies that applied at the index of a certificate's record, such as "names version 3". Guard
-// ensures that these decided it, so the certificate need not store them.
+// AppliedTo returns the policies that applied when a certificate was recorded at this index, in the form "names version
+// 3". Guard ensures that these decided it, so the certificate need not store them.
 func (r *Rulebooks) AppliedTo(ctx context.Context, tenant string, recorded uint64) ([]string, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]string, error) {
 		return state.Collect(ctx, q, func(s state.Scanner) (string, error) {

@@ -20,7 +20,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// environment declares each variable with its type, so that a name that does not exist is a mistake of the policy and not of a request.
+// environment declares each variable with its type, so that an unknown name fails when the policy is compiled and not
+// during a request.
 var environment = sync.OnceValue(func() *cel.Env {
 	list := []cel.EnvOption{
 		ext.NativeTypes(reflect.TypeFor[Names](), reflect.TypeFor[Subject](), reflect.TypeFor[Key](),
@@ -34,18 +35,19 @@ var environment = sync.OnceValue(func() *cel.Env {
 		"node": "Node", "caller": "Caller", "previous": "Previous"} {
 		list = append(list, cel.Variable(name, cel.ObjectType("policy."+t)))
 	}
-	env, err := cel.NewEnv(append(list, language()...)...)
+	env, err := cel.NewEnv(append(list, languageOptions()...)...)
 	if err != nil {
-		panic(err) // constants
+		panic(err) // the declarations are constant
 	}
 	return env
 })
 
-// sizes bound what a variable holds, as issuance bounds each request: items of a list, bytes of a string.
-type sizes struct{}
+// sizeEstimator gives each variable's maximum size, in list items or string bytes. Issuance enforces the same limits on
+// each request.
+type sizeEstimator struct{}
 
 // EstimateSize implements cost.Estimator.
-func (sizes) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
+func (sizeEstimator) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 	path := n.Path()
 	if len(path) == 0 {
 		return nil
@@ -68,16 +70,16 @@ func (sizes) EstimateSize(n cost.AstNode) *cost.SizeEstimate {
 	return &cost.SizeEstimate{Max: most}
 }
 
-// EstimateCallCost implements cost.Estimator: CEL knows its own functions.
-func (sizes) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
+// EstimateCallCost implements cost.Estimator. It returns nil, so CEL uses its own estimates.
+func (sizeEstimator) EstimateCallCost(string, string, *cost.AstNode, []cost.AstNode) *cost.CallEstimate {
 	return nil
 }
 
-// limited is the environment in which programs run.
-var limited = sync.OnceValue(func() *cel.Env {
+// limitedEnv is the environment in which programs run.
+var limitedEnv = sync.OnceValue(func() *cel.Env {
 	env, err := withLimits(environment())
 	if err != nil {
-		panic(err) // constants
+		panic(err) // the declarations are constant
 	}
 	return env
 })
@@ -87,22 +89,22 @@ type compiler struct {
 	problems *config.Problems
 	policy   *Policy
 	exists   Exists
-	// regexSize is that of the expressions so far.
+	// regexSize is the total size of the regular expressions compiled so far.
 	regexSize int
 }
 
-// expression is a compiled program, or the error that takes the place of each evaluation.
+// expression is a compiled program, or the error that every evaluation returns instead.
 type expression struct {
 	program cel.Program
 	err     error
 }
 
-func (c *compiler) compile(key, text string) *expression {
+func (c *compiler) compileExpression(key, text string) *expression {
 	checked := c.typeCheck(environment(), "docs/guides/templates.md", key, text)
 	if checked == nil {
 		return nil
 	}
-	estimate, err := environment().EstimateCost(checked, sizes{})
+	estimate, err := environment().EstimateCost(checked, sizeEstimator{})
 	if err != nil || estimate.Max > MaxCost {
 		c.problems.Add(key, fmt.Sprintf("the expression could cost more than %d for a request with many names", MaxCost),
 			"look at each name once, not at all names for each")
@@ -117,14 +119,15 @@ func (c *compiler) compile(key, text string) *expression {
 	if c.exists != nil {
 		c.checkReferences(key, ast.NavigateAST(checked.NativeRep()))
 	}
-	program, err := limited().Program(checked, append(programLimits(), cel.EvalOptions(cel.OptOptimize))...)
-	if err != nil && !c.problems.Stored() { // a stored rule above a limit refuses requests, and its policy can still be replaced
-		c.problems.Add(key, tidy(err.Error()), `correct the value: durations are like "720h", times like "2030-01-01T00:00:00Z"`)
+	program, err := limitedEnv().Program(checked, append(programLimits(), cel.EvalOptions(cel.OptOptimize))...)
+	if err != nil && !c.problems.Stored() { // a stored rule over a limit refuses requests, but its policy can still be replaced
+		c.problems.Add(key, shortenMessage(err.Error()), `correct the value: durations are like "720h", times like "2030-01-01T00:00:00Z"`)
 	}
 	return &expression{program, err}
 }
 
-// typeCheck returns nil after it has added a problem. guide is the page that lists the variables of env.
+// typeCheck parses and checks an expression. On failure it adds a problem and returns nil. guide is the page that lists
+// the variables of env.
 func (c *compiler) typeCheck(env *cel.Env, guide, key, text string) *cel.Ast {
 	wrong := func(message, remedy string) *cel.Ast {
 		c.problems.Add(key, message, remedy)
@@ -132,7 +135,8 @@ func (c *compiler) typeCheck(env *cel.Env, guide, key, text string) *cel.Ast {
 	}
 	mistake := func(issues *cel.Issues) *cel.Ast {
 		e := issues.Errors()[0]
-		return wrong(fmt.Sprintf("%s, at %q", tidy(e.Message), at(text, e.Location)), "see "+guide+" for what a rule can name")
+		return wrong(fmt.Sprintf("%s, at %q", shortenMessage(e.Message), excerptAt(text, e.Location)),
+			"see "+guide+" for what a rule can name")
 	}
 	if utf8.RuneCountInString(text) > maxExpression {
 		return wrong(fmt.Sprintf("an expression has at most %d characters", maxExpression), "write several rules")
@@ -143,7 +147,7 @@ func (c *compiler) typeCheck(env *cel.Env, guide, key, text string) *cel.Ast {
 	}
 	if !c.problems.Stored() {
 		root := ast.NavigateAST(parsed.NativeRep())
-		if why := tooComplex(root); why != "" {
+		if why := whyTooComplex(root); why != "" {
 			return wrong(why, "write several simpler rules")
 		}
 		if c.regexSize += regexSize(root); c.regexSize > maxRegex {
@@ -161,14 +165,14 @@ func (c *compiler) typeCheck(env *cel.Env, guide, key, text string) *cel.Ast {
 	return checked
 }
 
-// tidy leaves the start of the first line of what CEL says, without the name of the container.
-func tidy(message string) string {
+// shortenMessage returns the start of the first line of a CEL message, without the container's name.
+func shortenMessage(message string) string {
 	line, _, _ := strings.Cut(message, "\n")
 	return fmt.Sprintf("%.200s", strings.ReplaceAll(line, " (in container '')", ""))
 }
 
-// at is the text from the place of a mistake on.
-func at(text string, l common.Location) string {
+// excerptAt returns up to 40 characters of text, starting at l.
+func excerptAt(text string, l common.Location) string {
 	lines := strings.Split(text, "\n")
 	if l.Line() < 1 || l.Line() > len(lines) {
 		return clip.Bytes(text, 40)

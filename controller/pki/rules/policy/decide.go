@@ -8,25 +8,25 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Check is one link of the chain that decides. It is pure.
+// A Check is one step in the decision on a certificate. It must be pure.
 type Check func(*Input) (v Verdict, violated bool)
 
-// Verdict says why a certificate is refused. People, the log and dry runs are told the same.
+// Verdict says why a certificate is refused. Requesters, the log and dry runs all get the same verdict.
 type Verdict struct {
-	// Reason is a stable word for machines.
+	// Reason is a stable, machine-readable code.
 	Reason string
-	// Policy, Version and Rule are set where a policy decided.
+	// Policy, Version and Rule are set if a policy decided.
 	Policy  string
 	Version uint32
 	Rule    string
-	// Message and Remedy are for people.
+	// Message and Remedy are human-readable.
 	Message, Remedy string
 }
 
-// Refused is the reason of what a policy refuses.
+// Refused is the reason of a refusal by a policy.
 const Refused = "policy-refused"
 
-// Decide asks the checks in order; the first that is violated decides.
+// Decide runs the checks in order and returns the verdict of the first that is violated.
 func Decide(in *Input, chain []Check) (Verdict, bool) {
 	for _, c := range chain {
 		if v, violated := c(in); violated {
@@ -36,7 +36,7 @@ func Decide(in *Input, chain []Check) (Verdict, bool) {
 	return Verdict{}, false
 }
 
-// Err is the verdict as a fault.
+// Err returns the verdict as a fault.
 func (v Verdict) Err() error {
 	f := fault.New(fault.Refused, v.Reason, "%s", v.Message)
 	if v.Remedy != "" {
@@ -45,10 +45,9 @@ func (v Verdict) Err() error {
 	return f
 }
 
-// Check asks the rules in order. When ctx ends, the rule at hand refuses; the caller must then report the error of ctx instead.
-//
-// A rule that looks at names must hold both without and with a common name that clients take for a host. One evaluation with
-// it would let the common name satisfy a rule that requires a DNS name.
+// Check evaluates the rules in order. If ctx is done, the current rule refuses, and the caller must report ctx's error instead.
+// Clients may treat the common name as a host name. A rule about names must then hold both with and without it among
+// the names. Evaluating only with it would let the common name satisfy a rule that requires a DNS name.
 func (p *Policy) Check(ctx context.Context, in *Input) (Verdict, bool) {
 	var e evaluation
 	v, violated := p.firstViolated(ctx, &e, in, "")
@@ -66,7 +65,7 @@ func (p *Policy) firstViolated(ctx context.Context, e *evaluation, in *Input, no
 		violated, err := e.violates(ctx, r, in)
 		message := r.Message
 		if err != nil {
-			message = "the rule could not be evaluated: " + tidy(err.Error())
+			message = "the rule could not be evaluated: " + shortenMessage(err.Error())
 		} else if !violated {
 			continue
 		}
@@ -77,24 +76,24 @@ func (p *Policy) firstViolated(ctx context.Context, e *evaluation, in *Input, no
 	return Verdict{}, false
 }
 
-// evaluation counts what one policy costs for one request.
+// evaluation tracks the cost of one policy for one request.
 type evaluation struct{ spent uint64 }
 
 func (e *evaluation) violates(ctx context.Context, r rule, in *Input) (bool, error) {
 	if r.when != nil {
-		if applies, err := e.truth(ctx, r.when, in); err != nil || !applies {
+		if applies, err := e.evalBool(ctx, r.when, in); err != nil || !applies {
 			return false, err
 		}
 	}
-	got, err := e.truth(ctx, r.check, in)
+	got, err := e.evalBool(ctx, r.check, in)
 	return got == r.violated, err
 }
 
-func (e *evaluation) truth(ctx context.Context, x *expression, in *Input) (bool, error) {
+func (e *evaluation) evalBool(ctx context.Context, x *expression, in *Input) (bool, error) {
 	if err := cmp.Or(x.err, ctx.Err()); err != nil {
 		return false, err
 	}
-	out, details, err := x.program.ContextEval(ctx, variables{in})
+	out, details, err := x.program.ContextEval(ctx, activation{in})
 	if err != nil {
 		return false, err
 	}

@@ -11,21 +11,21 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
-// language returns the functions and parser limits that all expressions share.
-func language() []cel.EnvOption {
+// languageOptions returns the functions and parser limits that all expressions share.
+func languageOptions() []cel.EnvOption {
 	return []cel.EnvOption{ext.Strings(ext.StringsVersion(0)), ext.Sets(), cel.OptionalTypes(),
 		cel.ParserExpressionSizeLimit(maxExpression), cel.ParserRecursionLimit(50)}
 }
 
-// Dialect is the language of policies, with its limits, over other variables.
+// Dialect is the policy language, with its limits, over a different set of variables.
 type Dialect struct {
 	env, limited *cel.Env
 	guide        string
 }
 
-// NewDialect declares the variables. guide is the page of the documentation that lists them.
+// NewDialect returns a Dialect with these variables. guide is the documentation page that lists them.
 func NewDialect(guide string, variables ...cel.EnvOption) (*Dialect, error) {
-	env, err := cel.NewEnv(append(language(), variables...)...)
+	env, err := cel.NewEnv(append(languageOptions(), variables...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -33,22 +33,22 @@ func NewDialect(guide string, variables ...cel.EnvOption) (*Dialect, error) {
 	return &Dialect{env, limited, guide}, err
 }
 
-// Condition is a compiled expression that gives true or false.
+// Condition is a compiled boolean expression.
 type Condition struct {
-	// Variables are the sorted names that the expression reads.
+	// Variables lists the names that the expression reads, sorted.
 	Variables []string
 	program   cel.Program
 	trusted   bool
 }
 
-// Compile returns nil after it has added a problem. A trusted expression is one of CSM's own. It runs without the limits
-// on cost and memory, which would take most of its time.
+// Compile compiles an expression. On failure it adds a problem and returns nil. A trusted expression is one of CSM's
+// own. It runs without the limits on cost and memory, which would take most of its time.
 func (d *Dialect) Compile(problems *config.Problems, key, text string, trusted bool) *Condition {
 	checked := (&compiler{problems: problems}).typeCheck(d.env, d.guide, key, text)
 	if checked == nil {
 		return nil
 	}
-	if estimate, err := d.env.EstimateCost(checked, sizes{}); err != nil || estimate.Max > MaxCost {
+	if estimate, err := d.env.EstimateCost(checked, sizeEstimator{}); err != nil || estimate.Max > MaxCost {
 		problems.Add(key, fmt.Sprintf("the expression could cost more than %d", MaxCost), "do not nest loops over lists")
 		return nil
 	}
@@ -58,7 +58,7 @@ func (d *Dialect) Compile(problems *config.Problems, key, text string, trusted b
 	}
 	program, err := d.limited.Program(checked, options...)
 	if err != nil {
-		problems.Add(key, tidy(err.Error()), `correct the value: durations are like "720h", times like "2030-01-01T00:00:00Z"`)
+		problems.Add(key, shortenMessage(err.Error()), `correct the value: durations are like "720h", times like "2030-01-01T00:00:00Z"`)
 		return nil
 	}
 	c := &Condition{program: program, trusted: trusted}

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// withCommonName returns the input with its common name among the names, or nil if no client takes that for a host.
-//
-// OpenSSL and Java match a server's host against the common name when the certificate has no DNS name (RFC 6125, 6.4.4), and
-// some clients always do. Beside DNS names, a single label such as "billing" is only a title. The common name of a node is its
-// ID or comes from a template, so no requester chooses it.
+// withCommonName returns a copy of the input with its common name added to the names. It returns nil if that adds
+// nothing, or if no client would treat the common name as a host.
+// OpenSSL and Java match a server's host against the common name if the certificate has no DNS name (RFC 6125, 6.4.4),
+// and some clients always do. If there are DNS names, a single label such as "billing" counts only as a title. A node's
+// common name is its ID or comes from a template, so no requester chooses it.
 func (in *Input) withCommonName() *Input {
 	host := strings.ToLower(strings.TrimSuffix(in.Subject.CommonName, "."))
 	if host == "" || in.Node.Name != "" || !slices.Contains(in.Template.Usages, "serverAuth") {

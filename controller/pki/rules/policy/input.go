@@ -6,13 +6,13 @@ import (
 	"cel.dev/cel-go/cel"
 )
 
-// Input is what a rule can look at: each field with a tag is a variable.
+// Input holds the facts that a rule can read. Each field is a CEL variable.
 type Input struct {
 	Tenant    string
 	Authority string
-	// Region is that of the issuing CA that signs.
+	// Region is the region of the issuing CA that signs.
 	Region string
-	// Names and Subject of the certificate.
+	// Names and Subject are those that the certificate would carry.
 	Names    Names
 	Subject  Subject
 	Key      Key
@@ -22,7 +22,7 @@ type Input struct {
 	Cluster  string
 	Caller   Caller
 	Previous Previous
-	// Reason that the caller gave.
+	// Reason is the reason that the caller gave.
 	Reason string
 	Now    time.Time
 }
@@ -43,13 +43,13 @@ type Subject struct {
 
 // Key is the public key.
 type Key struct {
-	// Algorithm is a name of the catalogue: "P-384".
+	// Algorithm is an algorithm.Key, such as "P-384".
 	Algorithm string `cel:"algorithm"`
-	// Certificates counts the certificates that were issued for this key before.
+	// Certificates counts the earlier certificates for this key.
 	Certificates int64 `cel:"certificates"`
 }
 
-// Template is what the certificate is made by. Base is the built-in one.
+// Template describes the certificate's template. Base is the built-in template that it extends.
 type Template struct {
 	Name    string   `cel:"name"`
 	Base    string   `cel:"base"`
@@ -57,12 +57,12 @@ type Template struct {
 	Usages  []string `cel:"usages"`
 }
 
-// Node is empty for what is not a certificate of a node.
+// Node describes the certificate's node. It is empty for other certificates.
 type Node struct {
 	Name       string `cel:"name"`
 	Datacenter string `cel:"datacenter"`
 	Rack       string `cel:"rack"`
-	// Cassandra is its version.
+	// Cassandra is the node's Cassandra version.
 	Cassandra string `cel:"cassandra"`
 }
 
@@ -72,7 +72,7 @@ type Caller struct {
 	Name string `cel:"name"`
 }
 
-// Previous is the newest certificate that was issued before for the same store of the node, or for the same common name.
+// Previous is the newest earlier certificate for the same store of the node, or for the same common name.
 type Previous struct {
 	Exists   bool      `cel:"exists"`
 	Template string    `cel:"template"`
@@ -82,14 +82,14 @@ type Previous struct {
 	Expires  time.Time `cel:"expires"`
 }
 
-// variables give an Input to CEL.
-type variables struct{ in *Input }
+// activation exposes an Input to CEL.
+type activation struct{ in *Input }
 
 // Parent implements cel.Activation.
-func (variables) Parent() cel.Activation { return nil }
+func (activation) Parent() cel.Activation { return nil }
 
 // ResolveName implements cel.Activation.
-func (v variables) ResolveName(name string) (any, bool) {
+func (v activation) ResolveName(name string) (any, bool) {
 	in := v.in
 	switch name {
 	case "tenant":

@@ -17,34 +17,34 @@ import (
 
 // Limits on compiling. CEL cannot interrupt its type checker, so the shape of an expression is checked first.
 const (
-	// MaxCost bounds a policy: what its rules together could cost for the largest request, in the units of CEL.
+	// MaxCost limits the estimated cost of all rules of a policy for the largest request, in CEL's units.
 	MaxCost = 100_000
-	// maxExpression bounds the text of an expression, in characters.
+	// maxExpression limits the length of an expression, in characters.
 	maxExpression = 4 << 10
-	// maxOpenMaps bounds the maps of an expression whose key type is inferred. Each can double the size of a type.
+	// maxOpenMaps limits the maps in an expression whose key type is inferred. Each can double the size of a type.
 	maxOpenMaps = 4
-	// maxNesting bounds how deep loops, lists and maps stand within one another. The type checker needs cubic time for that.
+	// maxNesting limits how deeply loops, lists and maps nest. The type checker takes cubic time in that depth.
 	maxNesting = 24
-	// maxRegex bounds the instructions of a policy's regular expressions together. a{1000} has a thousand.
+	// maxRegex limits the total instructions of a policy's regular expressions. a{1000} has a thousand.
 	maxRegex = 20_000
 )
 
-// Limits on evaluating. The estimate behind MaxCost counts each function for strings as 1, so it is not enough.
+// Limits on evaluation. MaxCost alone is not enough, because its estimate counts each string function as 1.
 const (
-	// maxSpent bounds what one policy really costs for one request, in the units of CEL.
+	// maxSpent limits the actual cost of one policy for one request, in CEL's units.
 	maxSpent = 10 * MaxCost
-	// maxValue bounds each value that an expression makes, in bytes. CEL counts an item of a list as at least 10.
+	// maxValue limits each value that an expression creates, in bytes. CEL counts a list item as at least 10.
 	maxValue = 100_000
-	// maxSearch bounds the characters that one indexOf may compare.
+	// maxSearch limits the characters that one indexOf may compare.
 	maxSearch = 10_000_000
 )
 
-// Timeout is how long a caller should let compiling a policy, or evaluating all policies for a request, take. Only an
-// overloaded controller reaches it, so it is no verdict.
+// Timeout is how long a caller should allow for compiling a policy, or for evaluating all policies for a request. Only
+// an overloaded controller reaches it, so a timeout is not a verdict.
 const Timeout = 10 * time.Second
 
-// tooComplex says why a parsed expression must not be compiled; "" if it may be.
-func tooComplex(root ast.NavigableExpr) string {
+// whyTooComplex returns the reason why a parsed expression must not be compiled, or "".
+func whyTooComplex(root ast.NavigableExpr) string {
 	open := ast.MatchDescendants(root, func(e ast.NavigableExpr) bool {
 		if e.Kind() != ast.MapKind {
 			return false
@@ -54,17 +54,18 @@ func tooComplex(root ast.NavigableExpr) string {
 	if len(open) > maxOpenMaps {
 		return fmt.Sprintf("the expression has more than %d maps that are empty or have a computed key", maxOpenMaps)
 	}
-	if nesting(root) > maxNesting {
+	if nestingDepth(root) > maxNesting {
 		return fmt.Sprintf("the expression nests or chains more than %d loops, lists and maps", maxNesting)
 	}
 	return ""
 }
 
-// nesting bounds the depth of the types in an expression. A loop passes the type of its range on to its body, so the two add up.
-func nesting(e ast.NavigableExpr) int {
+// nestingDepth returns an upper bound on the depth of the types in an expression. A loop passes the type of its range
+// to its body, so their depths add up.
+func nestingDepth(e ast.NavigableExpr) int {
 	deepest, sum := 0, 0
 	for _, c := range e.Children() {
-		n := nesting(c)
+		n := nestingDepth(c)
 		deepest, sum = max(deepest, n), sum+n
 	}
 	switch e.Kind() {
@@ -80,7 +81,7 @@ func nesting(e ast.NavigableExpr) int {
 	return deepest
 }
 
-// regexSize counts the instructions of the regular expressions that stand in an expression.
+// regexSize counts the instructions of the literal regular expressions in an expression.
 func regexSize(root ast.NavigableExpr) (sum int) {
 	for _, call := range ast.MatchDescendants(root, ast.FunctionMatcher(overloads.Matches)) {
 		if args := call.AsCall().Args(); len(args) > 0 {
@@ -110,7 +111,7 @@ func programLimits() []cel.ProgramOption {
 	}
 }
 
-// stringCosts charges the functions for strings by the bytes that they read and write.
+// stringCosts charges string functions by the bytes that they read and write.
 type stringCosts struct{}
 
 // CallCost implements cost.ActualCostEstimator.
@@ -128,7 +129,7 @@ func (stringCosts) CallCost(function, _ string, args []ref.Val, result ref.Val) 
 	return &cost
 }
 
-// length is the bytes of a string, or the items of a list.
+// length returns the number of bytes in a string, or of items in a list.
 func length(v ref.Val) int {
 	switch v := v.(type) {
 	case types.String:
@@ -140,8 +141,8 @@ func length(v ref.Val) int {
 	return 0
 }
 
-// guards say whether a call stays within the limits. CEL checks its own limits after a call, and one call of these
-// functions can take gigabytes or minutes.
+// guards maps a function to a test of whether a call stays within the limits. CEL checks its own limits only after a
+// call, and one call of these functions can take gigabytes or minutes.
 var guards = map[string]func(args []ref.Val) bool{
 	"replace": func(args []ref.Val) bool {
 		text, old := string(args[0].(types.String)), string(args[1].(types.String))
@@ -158,7 +159,7 @@ var guards = map[string]func(args []ref.Val) bool{
 
 func searchFits(args []ref.Val) bool { return length(args[0])*length(args[1]) <= maxSearch }
 
-// withLimits returns env with the guards in front of its functions.
+// withLimits returns a copy of env that runs the guards before their functions.
 func withLimits(env *cel.Env) (*cel.Env, error) {
 	options := []cel.EnvOption{cel.RegexProgramSizeLimit(maxRegex)}
 	for name, fits := range guards {

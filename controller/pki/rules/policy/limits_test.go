@@ -84,7 +84,7 @@ func TestWorkEndsWhenTheCallerLeaves(t *testing.T) {
 	if v, refused := p.Check(ctx, crowded()); !refused || !strings.Contains(v.Message, "canceled") {
 		t.Errorf("evaluating: %+v", v)
 	}
-	if _, _, err := p.rules[0].check.program.ContextEval(ctx, variables{crowded()}); !errors.Is(err, context.Canceled) {
+	if _, _, err := p.rules[0].check.program.ContextEval(ctx, activation{crowded()}); !errors.Is(err, context.Canceled) {
 		t.Errorf("within a loop: %v", err)
 	}
 }

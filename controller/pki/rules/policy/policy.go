@@ -1,10 +1,8 @@
-// Package policy decides by rules in CEL whether a certificate may be issued. It owns the language: which facts a rule can name, and what a
-// rule may cost.
-//
-// A policy is compiled once, and refused then when a rule has a mistake, names a fact that does not exist, gives no
-// truth value or could cost too much. Its invariant: a decision is a function of the policy and the Input alone, so
-// that the signer, a dry run and a test say the same. A rule that cannot be evaluated, or that exceeds a limit on cost
-// or memory (limits.go), refuses.
+// Package policy uses rules written in CEL to decide whether a certificate may be issued. It defines which facts a rule
+// can read, and what a rule may cost.
+// A policy is compiled once. Compilation fails if a rule has a mistake, reads an unknown fact, is not boolean or could
+// cost too much. A decision depends only on the policy and the Input, so the signer, a dry run and a test always agree.
+// A rule that cannot be evaluated, or that exceeds a limit on cost or memory (limits.go), refuses the certificate.
 package policy
 
 import (
@@ -18,25 +16,26 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// MaxRules is the most rules of one policy.
+// MaxRules is the maximum number of rules in one policy.
 const MaxRules = 50
 
-// maxMessage bounds the message and the remedy of a rule, in characters.
+// maxMessage limits the message and the remedy of a rule, in characters.
 const maxMessage = 300
 
-// Document is a policy as people write it, in YAML.
+// Document is the YAML form of a policy.
 type Document struct {
 	Description string `yaml:"description"`
 	Rules       []Rule `yaml:"rules"`
 }
 
-// Rule requires or denies something. It has one of Require and Deny; When limits what it looks at.
+// Rule is one condition of a policy. Exactly one of Require and Deny is set. If When is set, the rule applies only
+// where it is true.
 type Rule struct {
 	Name    string `yaml:"name"`
 	When    string `yaml:"when"`
 	Require string `yaml:"require"`
 	Deny    string `yaml:"deny"`
-	// Message says to people what is not allowed, Remedy what to do.
+	// Message tells the requester what is not allowed, and Remedy what to do.
 	Message string `yaml:"message"`
 	Remedy  string `yaml:"remedy"`
 }
@@ -46,7 +45,7 @@ type Policy struct {
 	Name        string
 	Version     uint32
 	Description string
-	// Cost is the most that an evaluation can cost, in the units of CEL.
+	// Cost is the estimated maximum cost of an evaluation, in CEL's units.
 	Cost  uint64
 	rules []rule
 	facts []string
@@ -55,31 +54,32 @@ type Policy struct {
 type rule struct {
 	Rule
 	when, check *expression
-	// violated is what check gives when the rule refuses: false for require.
+	// violated is the result of check that refuses: true for deny, false for require.
 	violated bool
 }
 
-// Compile reads a policy that is about to be set. With exists it also refuses comparisons with values that do not exist.
-// The error is that of ctx, or a fault of code Invalid that names the line of each mistake.
+// Compile compiles a policy that is about to be set. If exists is not nil, it also refuses comparisons with values that
+// do not exist. The error is either ctx's, or a fault of code Invalid that names the line of each mistake.
 func Compile(ctx context.Context, name string, version uint32, text string, exists Exists) (*Policy, error) {
-	return compile(ctx, config.Text[located], name, version, text, exists)
+	return compile(ctx, config.Text[parsedDocument], name, version, text, exists)
 }
 
-// CompileStored reads a policy that a release has accepted. It leaves out the checks that are newer than policies themselves.
+// CompileStored compiles a policy that an earlier release may have accepted. It skips the checks that the first release
+// with policies lacked.
 func CompileStored(ctx context.Context, name string, version uint32, text string) (*Policy, error) {
-	return compile(ctx, config.Stored[located], name, version, text, nil)
+	return compile(ctx, config.Stored[parsedDocument], name, version, text, nil)
 }
 
-// located is a document with the lines of its keys.
-type located struct {
+// parsedDocument is a Document with the Problems that know the line of each key.
+type parsedDocument struct {
 	Document `yaml:",inline"`
 	problems *config.Problems
 }
 
 // Check implements config.Checker.
-func (d *located) Check(p *config.Problems) { d.problems = p }
+func (d *parsedDocument) Check(p *config.Problems) { d.problems = p }
 
-type reader func(name string, text []byte) (located, error)
+type reader func(name string, text []byte) (parsedDocument, error)
 
 func compile(ctx context.Context, read reader, name string, version uint32, text string, exists Exists) (*Policy, error) {
 	d, err := read(name, []byte(text))
@@ -99,7 +99,7 @@ func compile(ctx context.Context, read reader, name string, version uint32, text
 	return out, nil
 }
 
-// compileRules adds mistakes to the problems. Its error is that of ctx.
+// compileRules adds mistakes to c.problems. It returns an error only if ctx is done.
 func (c *compiler) compileRules(ctx context.Context, rules []Rule) error {
 	p := c.problems
 	if rules == nil && !p.Stored() {
@@ -114,17 +114,17 @@ func (c *compiler) compileRules(ctx context.Context, rules []Rule) error {
 			return err
 		}
 		key := fmt.Sprintf("rules[%d]", i)
-		if !r.wellFormed(key, rules[:i], p) {
+		if !r.checkForm(key, rules[:i], p) {
 			continue
 		}
 		out := rule{Rule: r, violated: r.Deny != ""}
 		if r.When != "" {
-			out.when = c.compile(key+".when", r.When)
+			out.when = c.compileExpression(key+".when", r.When)
 		}
 		if r.Deny != "" {
-			out.check = c.compile(key+".deny", r.Deny)
+			out.check = c.compileExpression(key+".deny", r.Deny)
 		} else {
-			out.check = c.compile(key+".require", r.Require)
+			out.check = c.compileExpression(key+".require", r.Require)
 		}
 		c.policy.rules = append(c.policy.rules, out)
 	}
@@ -135,7 +135,7 @@ func (c *compiler) compileRules(ctx context.Context, rules []Rule) error {
 	return nil
 }
 
-func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
+func (r Rule) checkForm(key string, before []Rule, p *config.Problems) bool {
 	switch {
 	case r.Name == "" || len(r.Name) > 63 ||
 		strings.ContainsFunc(r.Name, func(c rune) bool { return (c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-' }):
@@ -155,10 +155,11 @@ func (r Rule) wellFormed(key string, before []Rule, p *config.Problems) bool {
 	return false
 }
 
-// Uses reports whether a rule names a fact ("previous"), so that costly ones are only read for policies that need them.
+// Uses reports whether any rule reads a variable, such as "previous". Callers load costly facts only for policies that
+// need them.
 func (p *Policy) Uses(fact string) bool { return slices.Contains(p.facts, fact) }
 
-// Rules are the rules as they are written.
+// Rules returns the rules in their source form.
 func (p *Policy) Rules() []Rule {
 	out := make([]Rule, len(p.rules))
 	for i, r := range p.rules {

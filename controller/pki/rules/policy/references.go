@@ -22,7 +22,7 @@ const (
 	RegionKind = "region"
 )
 
-// Exists reports whether the tenant has a resource of this kind and short name.
+// An Exists function reports whether the tenant has a resource of this kind and short name.
 type Exists func(kind, name string) bool
 
 // Require adds a problem unless the resource exists. A nil Exists checks nothing.
@@ -39,50 +39,51 @@ func (e Exists) Require(p *config.Problems, key, kind, name string) {
 	}
 }
 
-// resources are the variables that hold the name of a resource.
-var resources = map[string]string{
+// resourceKinds maps each variable that names a resource to the resource's kind.
+var resourceKinds = map[string]string{
 	"cluster": ClusterKind, "authority": AuthorityKind, "template.name": TemplateKind, "previous.template": TemplateKind,
 	"region": RegionKind,
 }
 
-// words are the variables that have few values. [] stands for an item of a list.
-var words = map[string][]string{
+// enumValues maps each variable with a fixed set of values to that set. [] stands for an item of a list.
+var enumValues = map[string][]string{
 	"template.base":     {"application", "server", "node", "probe"},
 	"template.usages[]": {"serverAuth", "clientAuth"},
 	"caller.kind":       {"admin", "agent", "controller", "node", "application", "other"},
 	"previous.state":    {"active", "revoked", "expired"},
 }
 
-// keyName also matches keys that are too weak to be issued: a rule may deny them.
+// keyName also matches keys that are too weak to be issued, because a rule may deny them.
 var keyName = regexp.MustCompile(`^(P-(224|256|384|521)|RSA-\d{4,5}|Ed25519|(ML-KEM|ML-DSA|SLH-DSA)-[\w-]+)$`)
 
 // checkReferences refuses a comparison with a value that its variable never has. Such a rule would silently never apply.
 func (c *compiler) checkReferences(key string, root ast.NavigableExpr) {
 	const force = ", or add --force to keep the comparison"
-	for _, x := range comparisons(root) {
+	for _, x := range findComparisons(root) {
 		switch {
 		case x.value == "":
 		case x.variable == "names.dns[]" && x.value != strings.ToLower(x.value):
 			c.problems.Add(key, fmt.Sprintf("DNS names are in lower case, so none matches %.60q", x.value), "write it in lower case"+force)
 		case !x.whole:
-		case resources[x.variable] != "":
-			c.exists.Require(c.problems, key, resources[x.variable], x.value)
-		case words[x.variable] != nil && !slices.Contains(words[x.variable], x.value):
+		case resourceKinds[x.variable] != "":
+			c.exists.Require(c.problems, key, resourceKinds[x.variable], x.value)
+		case enumValues[x.variable] != nil && !slices.Contains(enumValues[x.variable], x.value):
 			c.problems.Add(key, fmt.Sprintf("%s is never %.60q", x.variable, x.value),
-				"use one of "+strings.Join(words[x.variable], ", ")+force)
+				"use one of "+strings.Join(enumValues[x.variable], ", ")+force)
 		case x.variable == "key.algorithm" && !keyName.MatchString(x.value):
 			c.problems.Add(key, fmt.Sprintf("key.algorithm is never %.60q", x.value), "write it like P-384 or RSA-4096"+force)
 		}
 	}
 }
 
-// comparison is a variable that an expression compares with a string, or with a part of which it does.
+// comparison is a place where an expression compares a variable with a string literal. whole is false if it matches
+// only a part of the variable.
 type comparison struct {
 	variable, value string
 	whole           bool
 }
 
-func comparisons(root ast.NavigableExpr) (out []comparison) {
+func findComparisons(root ast.NavigableExpr) (out []comparison) {
 	add := func(variable string, value ast.Expr, whole bool) {
 		if s, ok := stringLiteral(value); ok {
 			out = append(out, comparison{variable, s, whole})
@@ -112,7 +113,8 @@ func comparisons(root ast.NavigableExpr) (out []comparison) {
 	return out
 }
 
-// variableOf names what an expression reads: "template.base", or "names.dns[]" for the variable of a loop over names.dns.
+// variableOf returns the name of the variable that e reads: "template.base", or "names.dns[]" for the variable of a
+// loop over names.dns.
 func variableOf(e ast.NavigableExpr) string {
 	if e.Kind() == ast.SelectKind {
 		return variableOf(e.Children()[0]) + "." + e.AsSelect().FieldName()

@@ -18,8 +18,9 @@ import (
 // maxDiffLines keeps a plan small enough to be stored with an approval, next to the request's full text.
 const maxDiffLines = 200
 
-// plan declares that setting a template counts as a change of policy too: both decide what a certificate may say.
-func (s *api) plan(k rules.Kind, operation string) {
+// registerPlan declares the operation dangerous. Setting a template counts as a change of policy too, because both
+// decide what a certificate may contain.
+func (s *api) registerPlan(k rules.Kind, operation string) {
 	describe := func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 		p.Name = strings.TrimSuffix(c.Name, "/versions")
 		old, err := s.Rules.Get(ctx, c.Tenant, k, resource.Last(p.Name), 0)

@@ -28,14 +28,14 @@ type api struct {
 	Deps
 }
 
-// Feature is what a controller runs of it.
+// Feature returns the routes and conditions for templates and policies.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Diagnose: d.diagnose,
 		Events:      rules.Events,
 		Permissions: permissions, Routes: func(a *rest.API) {
 			s := &api{a, d}
-			s.serve(rules.Templates, "Template", "certificate template")
-			s.serve(rules.Policies, "Policy", "policy")
+			s.registerKind(rules.Templates, "Template", "certificate template")
+			s.registerKind(rules.Policies, "Policy", "policy")
 		}}
 }
 
@@ -70,14 +70,14 @@ type VersionPath struct {
 	Version uint32 `path:"version" minimum:"0" doc:"0: the newest"`
 }
 
-// SetBody is the next version.
+// SetBody is the request to set the next version.
 type SetBody struct {
 	Text  string `json:"text" maxLength:"32768" doc:"YAML, as in docs/guides/templates.md"`
 	After uint32 `json:"after" required:"false" doc:"the newest version that the author knows; refused when there is another. 0: there is none"`
 	Force bool   `json:"force,omitempty" doc:"set it although nodes could not renew, or it names what does not exist"`
 }
 
-func (s *api) serve(k rules.Kind, title, noun string) {
+func (s *api) registerKind(k rules.Kind, title, noun string) {
 	s.Kind(k.Collection(), func(ctx context.Context, name string) (any, error) {
 		x, err := s.Rules.Get(ctx, resource.Segment(name, "tenants"), k, resource.Last(name), 0)
 		return s.ruleOf(ctx, x), err
@@ -155,11 +155,11 @@ func (s *api) serve(k rules.Kind, title, noun string) {
 			}
 			return get(ctx, in.RulePath, version)
 		})
-	s.plan(k, "set"+title)
-	s.testing(k, title, noun)
+	s.registerPlan(k, "set"+title)
+	s.registerTests(k, title, noun)
 }
 
-// Versions of one template or policy.
+// Versions lists the versions of one template or policy.
 type Versions struct {
 	Body struct {
 		Items []RuleVersion `json:"items"`

@@ -19,7 +19,7 @@ type TestBody struct {
 	Limit int    `json:"limit,omitempty" minimum:"0" maximum:"1000" doc:"newest valid certificates to look at; default 100"`
 }
 
-// Decision is what the rules say to the request behind a recorded certificate.
+// Decision is the verdict of the tested rules on the request behind a recorded certificate.
 type Decision struct {
 	Certificate string `json:"certificate"`
 	Subject     string `json:"subject"`
@@ -39,7 +39,7 @@ type Tested struct {
 	Items   []Decision `json:"items"`
 }
 
-func (s *api) testing(k rules.Kind, title, noun string) {
+func (s *api) registerTests(k rules.Kind, title, noun string) {
 	test := func(ctx context.Context, b *rules.Book, limit int) (*rest.Body[Tested], error) {
 		all, err := s.Issuance.ReplayAll(ctx, b, ledger.Filter{}, cmp.Or(limit, 100))
 		out := &rest.Body[Tested]{Body: Tested{Items: []Decision{}}}

@@ -23,15 +23,15 @@ import (
 )
 
 const (
-	// maxAdded bounds the names that a template adds: a request may carry many itself.
+	// maxAdded limits the names that a template adds, because a request may already carry many.
 	maxAdded = 8
-	// maxExtensions bounds the extensions, because the chain of a node must stay small.
+	// maxExtensions limits the extensions, because a node's chain must stay small.
 	maxExtensions = 8
 )
 
 var usages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 
-// checkUsages: a Cassandra node uses one keystore as server and as client of its peers.
+// checkUsages requires every usage of the base. A Cassandra node uses one keystore as both server and client of its peers.
 func (t *Template) checkUsages(p *config.Problems) {
 	if len(t.Document.Usages) == 0 {
 		return
@@ -116,24 +116,24 @@ func (t *Template) checkNames(p *config.Problems) {
 	sample := Variables{"t", "a", "c", "n"}
 	for i, d := range t.Names.DNS {
 		key := fmt.Sprintf("names.dns[%d]", i)
-		if !t.pattern(p, key, d, 253) {
+		if !t.checkPattern(p, key, d, 253) {
 			continue
 		}
 		for label := range strings.SplitSeq(d, ".") {
-			if size(label) > longest {
+			if maxExpandedLen(label) > maxVariableLen {
 				p.Add(key, "a label could be longer than 63 bytes", "put a dot between variables")
 				break
 			}
 		}
 		if _, err := (certificate.Names{DNS: []string{sample.Expand(d)}}).Normalise(); err != nil {
 			p.Add(key, err.Error(), "write it like '{node}.{cluster}.db.example'")
-		} else if why := badIDN(d); why != "" && !p.Stored() {
+		} else if why := whyInvalidIDN(d); why != "" && !p.Stored() {
 			p.Add(key, why, "copy the ASCII form of the name from its DNS zone")
 		}
 	}
 	for i, u := range t.Names.URIs {
 		key := fmt.Sprintf("names.uris[%d]", i)
-		if !t.pattern(p, key, u, 2048) {
+		if !t.checkPattern(p, key, u, 2048) {
 			continue
 		}
 		if _, err := (certificate.Names{URIs: []string{sample.Expand(u)}}).Normalise(); err != nil {
@@ -150,8 +150,9 @@ func (t *Template) checkNames(p *config.Problems) {
 	}
 }
 
-// badIDN says why a label that begins with xn-- is no internationalised name; the signer would refuse each certificate with it.
-func badIDN(name string) string {
+// whyInvalidIDN returns the reason why a label that starts with xn-- is not a valid internationalised name, or "". The
+// signer would refuse every certificate with such a name.
+func whyInvalidIDN(name string) string {
 	for label := range strings.SplitSeq(strings.ToLower(name), ".") {
 		if _, err := idna.Lookup.ToUnicode(label); err != nil && strings.HasPrefix(label, "xn--") {
 			return fmt.Sprintf("%.63q is not a valid internationalised label", label)
@@ -160,9 +161,9 @@ func badIDN(name string) string {
 	return ""
 }
 
-// pattern checks variables, length and characters.
-func (t *Template) pattern(p *config.Problems, key, text string, most int) bool {
-	switch v := unknown(text, t.On.Node); {
+// checkPattern checks a pattern's variables, length and characters, and reports whether it is valid.
+func (t *Template) checkPattern(p *config.Problems, key, text string, most int) bool {
+	switch v := firstUnknownVariable(text, t.On.Node); {
 	case text == "" || strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c == 0x7f || c == 0xFFFD }):
 		p.Add(key, "the value is empty or holds control characters", "write a value")
 	case v != "":
@@ -171,7 +172,7 @@ func (t *Template) pattern(p *config.Problems, key, text string, most int) bool 
 			known = "{tenant}, {authority}, {cluster} and {node}"
 		}
 		p.Add(key, fmt.Sprintf("there is no variable %.40s here", v), "use "+known)
-	case size(text) > most:
+	case maxExpandedLen(text) > most:
 		p.Add(key, fmt.Sprintf("the value could be longer than %d characters", most),
 			"use a shorter text; a variable counts as 63 characters")
 	default:
@@ -180,8 +181,8 @@ func (t *Template) pattern(p *config.Problems, key, text string, most int) bool 
 	return false
 }
 
-// own are the arcs whose extensions mean something to TLS libraries, or are written by CSM.
-var own = []string{"2.5.29.", "1.3.6.1.5.5.7.", "1.3.6.1.4.1.11129.", "2.16.840.1.113730."}
+// reservedArcs lists the arcs whose extensions TLS libraries interpret or CSM writes.
+var reservedArcs = []string{"2.5.29.", "1.3.6.1.5.5.7.", "1.3.6.1.4.1.11129.", "2.16.840.1.113730."}
 
 func (t *Template) checkExtensions(p *config.Problems) {
 	if len(t.Extensions.Policies)+len(t.Extensions.Text) > maxExtensions {
@@ -207,19 +208,19 @@ func (t *Template) checkExtensions(p *config.Problems) {
 	for i, e := range t.Extensions.Text {
 		key := fmt.Sprintf("extensions.text[%d]", i)
 		t.texts = append(t.texts, read(key+".oid", e.OID))
-		if slices.ContainsFunc(own, func(arc string) bool { return strings.HasPrefix(e.OID, arc) }) {
+		if slices.ContainsFunc(reservedArcs, func(arc string) bool { return strings.HasPrefix(e.OID, arc) }) {
 			p.Add(key+".oid", e.OID+" has a meaning to TLS libraries", "use an identifier of your own organisation, below 1.3.6.1.4.1")
 		}
-		t.pattern(p, key+".value", e.Value, 256)
+		t.checkPattern(p, key+".value", e.Value, 256)
 	}
 }
 
 var dotted = regexp.MustCompile(`^([01]\.[1-3]?\d|2\.(0|[1-9]\d*))(\.(0|[1-9]\d*))+$`)
 
-// maxArcs bounds the parts of an object identifier.
+// maxArcs limits the parts of an object identifier.
 const maxArcs = 20
 
-// parseOID reads an identifier whose parts fit what crypto/x509 reads.
+// parseOID parses an object identifier. It refuses parts that are too large for crypto/x509.
 func parseOID(text string, stored bool) (asn1.ObjectIdentifier, *fault.Error) {
 	wrong := func(format string, args ...any) *fault.Error {
 		return fault.New(fault.Invalid, "bad-template", format, args...)
@@ -230,7 +231,7 @@ func parseOID(text string, stored bool) (asn1.ObjectIdentifier, *fault.Error) {
 	var id asn1.ObjectIdentifier
 	for part := range strings.SplitSeq(text, ".") {
 		n, err := strconv.ParseUint(part, 10, 31)
-		// DER adds 80 to the second part below 2 (X.690, 8.19.4).
+		// Under the first arc 2, DER adds 80 to the second part (X.690, 8.19.4).
 		if err != nil || len(id) == 1 && n > math.MaxInt32-80 && !stored {
 			return nil, wrong("the part %.40s is too large: CSM and other programs in Go read parts of at most 31 bits", part).
 				Do("use an identifier below your enterprise number, 1.3.6.1.4.1.NUMBER, in place of one from a UUID")

@@ -1,8 +1,7 @@
-// Package template reads tenants' certificate templates. A template builds on a built-in one, its base, and changes
-// subject, names, keys, validity, usages or extensions.
-//
+// Package template compiles tenants' certificate templates. A template extends a built-in one, its base, and changes
+// the subject, names, keys, validity, usages or extensions.
 // It refuses, with the line number, anything that would break a ring or could never be issued. The result depends only
-// on the template and the request. Apply repeats the expansion of node names with the same function (Expand).
+// on the template and the request. Apply repeats the expansion of node names with the same function, Expand.
 package template
 
 import (
@@ -12,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
-// Document is a template as people write it, in YAML. What is left out is as in the base.
+// Document is the YAML form of a template. Omitted fields keep the value of the base.
 type Document struct {
 	Description string     `yaml:"description"`
 	Base        string     `yaml:"base"`
@@ -27,15 +26,15 @@ type Document struct {
 	Signatures string `yaml:"signatures"`
 }
 
-// Replaces says where the template is taken in place of its base without being asked for.
+// Replaces says where the template is used automatically in place of its base.
 type Replaces struct {
 	Clusters    []string `yaml:"clusters"`
 	Authorities []string `yaml:"authorities"`
-	// Regions are those of the issuing CA that signs.
+	// Regions is matched against the region of the issuing CA that signs.
 	Regions []string `yaml:"regions"`
 }
 
-// Subject replaces attributes of the subject; each may hold variables.
+// Subject replaces attributes of the subject. Each value may contain variables.
 type Subject struct {
 	CommonName         string `yaml:"common_name"`
 	Organization       Values `yaml:"organization"`
@@ -45,40 +44,40 @@ type Subject struct {
 	Locality           Values `yaml:"locality"`
 }
 
-// Names adds names to those of the request, and leaves sorts of them out.
+// Names adds names to those of the request, or removes whole kinds of them.
 type Names struct {
 	DNS  []string `yaml:"dns"`
 	URIs []string `yaml:"uris"`
-	// LeaveOut holds "dns", "ips" and "uris".
+	// LeaveOut may contain "dns", "ips" and "uris".
 	LeaveOut []string `yaml:"leave_out"`
 }
 
-// Key limits the keys.
+// Key restricts the key algorithms.
 type Key struct {
 	Algorithms []string `yaml:"algorithms"`
 }
 
-// Validity is the default, and the most that can be asked for.
+// Validity sets the default and the maximum validity.
 type Validity struct {
 	Default *time.Duration `yaml:"default"`
 	Max     *time.Duration `yaml:"max"`
 }
 
-// Extensions are added; none is critical.
+// Extensions lists the extensions to add. None is critical.
 type Extensions struct {
 	// Policies are the object identifiers of certificatePolicies (RFC 5280, 4.2.1.4).
 	Policies []string `yaml:"policies"`
-	// Text are extensions of the tenant's own, whose value is a UTF8String.
+	// Text lists the tenant's own extensions, whose value is a UTF8String.
 	Text []Text `yaml:"text"`
 }
 
-// Text is one of them; its value may hold variables.
+// Text is an extension with a text value, which may contain variables.
 type Text struct {
 	OID   string `yaml:"oid"`
 	Value string `yaml:"value"`
 }
 
-// Values are those of one attribute of the subject. A single value needs no brackets.
+// Values holds the values of one subject attribute. In YAML, a single value needs no brackets.
 type Values []string
 
 // UnmarshalText implements encoding.TextUnmarshaler.
@@ -87,15 +86,15 @@ func (v *Values) UnmarshalText(b []byte) error {
 	return nil
 }
 
-// Base is what a template needs to know of a built-in one.
+// Base describes a built-in template.
 type Base struct {
 	Name               string
 	Usages             []x509.ExtKeyUsage
 	Validity, Max, Min time.Duration
-	// Node: it is for the nodes of a ring. Their agents make keys of the algorithm Keys.
+	// Node is true if the template is for the nodes of a ring. Their agents generate keys of the algorithm Keys.
 	Node bool
 	Keys algorithm.Key
 }
 
-// Bases finds the built-in templates that others may stand on.
+// Bases looks up a built-in template that others may extend.
 type Bases func(name string) (Base, bool)

@@ -11,21 +11,21 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Variables are what a pattern may name, as {tenant}. Cluster and Node are empty for what is not a node's.
+// Variables holds the values for placeholders such as {tenant}. Cluster and Node are empty unless the certificate is a node's.
 type Variables struct{ Tenant, Authority, Cluster, Node string }
 
-// VariablesOf reads them from full names. authority may be the name of one of its issuers.
+// VariablesOf extracts the variables from full names. authority may also be the name of one of the authority's issuers.
 func VariablesOf(tenant, authority, node string) Variables {
 	return Variables{Tenant: tenant, Authority: resource.Segment(authority, "authorities"),
 		Cluster: resource.Segment(node, "clusters"), Node: resource.Segment(node, "nodes")}
 }
 
-// longest is the most bytes that a variable can have: they are all segments of names.
-const longest = 63
+// maxVariableLen is the maximum length of a variable's value in bytes. Each is one segment of a resource name.
+const maxVariableLen = 63
 
 var variable = regexp.MustCompile(`\{[^}]*\}?`)
 
-// Expand replaces the variables of a pattern. Apply does it too, so what it gives must stay the same from release to release.
+// Expand replaces the variables in a pattern. Apply calls it too, so its result must not change between releases.
 func (v Variables) Expand(pattern string) string {
 	if !strings.Contains(pattern, "{") {
 		return pattern
@@ -41,8 +41,8 @@ func (v Variables) expandAll(patterns []string) []string {
 	return out
 }
 
-// unknown is the first variable of a pattern that does not exist for this kind of certificate.
-func unknown(pattern string, node bool) string {
+// firstUnknownVariable returns the first variable in a pattern that does not exist for this kind of certificate, or "".
+func firstUnknownVariable(pattern string, node bool) string {
 	known := []string{"{tenant}", "{authority}"}
 	if node {
 		known = append(known, "{cluster}", "{node}")
@@ -55,13 +55,13 @@ func unknown(pattern string, node bool) string {
 	return ""
 }
 
-// size is the most characters that a pattern can give.
-func size(pattern string) int {
+// maxExpandedLen returns the maximum number of characters that a pattern can expand to.
+func maxExpandedLen(pattern string) int {
 	rest := variable.ReplaceAllString(pattern, "")
-	return utf8.RuneCountInString(rest) + longest*len(variable.FindAllString(pattern, -1))
+	return utf8.RuneCountInString(rest) + maxVariableLen*len(variable.FindAllString(pattern, -1))
 }
 
-// NamesOf returns the names of a certificate: those of the request without the sorts that are left out, and the template's own.
+// NamesOf returns the names for a certificate: the requested names n, minus the kinds in LeaveOut, plus the template's own.
 func (t *Template) NamesOf(n certificate.Names, v Variables) (certificate.Names, error) {
 	for _, sort := range t.Names.LeaveOut {
 		switch sort {
@@ -81,7 +81,8 @@ func (t *Template) NamesOf(n certificate.Names, v Variables) (certificate.Names,
 	return n.Normalise()
 }
 
-// Grants are the patterns of names that a node gets by the template, beyond its own: "dns {node}.example". Apply compares with them.
+// Grants returns the patterns of the names that the template gives a node beyond its own, such as "dns {node}.example".
+// Apply checks a certificate's names against them.
 func (t *Template) Grants() (out []string) {
 	if !t.On.Node {
 		return nil
@@ -98,8 +99,9 @@ func (t *Template) Grants() (out []string) {
 	return out
 }
 
-// KeepGrants makes a stored template give a node the names that were stored with it, one grant in each line. Apply accepts no
-// others, and an earlier release stored "cn 34" for "common_name: 0042". The error says how they differ from the text.
+// KeepGrants makes a stored template give a node exactly the grants that were stored with it, one per line, because
+// Apply accepts no others. They can differ from the text: an earlier release stored "cn 34" for "common_name: 0042".
+// The error describes such a difference.
 func (t *Template) KeepGrants(stored string) error {
 	if stored == strings.Join(t.Grants(), "\n") {
 		return nil
@@ -119,7 +121,7 @@ func (t *Template) KeepGrants(stored string) error {
 		strings.ReplaceAll(stored, "\n", ", "))
 }
 
-// Asked are the names of a certificate without those that the template added.
+// Asked returns the names of a certificate without those that the template added.
 func (t *Template) Asked(n certificate.Names, v Variables) certificate.Names {
 	added, err := certificate.Names{DNS: v.expandAll(t.Names.DNS), URIs: v.expandAll(t.Names.URIs)}.Normalise()
 	if err != nil {

@@ -2,7 +2,7 @@ package template
 
 import "strings"
 
-// spellings maps the words of a template, in lower case and without separators, to how CSM writes them.
+// spellings maps each keyword of a template, in lower case and without separators, to its canonical form.
 var spellings = map[string]string{
 	"application": "application", "server": "server", "node": "node", "classical": classical,
 	"serverauth": "serverAuth", "clientauth": "clientAuth",
@@ -13,19 +13,20 @@ var spellings = map[string]string{
 
 var separators = strings.NewReplacer("-", "", "_", "", " ", "", ":", "")
 
-func spelled(word string) string {
+func canonicalKeyword(word string) string {
 	if s, known := spellings[separators.Replace(strings.ToLower(word))]; known {
 		return s
 	}
 	return word
 }
 
-// respell accepts "Server", "client_auth" and "secp384r1". It leaves all text alone that goes into a certificate.
-func (d *Document) respell() {
-	d.Base, d.Signatures = spelled(d.Base), spelled(d.Signatures)
+// normaliseKeywords accepts variants such as "Server", "client_auth" and "secp384r1". It never changes text that goes
+// into a certificate.
+func (d *Document) normaliseKeywords() {
+	d.Base, d.Signatures = canonicalKeyword(d.Base), canonicalKeyword(d.Signatures)
 	for _, list := range [][]string{d.Usages, d.Names.LeaveOut, d.Key.Algorithms} {
 		for i, word := range list {
-			list[i] = spelled(word)
+			list[i] = canonicalKeyword(word)
 		}
 	}
 }

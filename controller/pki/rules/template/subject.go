@@ -13,20 +13,20 @@ import (
 
 const (
 	maxCommonName = 64 // ub-common-name, in characters (RFC 5280, A.1)
-	// maxValues bounds the values of one attribute.
+	// maxValues limits the values of one attribute.
 	maxValues = 3
 )
 
 var (
 	countryCode = regexp.MustCompile(`^[A-Za-z]{2}$`)
-	// legalForm matches what is left of [Example, Inc.] after the comma.
+	// legalForm matches the second item that YAML reads from [Example, Inc.].
 	legalForm = regexp.MustCompile(`(?i)^(inc|ltd|llc|llp|l\.l\.c|l\.p|plc|corp|co|s\.a|s\.l|n\.a|s\.r\.o|a\.s)\.?$`)
 )
 
 func (t *Template) checkSubject(p *config.Problems) {
 	s := t.Subject
 	// A variable rarely has its full length, so only the text around the variables must fit.
-	if cn := s.CommonName; cn != "" && t.attribute(p, "subject.common_name", cn, 4*maxCommonName) && !p.Stored() {
+	if cn := s.CommonName; cn != "" && t.checkAttribute(p, "subject.common_name", cn, 4*maxCommonName) && !p.Stored() {
 		if n := utf8.RuneCountInString(Variables{"t", "a", "c", "n"}.Expand(cn)); n > maxCommonName {
 			p.Add("subject.common_name", fmt.Sprintf("a common name has at most %d characters, and this has %d", maxCommonName, n),
 				"shorten it; a long host name belongs in names.dns")
@@ -50,26 +50,27 @@ func (t *Template) checkSubject(p *config.Problems) {
 			case a.key == "organization" && i > 0 && legalForm.MatchString(text) && !p.Stored():
 				p.Add(key, fmt.Sprintf("the comma makes %s an organization of its own", text), "put the whole name into quotes")
 			default:
-				t.attribute(p, key, text, a.most)
+				t.checkAttribute(p, key, text, a.most)
 			}
 		}
 	}
 }
 
-// attribute also refuses the invisible characters of text from a web page: no rule that compares names would match them.
-func (t *Template) attribute(p *config.Problems, key, text string, most int) bool {
+// checkAttribute is like checkPattern, but also refuses the invisible characters in text copied from a web page. No
+// rule that compares names would match them.
+func (t *Template) checkAttribute(p *config.Problems, key, text string, most int) bool {
 	if strings.ContainsAny(text, "\u00a0\u00ad\u200b\u2060\ufeff") && !p.Stored() {
 		p.Add(key, fmt.Sprintf("%.80q holds a no-break space or an invisible character", text), "type the value again")
 		return false
 	}
-	return t.pattern(p, key, text, most)
+	return t.checkPattern(p, key, text, most)
 }
 
-// SubjectOf returns the subject of a certificate. Attributes that the template does not name stay.
+// SubjectOf returns the subject for a certificate. Attributes that the template does not set keep their value from base.
 func (t *Template) SubjectOf(base pkix.Name, v Variables) pkix.Name {
 	s := t.Subject
 	out := base
-	// A longer one would stop a node with a long name from renewing.
+	// Ignore a common name that is too long, so that a node with a long name can still renew.
 	if cn := v.Expand(s.CommonName); cn != "" && utf8.RuneCountInString(cn) <= maxCommonName {
 		out.CommonName = cn
 	}
@@ -87,12 +88,12 @@ func (t *Template) SubjectOf(base pkix.Name, v Variables) pkix.Name {
 		}
 	}
 	out.ExtraNames = nil
-	for _, a := range base.ExtraNames { // the attributes of a request, in its order
+	for _, a := range base.ExtraNames { // the request's attributes, in their original order
 		if !replaced[a.Type.String()] {
 			out.ExtraNames = append(out.ExtraNames, a)
 		}
 	}
-	// pkix joins the values of a field into one RDN, which DER sorts. Each of ExtraNames is an RDN of its own.
+	// pkix joins the values of a field into one RDN, which DER sorts. In ExtraNames, each value gets its own RDN.
 	out.ExtraNames = slices.Concat(out.ToRDNSequence()...)
 	return out
 }

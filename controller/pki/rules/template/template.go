@@ -14,14 +14,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Template is a document that was found lawful.
+// Template is a Document that has passed all checks.
 type Template struct {
 	Document
 	Name    string
 	Version uint32
 	On      Base
 	Usages  []x509.ExtKeyUsage
-	// Validity and Max are those of the base where the document has none.
+	// Validity and Max default to those of the base.
 	Validity, Max time.Duration
 	Algorithms    []algorithm.Key
 	// Policies are the identifiers of certificatePolicies.
@@ -29,23 +29,24 @@ type Template struct {
 	texts    []asn1.ObjectIdentifier
 }
 
-// Compile reads a template that is about to be set. With exists it also refuses clusters and authorities that do not exist.
-// The error is a fault of code Invalid that names the line of each mistake.
+// Compile compiles a template that is about to be set. If exists is not nil, it also refuses clusters, authorities and
+// regions that do not exist. The error is a fault of code Invalid that names the line of each mistake.
 func Compile(name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
-	return compile(config.Text[compiling], name, version, text, bases, exists)
+	return compile(config.Text[parsedDocument], name, version, text, bases, exists)
 }
 
-// CompileStored reads a template that a release has accepted. It leaves out the checks that are newer than templates themselves.
+// CompileStored compiles a template that an earlier release may have accepted. It skips the checks that the first
+// release with templates lacked.
 func CompileStored(name string, version uint32, text string, bases Bases) (*Template, error) {
-	return compile(config.Stored[compiling], name, version, text, bases, nil)
+	return compile(config.Stored[parsedDocument], name, version, text, bases, nil)
 }
 
-type reader func(name string, text []byte) (compiling, error)
+type reader func(name string, text []byte) (parsedDocument, error)
 
 func compile(read reader, name string, version uint32, text string, bases Bases, exists policy.Exists) (*Template, error) {
 	t, err := read(name, []byte(text))
 	if err == nil {
-		t.respell()
+		t.normaliseKeywords()
 		out := &Template{Document: t.Document, Name: name, Version: version}
 		if err = out.compile(name, t.problems, bases, exists); err == nil {
 			return out, nil
@@ -56,14 +57,14 @@ func compile(read reader, name string, version uint32, text string, bases Bases,
 	return nil, &f
 }
 
-// compiling keeps the lines of a document for the checks that need the base.
-type compiling struct {
+// parsedDocument is a Document with the Problems that know the line of each key, for the checks that need the base.
+type parsedDocument struct {
 	Document `yaml:",squash"`
 	problems *config.Problems
 }
 
 // Check implements config.Checker.
-func (d *compiling) Check(p *config.Problems) { d.problems = p }
+func (d *parsedDocument) Check(p *config.Problems) { d.problems = p }
 
 func (t *Template) compile(name string, p *config.Problems, bases Bases, exists policy.Exists) error {
 	if _, builtIn := bases(name); builtIn || slices.Contains(reserved, name) {
@@ -92,11 +93,11 @@ func (t *Template) compile(name string, p *config.Problems, bases Bases, exists 
 	return p.Err()
 }
 
-// reserved are names that certificates carry which are not made by a template of a tenant.
+// reserved lists the template names of certificates that no tenant's template creates.
 var reserved = []string{"root", "issuer", "identity", "probe"}
 
-// Choose returns the template that replaces a built-in one, or nil. One for the cluster goes first, then one for the
-// region, then one for the authority.
+// Choose returns the template that replaces a built-in one, or nil. It prefers a match on the cluster, then the region,
+// then the authority.
 func Choose(all []*Template, base, cluster, region, authority string) *Template {
 	for i, name := range []string{cluster, region, authority} {
 		for _, t := range all {
@@ -112,7 +113,7 @@ func (r Replaces) byPrecedence() [3][]string {
 	return [3][]string{r.Clusters, r.Regions, r.Authorities}
 }
 
-// Clash refuses a template that replaces the same as another one.
+// Clash returns an error if another template replaces the same base for the same cluster, region or authority.
 func (t *Template) Clash(all []*Template) error {
 	for _, o := range all {
 		if o.Name == t.Name || o.Base != t.Base {
@@ -132,10 +133,10 @@ func (t *Template) Clash(all []*Template) error {
 
 const classical = "classical"
 
-// Classical says that certificates carry the classical signature alone, also those of a hybrid authority.
+// Classical reports whether certificates carry only the classical signature, even from a hybrid authority.
 func (t *Template) Classical() bool { return t.Signatures == classical }
 
-// ExtensionsOf are what the template adds to a certificate.
+// ExtensionsOf returns the extensions that the template adds to a certificate.
 func (t *Template) ExtensionsOf(v Variables) ([]pkix.Extension, error) {
 	var out []pkix.Extension
 	if len(t.Policies) > 0 {
@@ -162,7 +163,7 @@ func (t *Template) ExtensionsOf(v Variables) ([]pkix.Extension, error) {
 
 var oidPolicies = asn1.ObjectIdentifier{2, 5, 29, 32}
 
-// Check is the template as the first link of the chain that decides: only some keys may be allowed.
+// Check refuses a key algorithm that the template does not allow. It is the first policy.Check of a decision.
 func (t *Template) Check(in *policy.Input) (policy.Verdict, bool) {
 	if len(t.Algorithms) == 0 || slices.Contains(t.Algorithms, algorithm.Key(in.Key.Algorithm)) {
 		return policy.Verdict{}, false
