@@ -144,8 +144,8 @@ func (s *Tokens) SignNow(ctx context.Context, public crypto.PublicKey, reference
 		switch {
 		case elsewhere == nil && verifySignature(public, r, other):
 			sig, err = other, nil
-		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"): // the peer's error is more specific
-			err = elsewhere
+		case elsewhere != nil && fault.HasReason(err, "no-token") && !fault.HasReason(elsewhere, "no-token"):
+			err = elsewhere // the peer's error is more specific
 		}
 	}
 	s.setReached(string(spki), err == nil)

@@ -24,7 +24,8 @@ func TestRareAnswersAreExplained(t *testing.T) {
 			t.Errorf("%d %s: %+v", c.status, c.said, f)
 		}
 	}
-	if got := joinMessages([]string{"2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}); got != "permission denied; invalid token" {
+	messages := []string{"2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}
+	if got := joinMessages(messages); got != "permission denied; invalid token" {
 		t.Error(got)
 	}
 }

@@ -55,7 +55,9 @@ const sessionFlags = pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION
 // open loads the library and logs in.
 func openToken(r wire.OpenRequest) (*token, *wire.Opened) {
 	if r.Version != wire.Version {
-		return nil, &wire.Opened{Problem: newRefusal("csm-pkcs11 and csm-controller are of different releases: install both from one package")}
+		return nil, &wire.Opened{
+			Problem: newRefusal("csm-pkcs11 and csm-controller are of different releases: install both from one package"),
+		}
 	}
 	if why := loadError(r.Module); why != "" {
 		return nil, &wire.Opened{Problem: newRefusal("the PKCS#11 module cannot be loaded: %s", why)}
