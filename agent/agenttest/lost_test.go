@@ -78,7 +78,7 @@ func TestAStateFolderLostInAnyPhaseOfARotationHoldsNobody(t *testing.T) {
 		b.loses(nothing)
 		b.await("as it was after "+phase.name, func(s fleet.Store) bool { return done(s) && b.known("proven") })
 		for _, h := range []*host{a, b} {
-			if gaps := append(h.proven().Serving(phase.serves), h.proven().Untrusting(next.Name, sums)...); len(gaps) != 0 {
+			if gaps := append(h.proven().Serving(phase.serves), h.proven().MissingTrustProofs(next.Name, sums)...); len(gaps) != 0 {
 				t.Errorf("%s: %s: %v", phase.name, h.name, gaps)
 			}
 		}

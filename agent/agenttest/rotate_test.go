@@ -107,7 +107,7 @@ func TestARootIsRotatedByTrustThenLeafThenWithdrawal(t *testing.T) {
 		}
 		w.raise(h, agentv1.MoveKind_MOVE_KIND_TRUST, "")
 		h.await("trusts both", done)
-		if gaps := h.proven().Untrusting(next.Name, sums); len(gaps) != 0 {
+		if gaps := h.proven().MissingTrustProofs(next.Name, sums); len(gaps) != 0 {
 			t.Errorf("%s: %v", h.name, gaps)
 		}
 	}
@@ -117,7 +117,7 @@ func TestARootIsRotatedByTrustThenLeafThenWithdrawal(t *testing.T) {
 	for _, h := range []*host{a, b} {
 		w.raise(h, agentv1.MoveKind_MOVE_KIND_RENEW, next.Name)
 		h.await("serves a leaf of the new CA", done)
-		if gaps := append(h.proven().Serving(next.Name), h.proven().Untrusting(next.Name, sums)...); len(gaps) != 0 {
+		if gaps := append(h.proven().Serving(next.Name), h.proven().MissingTrustProofs(next.Name, sums)...); len(gaps) != 0 {
 			t.Errorf("%s: %v", h.name, gaps)
 		}
 		if p := h.proven(); string(p.Ports[0].Anchor) != string(sums[0]) {
@@ -134,7 +134,7 @@ func TestARootIsRotatedByTrustThenLeafThenWithdrawal(t *testing.T) {
 		if got := install.Trusted(h.cass.Store); len(got) != 1 || !got[0].Equal(anchors[0]) {
 			t.Errorf("%s trusts %d anchors", h.name, len(got))
 		}
-		if gaps := append(h.proven().Serving(next.Name), h.proven().Untrusting(next.Name, sums)...); len(gaps) != 0 {
+		if gaps := append(h.proven().Serving(next.Name), h.proven().MissingTrustProofs(next.Name, sums)...); len(gaps) != 0 {
 			t.Errorf("%s: %v", h.name, gaps)
 		}
 		if n := h.cass.LoggedErrors(); n != 0 {
@@ -164,7 +164,7 @@ func TestTrustThatIsNotThereIsNotProved(t *testing.T) {
 	if refused != 2 || moves[0].Outcome == "proven" || !strings.Contains(moves[0].Detail, "neighbour-not-proved") {
 		t.Errorf("%d ports refused the new CA; the move is %+v", refused, moves[0])
 	}
-	if gaps := a.proven().Untrusting(next.Name, sums); len(gaps) != 3 {
+	if gaps := a.proven().MissingTrustProofs(next.Name, sums); len(gaps) != 3 {
 		t.Errorf("lacking %v", gaps)
 	}
 }

@@ -44,10 +44,10 @@ func (r Report) Encode() (*clusterv1.AgentReported, error) {
 		return nil, err
 	}
 	c := &clusterv1.AgentReported{Uid: r.UID, Incarnation: r.Incarnation, Agent: agent, Instance: instance}
-	if err := ring.TakeView(c, r.Instance); err != nil {
+	if err := ring.EncodeView(c, r.Instance); err != nil {
 		return nil, err
 	}
-	if err := ring.TakeHealth(c, r.Instance); err != nil {
+	if err := ring.EncodeHealth(c, r.Instance); err != nil {
 		return nil, err
 	}
 	for _, s := range r.Stores {
@@ -279,7 +279,7 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 		return nil, n, err
 	}
 	if why := evidenceOfCopy(n.Agent, &agent); why != "" {
-		if err := copies.Note(a, n, &agent, &instance); err != nil {
+		if err := copies.RecordMachines(a, n, &agent, &instance); err != nil {
 			return nil, n, err
 		}
 		if err := setAgent(a, n, record.Suspended, why); err != nil {
@@ -360,7 +360,7 @@ func (f *Fleet) RecordedStream(ctx context.Context, report *clusterv1.AgentRepor
 		if same, err := move.StoresRecorded(ctx, q, node, report.Stores); err != nil || !same {
 			return "", err
 		}
-		if same, err := ring.Recorded(ctx, q, node, report); err != nil || !same {
+		if same, err := ring.HasReport(ctx, q, node, report); err != nil || !same {
 			return "", err
 		}
 		return stream, nil

@@ -375,7 +375,7 @@ func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
 	w := newWorld(t)
 	m := w.joined("n1")
 	up := true
-	w.Holders(func(controller string) bool { return controller == "c1" && up })
+	w.SetReachable(func(controller string) bool { return controller == "c1" && up })
 	look := func() (fleet.Node, int) {
 		c, err := w.GetCluster(ctx, resource.Parent(m.name))
 		m.must(err)

@@ -41,17 +41,17 @@ func (f *Fleet) MayCycleLinks(ctx context.Context, node string) error {
 }
 
 func applyCycleLinks(a *state.Apply, c *clusterv1.CycleLinks) (*clusterv1.CycleLinksReply, error) {
-	w, err := WishCycle(a, c.Node, c.Reason)
+	w, err := RequestLinkCycle(a, c.Node, c.Reason)
 	if err != nil {
 		return nil, err
 	}
 	return &clusterv1.CycleLinksReply{Generation: w.Generation, UntilMs: w.Until.UnixMilli()}, nil
 }
 
-// WishCycle asks a node to cycle its links, or returns the request that is still open. It runs in Apply. It refuses a
+// RequestLinkCycle asks a node to cycle its links, or returns the request that is still open. It runs in Apply. It refuses a
 // node that cannot cycle. It also refuses while another node of the cluster is cycling, because two nodes that are
 // briefly disconnected need all their other connections.
-func WishCycle(a *state.Apply, node, reason string) (ring.LinkRequest, error) {
+func RequestLinkCycle(a *state.Apply, node, reason string) (ring.LinkRequest, error) {
 	n, err := record.ReadNode(a, node)
 	if err != nil {
 		return ring.LinkRequest{}, err

@@ -69,10 +69,10 @@ func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fl
 		targets: make(chan struct{}, maxTargetReads), bundles: map[string]cachedAnchors{}, lastProber: map[string]string{}}
 }
 
-// Holders sets the function that reports whether a controller is reachable. A stream on an unreachable controller
-// counts as lost, because a dead controller cannot report that its streams ended. Call Holders before the first read.
+// SetReachable sets the function that reports whether a controller is reachable. A stream on an unreachable controller
+// counts as lost, because a dead controller cannot report that its streams ended. Call SetReachable before the first read.
 // By default every controller counts as reachable.
-func (f *Fleet) Holders(answers func(controller string) bool) { f.reachable = answers }
+func (f *Fleet) SetReachable(answers func(controller string) bool) { f.reachable = answers }
 
 func (f *Fleet) isReachable(controller string) bool {
 	return f.reachable == nil || f.reachable(controller)

@@ -77,7 +77,8 @@ func (f *Fleet) WatchFreezes(ctx context.Context) error {
 		if z.Expiring == 0 {
 			continue
 		}
-		said, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (int, error) { return freeze.Alarmed(ctx, q, z) })
+		said, err := state.Read(ctx, f.read,
+			func(ctx context.Context, q state.Querier) (int, error) { return freeze.CountInLastAlarm(ctx, q, z) })
 		if err != nil {
 			return err
 		}

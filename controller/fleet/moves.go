@@ -54,9 +54,9 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 	return out.Claim, state.Time(out.ExpiresMs), nil
 }
 
-// WaveFree reports whether the node could claim without waiting for another node. If not, retry is when the blocking
+// CanClaim reports whether the node could claim without waiting for another node. If not, retry is when the blocking
 // claim expires, or zero if only an event can unblock the node.
-func (f *Fleet) WaveFree(ctx context.Context, node, cluster string) (free bool, retry time.Time, err error) {
+func (f *Fleet) CanClaim(ctx context.Context, node, cluster string) (free bool, retry time.Time, err error) {
 	free, err = state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) {
 		b, err := move.Blocker(ctx, q, node, cluster, f.clock.Now().UnixMilli())
 		if b != nil {

@@ -96,7 +96,7 @@ func (r *nodeLoader) addDetails(ctx context.Context, n *Node) (err error) {
 			region.Source(n.Agent.RegionSource))
 	}
 	if n.Links != nil {
-		if n.Links.Request, err = ring.RequestOf(ctx, r.q, n.Name, n.Incarnation); err != nil {
+		if n.Links.Request, err = ring.LinkRequestOf(ctx, r.q, n.Name, n.Incarnation); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ func (g *trusting) TrustToProve(*state.Apply, string, string) ([]string, error) 
 func (g *trusting) module() state.Module {
 	return state.Module{Name: "trusting", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *wrapperspb.UInt32Value) (*clusterv1.Empty, error) {
-			_, err := move.AskAgain(a, resource.Node("default", "prod", "n1"), "node", g.list)
+			_, err := move.RequestProofsAgain(a, resource.Node("default", "prod", "n1"), "node", g.list)
 			return &clusterv1.Empty{}, err
 		})
 	}}
@@ -76,7 +76,7 @@ func (m *member) proven() move.Proven {
 
 // untrusting returns the codes of the missing proofs.
 func (m *member) untrusting() (codes []string) {
-	for _, g := range m.proven().Untrusting(next, [][]byte{anchorTwo()}) {
+	for _, g := range m.proven().MissingTrustProofs(next, [][]byte{anchorTwo()}) {
 		codes = append(codes, g.Code)
 	}
 	return codes

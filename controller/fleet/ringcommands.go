@@ -47,7 +47,7 @@ func AskHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	if err := record.ScopeExists(a, cluster); err != nil {
 		return 0, err
 	}
-	look, err = ring.Ask(a, cluster)
+	look, err = ring.RequestHealth(a, cluster)
 	record.SignalTarget(a, cluster)
 	return look, err
 }
@@ -68,7 +68,7 @@ func (f *Fleet) withoutKnownRing(ctx context.Context, c *clusterv1.AgentReported
 	if len(c.Ring) == 0 {
 		return c, nil
 	}
-	held, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) { return ring.Held(ctx, q, c) })
+	held, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) { return ring.HasView(ctx, q, c) })
 	if err != nil || !held {
 		return c, err
 	}

@@ -363,7 +363,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 // A wave waits for health reports, so a report must wake the leader at once, not a second later.
 func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 	w, nodes, look := threeHealthy(t)
-	answers := w.log.Store.Watch(ring.LookSignal)
+	answers := w.log.Store.Watch(ring.HealthSignal)
 	defer answers.Close()
 	woken := func() bool {
 		select {

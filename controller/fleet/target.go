@@ -58,7 +58,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Anchors, err = f.anchorsAt(ctx, q, t.TrustDomain, t.BundleVersion); err != nil {
 			return nil, err
 		}
-		if t.Withdrawn, err = trust.Withdrawn(ctx, q, t.TrustDomain); err != nil {
+		if t.Withdrawn, err = trust.WithdrawnAnchors(ctx, q, t.TrustDomain); err != nil {
 			return nil, err
 		}
 		z, err := freeze.Lookup(ctx, q, node, f.clock.Now().UnixMilli())
@@ -80,10 +80,10 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 				return nil, err
 			}
 		}
-		if err := ring.TellWish(ctx, q, t, f.clock.Now()); err != nil {
+		if err := ring.AddLinkRequest(ctx, q, t, f.clock.Now()); err != nil {
 			return nil, err
 		}
-		if t.Look, err = ring.LookOf(ctx, q, cluster); err != nil {
+		if t.Look, err = ring.LastHealthRequest(ctx, q, cluster); err != nil {
 			return nil, err
 		}
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {

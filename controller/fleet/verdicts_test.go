@@ -21,7 +21,7 @@ func (w *world) troublesOfAll(cached *fleet.Fleet, holds func(string) bool) ([]f
 		return nil, err
 	}
 	fresh := fleet.New(w.log.Store, w.log, w.log.Clock, nil)
-	fresh.Holders(holds)
+	fresh.SetReachable(holds)
 	want, err := fresh.Troubles(ctx)
 	if err == nil && !reflect.DeepEqual(got, want) {
 		err = fmt.Errorf("cached troubles %+v, of all nodes %+v", got, want)
@@ -58,7 +58,7 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	store, reachable := &countingStore{Store: w.log.Store}, true
 	holds := func(string) bool { return reachable }
 	f := fleet.New(store, w.log, w.log.Clock, nil)
-	f.Holders(holds)
+	f.SetReachable(holds)
 	const all = 200
 	after := func(what, trouble string, mostQueries int) {
 		t.Helper()

@@ -245,7 +245,7 @@ var features = []struct {
 }
 
 // drillGates are what a drill waits for.
-var drillGates = drill.Gates{freeze.Thawed, systemca.Idle, rotation.Idle, rollout.Idle}
+var drillGates = drill.Gates{freeze.CheckSystemNotFrozen, systemca.CheckIdle, rotation.CheckIdle, rollout.CheckIdle}
 
 func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDeps()) }
 

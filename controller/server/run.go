@@ -149,7 +149,7 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 		return err
 	}
 	s.tokens.RememberPINs(s.cfg.DataDir)
-	s.tokens.KnowKeys(func(ctx context.Context) ([]keyring.HeldKey, error) { return keyring.HeldKeys(ctx, store, keyring.HSM) })
+	s.tokens.SetKeyLister(func(ctx context.Context) ([]keyring.HeldKey, error) { return keyring.HeldKeys(ctx, store, keyring.HSM) })
 	s.drill = &drill.Member{Name: s.in.Name, Store: store, Simulator: &simulate.Simulator{}}
 	s.tokens.Drill(s.drill.Simulator.TokenLost)
 	ccfg.Drill, ccfg.Clock = s.drill.Simulator, s.drill.Simulator.Clock()
@@ -170,14 +170,14 @@ func (s *Server) run(ctx context.Context, kek *keyring.KEK, ready func()) error 
 	s.events = events.NewRecorder(s.dom.Sealing.Events(state.AppendEvents(store, node)), clockwork.NewRealClock(), s.log)
 	s.uses = hsmlog.NewRecorder(s.in.Name, node, clockwork.NewRealClock())
 	s.tokens.Observe(s.uses.Note)
-	s.dom.Keyring.LogUses(s.uses)
+	s.dom.Keyring.SetUseLog(s.uses)
 	s.dom.Keyring.Use(keyring.HSM, s.tokens)
 	if s.vault != nil {
 		s.dom.Keyring.Use(keyring.Vault, s.uses.VaultKeys(vaultkeys.New(s.vault, s.dom.Keyring)))
 	}
 	s.vaultUse = s.localVault(kek)
 	s.peers = hsmapi.NewPeers(s.in.Name, s.cfg.Region, node)
-	s.tokens.Reach(s.peers)
+	s.tokens.SetPeers(s.peers)
 	// With open keys from the first request on; unsealLoop tells what is wrong, and tries again.
 	if err := s.dom.Keyring.Unseal(ctx); err != nil {
 		s.log.Debug("the keyring is not open yet", "error", err)

@@ -55,7 +55,7 @@ func startWithVault(t *testing.T) *withVault {
 	kek, err := keyring.CreateKEK(t.TempDir(), client.Sealer("csm-seal"))
 	w.must(err)
 	w.World = resttest.New(t, func(_ *rest.Deps, s *server.Services) {
-		s.Keyring.LogUses(s.Uses)
+		s.Keyring.SetUseLog(s.Uses)
 		s.Keyring.Use(keyring.Vault, s.Uses.VaultKeys(vaultkeys.New(client, s.Keyring)))
 		s.Vault = client
 		s.VaultUse = &vaultapi.Local{Controller: "csm1", Client: client, SealKey: "csm-seal", KEK: kek, Keyring: s.Keyring,

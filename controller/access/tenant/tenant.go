@@ -71,7 +71,7 @@ func New(store *state.Store, log state.Log, clock clockwork.Clock) *Tenants {
 
 // Create creates a tenant, bound to regions if there are any.
 func (s *Tenants) Create(ctx context.Context, id, displayName string, q Quota, actor string, regions ...string) error {
-	if len(regions) > 0 && !s.store.InForce(keyring.Residency) { // an earlier release would ignore them
+	if len(regions) > 0 && !s.store.InForce(keyring.SchemaResidency) { // an earlier release would ignore them
 		return state.NotUpgraded("tenants can be bound to regions once the upgrade is finalized")
 	}
 	return s.propose(ctx, id, actor, "", &clusterv1.CreateTenant{Tenant: id, DisplayName: displayName, Quota: q.message(), Regions: regions})

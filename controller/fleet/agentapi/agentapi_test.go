@@ -397,7 +397,7 @@ func TestAgentsAreSentAwayAndMayComeBack(t *testing.T) {
 	w := newWorld(t).listen()
 	a := w.join("n1")
 	a.open()
-	if n := w.server.SendAway(); n != 1 {
+	if n := w.server.CloseStreams(); n != 1 {
 		t.Errorf("%d streams were open", n)
 	}
 	wantReason(t, next(t, a.ended, "end of the stream"), "no-quorum")

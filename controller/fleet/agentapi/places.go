@@ -69,8 +69,8 @@ func (p *places) nextReturn(now time.Time, agents int, jitter float64) time.Time
 	return p.lastTurn
 }
 
-// Places updates the list of controllers that the server sends to agents. Call it periodically with the current list.
-func (s *Server) Places(now []*agentv1.ControllerPlace) {
+// SetControllers updates the list of controllers that the server sends to agents. Call it periodically with the current list.
+func (s *Server) SetControllers(now []*agentv1.ControllerPlace) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next, changed := s.places.debounce(now, s.Clock.Now())

@@ -13,7 +13,7 @@ func TestAnAgentOfAnotherRegionIsToldWhereToGoAndWhen(t *testing.T) {
 		return []*agentv1.ControllerPlace{{Name: "c1", Region: "us", Address: "us:9641", Ready: true},
 			{Name: "c2", Region: "eu", Address: "eu:9641", Ready: euReady}}
 	}
-	w.server.Places(list(false))
+	w.server.SetControllers(list(false))
 	stray, at := w.join("n1"), w.join("n2")
 	stray.hello.Agent.Choice = &agentv1.ControllerChoice{Region: "eu", Source: "datacenter"}
 	stray.open()
@@ -23,9 +23,9 @@ func TestAnAgentOfAnotherRegionIsToldWhereToGoAndWhen(t *testing.T) {
 		t.Errorf("at first: %v", got)
 	}
 	next(t, at.places, "list")
-	w.server.Places(list(true)) // it is back, and agents are told once it has stayed up
+	w.server.SetControllers(list(true)) // it is back, and agents are told once it has stayed up
 	w.log.Clock.Advance(31 * time.Second)
-	w.server.Places(list(true))
+	w.server.SetControllers(list(true))
 	if got := next(t, stray.places, "list"); !got.Places[0].Ready || got.Return {
 		t.Errorf("when its region is back: %v", got)
 	}

@@ -68,9 +68,9 @@ var errClosing = fault.New(fault.Unavailable, "closing", "this controller is goi
 
 var errAway = fault.New(fault.Unavailable, "no-quorum", "this controller has heard of no leader for a while").Do("connect to another")
 
-// SendAway ends all open streams and returns their number. Call it when this controller has lost its quorum: it then
+// CloseStreams ends all open streams and returns their number. Call it when this controller has lost its quorum: it then
 // has no updates to send, and it accepts no stream until it can write again.
-func (s *Server) SendAway() int {
+func (s *Server) CloseStreams() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := len(s.sessions)

@@ -18,7 +18,7 @@ import (
 // SystemCA is the part of *systemca.Rotations that this package needs.
 type SystemCA interface {
 	DesiredRoots(ctx context.Context) (systemca.DesiredRoots, error)
-	Saw(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
+	ReportSightings(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
 }
 
 // sentRoots records what a stream has sent about the system CA, so that it sends it only once. Only the stream's
@@ -45,9 +45,9 @@ const renewalPause = 20 * time.Millisecond
 // shortestSpan is the minimum length of that period.
 const shortestSpan = 2 * time.Second
 
-// Succeed does the agent port's part of a system CA rotation. It records the status of the agents connected here, wakes
+// ApplyDesiredRoots does the agent port's part of a system CA rotation. It records the status of the agents connected here, wakes
 // the streams that need an update, and ends those whose root is retired.
-func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
+func (s *Server) ApplyDesiredRoots(ctx context.Context, w systemca.DesiredRoots) error {
 	s.mu.Lock()
 	var seen []systemca.Sighting
 	noted := map[*session]recordedSighting{}
@@ -73,7 +73,7 @@ func (s *Server) Succeed(ctx context.Context, w systemca.DesiredRoots) error {
 	if s.SystemCA == nil {
 		return nil
 	}
-	if err := s.SystemCA.Saw(ctx, s.Controller, false, seen); err != nil {
+	if err := s.SystemCA.ReportSightings(ctx, s.Controller, false, seen); err != nil {
 		return err
 	}
 	s.mu.Lock()

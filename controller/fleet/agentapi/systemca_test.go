@@ -64,7 +64,7 @@ func (s *successor) follow() phases.Phase {
 		sum := certificate.Fingerprint(r.Raw)
 		trusts = append(trusts, sum[:])
 	}
-	s.must(s.Saw(ctx, "c1", true,
+	s.must(s.ReportSightings(ctx, "c1", true,
 		[]systemca.Sighting{{Identity: identity.ControllerID(s.domain, "c1").String(), Leaf: s.leaf, Trusts: trusts}}))
 	s.must(s.Watch(ctx))
 	r, err := s.Get(ctx, s.name)

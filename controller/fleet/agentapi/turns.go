@@ -79,7 +79,7 @@ func (p *pusher) checkWave(ctx context.Context) error {
 			return nil
 		}
 		p.waits.turn = time.Time{}
-		free, retry, err := p.s.Fleet.WaveFree(ctx, p.x.Node, p.x.Cluster)
+		free, retry, err := p.s.Fleet.CanClaim(ctx, p.x.Node, p.x.Cluster)
 		if err != nil {
 			return err
 		}

@@ -37,13 +37,13 @@ func OfCluster(ctx context.Context, q state.Querier, cluster string) ([]Bundle, 
 	return selectBundles(ctx, q, `b.cluster = ?`, cluster)
 }
 
-// Open returns bundles with only those versions that have not ended.
-func Open(ctx context.Context, q state.Querier) ([]Bundle, error) {
+// ListOpen returns bundles with only those versions that have not ended.
+func ListOpen(ctx context.Context, q state.Querier) ([]Bundle, error) {
 	return selectBundles(ctx, q, `v.state IN ('creating', 'waiting', 'active', 'ending')`)
 }
 
-// BeingEnded returns bundles with only those versions that are ending.
-func BeingEnded(ctx context.Context, q state.Querier) ([]Bundle, error) {
+// ListEnding returns bundles with only those versions that are ending.
+func ListEnding(ctx context.Context, q state.Querier) ([]Bundle, error) {
 	return selectBundles(ctx, q, `v.state = 'ending'`)
 }
 

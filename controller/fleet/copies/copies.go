@@ -17,8 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Note records the machines that used one identity, so that an operator can choose which to keep.
-func Note(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
+// RecordMachines records the machines that used one identity, so that an operator can choose which to keep.
+func RecordMachines(a *state.Apply, n record.Node, says *agentv1.AgentFacts, instance *agentv1.InstanceFacts) error {
 	var encoded []byte
 	if err := a.QueryRow(`SELECT instance FROM nodes WHERE name = ?`, n.Name).Scan(&encoded); err != nil {
 		return err

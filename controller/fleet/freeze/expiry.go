@@ -80,8 +80,8 @@ func ExpiringUnder(ctx context.Context, q state.Querier, scope string, z Freeze,
 	return e, err
 }
 
-// Alarmed returns the number of expiring stores in the newest alarm of a freeze.
-func Alarmed(ctx context.Context, q state.Querier, z Freeze) (n int, err error) {
+// CountInLastAlarm returns the number of expiring stores in the newest alarm of a freeze.
+func CountInLastAlarm(ctx context.Context, q state.Querier, z Freeze) (n int, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT stores FROM freeze_alarms WHERE scope = ? AND since_ms = ?`,
 		z.Scope, z.Since.UnixMilli()).Scan(&n))
 	return n, err
@@ -107,7 +107,7 @@ func alarmFreeze(a *state.Apply, z Freeze) error {
 	if err != nil {
 		return err
 	}
-	said, err := Alarmed(a.Context(), a.Querier(), z)
+	said, err := CountInLastAlarm(a.Context(), a.Querier(), z)
 	if err != nil || e.Stores <= said {
 		return err
 	}

@@ -100,8 +100,8 @@ func (z List) On(name string) *Freeze {
 	return nil
 }
 
-// Thawed returns an error while the whole system is frozen.
-func Thawed(ctx context.Context, q state.Querier, now time.Time) error {
+// CheckSystemNotFrozen returns an error while the whole system is frozen.
+func CheckSystemNotFrozen(ctx context.Context, q state.Querier, now time.Time) error {
 	z, err := Lookup(ctx, q, record.System, now.UnixMilli())
 	if err != nil || z == nil {
 		return err
@@ -152,8 +152,8 @@ func At(ctx context.Context, q state.Querier, name string, now time.Time) (*Free
 	return Lookup(ctx, q, name, now.UnixMilli())
 }
 
-// Words describes the freeze in one sentence.
-func (z *Freeze) Words() string { return fault.From(z.Refusal()).Message }
+// Describe describes the freeze in one sentence.
+func (z *Freeze) Describe() string { return fault.From(z.Refusal()).Message }
 
 // Remedy explains how to lift the freeze.
 func (z *Freeze) Remedy() string { return fault.From(z.Refusal()).Remedy }

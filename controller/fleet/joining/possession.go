@@ -274,7 +274,7 @@ func doubtsOf(ctx context.Context, q state.Querier, c *clusterv1.JoinByPossessio
 	if err := proto.Unmarshal(c.Instance, &instance); err != nil {
 		return nil, fault.Wrap(err, fault.Invalid, "bad-facts", "the instance's facts cannot be read")
 	}
-	if w.enrolled, w.seenBy, err = ring.Gossip(ctx, q, c.Cluster, node, instance.HostId, w.names.IPs); err != nil {
+	if w.enrolled, w.seenBy, err = ring.CountGossip(ctx, q, c.Cluster, node, instance.HostId, w.names.IPs); err != nil {
 		return nil, err
 	}
 	return possessionDoubts(rule, w), nil

@@ -18,11 +18,11 @@ const (
 	restartPermitTTL = time.Minute
 	// restartPermitSlack is extra time for the report of an agent that began its restart at the last moment.
 	restartPermitSlack = 30 * time.Second
-	// minHealthPause is the shortest pause between two health requests. The pause grows to ring.LookAgain while the migration
+	// minHealthPause is the shortest pause between two health requests. The pause grows to ring.HealthRequestInterval while the migration
 	// makes no progress.
 	minHealthPause = time.Second
 	// healthValidFor is how long the answers to a health request stay valid.
-	healthValidFor = 2 * ring.LookAgain
+	healthValidFor = 2 * ring.HealthRequestInterval
 )
 
 // advance takes every step that the facts allow, and returns what the run then waits for. It changes only r. So readers
@@ -170,7 +170,7 @@ func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
 	age := f.now.Sub(time.UnixMilli(r.Asked))
 	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minHealthPause)
 	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(unrelatedToHealth, x.Code) })
-	if age >= ring.LookAgain || helps && age >= pause && f.allAnswered(r.Look) {
+	if age >= ring.HealthRequestInterval || helps && age >= pause && f.allAnswered(r.Look) {
 		r.requestHealth(f)
 	}
 	return reasons

@@ -72,7 +72,7 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 			spec.Aside = append(spec.Aside, n.Node)
 		}
 	}
-	if f.rolloutGates, err = rollout.Gated(ctx, q, spec, f.nodes, f.now); err != nil {
+	if f.rolloutGates, err = rollout.GateReasons(ctx, q, spec, f.nodes, f.now); err != nil {
 		return err
 	}
 	for i := range f.rolloutGates {
@@ -86,7 +86,7 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 	freezes, err := freeze.ListAt(ctx, q, f.now)
 	for _, n := range f.nodes {
 		if z := freezes.On(n.Node); z != nil {
-			f.frozen[n.Node] = z.Words()
+			f.frozen[n.Node] = z.Describe()
 		}
 	}
 	return err
@@ -136,7 +136,7 @@ func runningSettings(n *move.Standing) *tlschange.Settings {
 
 // unfitReasons returns why a node cannot take a step now.
 func unfitReasons(n *move.Standing) []Reason {
-	r := Reason{Code: "agent", Node: n.Node, Message: rollout.Unable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
+	r := Reason{Code: "agent", Node: n.Node, Message: rollout.WhyUnable(*n), Remedy: "see `csm node get " + resource.Short(n.Node) + "`"}
 	switch {
 	case r.Message != "" && n.Mode != "manage":
 		r.Remedy = "run `csm-agent mode manage` on the node"

@@ -52,7 +52,7 @@ func (g AllGates) ApplyClaimMove(a *state.Apply, c *clusterv1.ClaimMove) (*clust
 		func() error { return mayAct(a, n) },
 		func() error { return trust.CheckTrustFirst(n, s, l, r.Kind) },
 		func() error { return checkAgainstStore(n, s, r) },
-		func() error { return trust.Shrinks(a, n, r.Kind) },
+		func() error { return trust.CheckShrink(a, n, r.Kind) },
 		func() error { return checkFailureBudget(a, n, s) },
 		func() error { return checkNoOpenClaim(a, n) },
 	} {

@@ -110,7 +110,7 @@ type storeResult struct {
 func resultOfMove(n record.Node, m record.Move, s record.Store, c *clusterv1.CompleteMove) (storeResult, error) {
 	t := storeResult{state: s.State, installed: s.Installed, wanted: s.Wanted, proven: s.Proven, unproved: m.UnprovedBefore,
 		keptDone: s.KeptDone}
-	if m.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK || s.Back() && trust.ChangesOnlyTrust(m.Kind) {
+	if m.Kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK || s.HasRestoredLeaf() && trust.ChangesOnlyTrust(m.Kind) {
 		return resultOfGiveBack(n, m, s, c, t)
 	}
 	if trust.ChangesOnlyTrust(m.Kind) && len(s.Wanted) == 0 { // CSM never issued a leaf for this store

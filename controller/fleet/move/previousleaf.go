@@ -72,7 +72,7 @@ func ForgetPreviousLeaves(a *state.Apply, cluster string) error {
 		cluster); err != nil {
 		return err
 	}
-	return trust.ClusterMoved(a, cluster)
+	return trust.SignalCluster(a, cluster)
 }
 
 // resultOfGiveBack computes the state of a store after a give-back move. On success the store is foreign again and holds its

@@ -204,10 +204,10 @@ func (p *Proven) addProof(x proofRow, leaf []byte) {
 	}
 }
 
-// Untrusting returns the proofs that are missing to show that every port trusts an authority. anchors are the SHA-256
+// MissingTrustProofs returns the proofs that are missing to show that every port trusts an authority. anchors are the SHA-256
 // of the authority's anchors. A port that asks for client certificates must have accepted one from the authority. Any
 // other port must have served a leaf that is newer than the truststore.
-func (p Proven) Untrusting(authority string, anchors [][]byte) (gaps []Gap) {
+func (p Proven) MissingTrustProofs(authority string, anchors [][]byte) (gaps []Gap) {
 	if len(p.Ports) == 0 {
 		return []Gap{{"no-ports", fmt.Sprintf("store %s of %s has no TLS port", p.Store, resource.Short(p.Node))}}
 	}
@@ -290,10 +290,10 @@ func forgetProofs(a *state.Apply, node, store string, truststore []byte) error {
 	return err
 }
 
-// AskAgain asks a neighbour to prove a store's ports again without a move, with its own certificate and with one from
+// RequestProofsAgain asks a neighbour to prove a store's ports again without a move, with its own certificate and with one from
 // each authority. It runs in Apply and returns the prober, or "" if none is available. Existing proofs stay valid until
 // a result contradicts them.
-func AskAgain(a *state.Apply, node, store string, authorities []string) (prober string, err error) {
+func RequestProofsAgain(a *state.Apply, node, store string, authorities []string) (prober string, err error) {
 	n, err := record.ReadNode(a, node)
 	if err != nil {
 		return "", err

@@ -167,8 +167,8 @@ func readStandings(ctx context.Context, q state.Querier, first, last string) ([]
 	return out, nil
 }
 
-// Told returns the desired generation of a store.
-func Told(ctx context.Context, q state.Querier, node, store string) (generation uint64, known bool, err error) {
+// DesiredGeneration returns the desired generation of a store.
+func DesiredGeneration(ctx context.Context, q state.Querier, node, store string) (generation uint64, known bool, err error) {
 	known, err = state.Found(q.QueryRowContext(ctx, `SELECT generation FROM stores WHERE node = ? AND store = ?`, node, store).
 		Scan(&generation))
 	return generation, known, err
@@ -192,9 +192,9 @@ func scanStanding(r state.Scanner) (s Standing, err error) {
 	return s, nil
 }
 
-// Took returns the mean time from claim to proof of the cluster's 20 newest proven moves, excluding first installs. It
+// MeanDuration returns the mean time from claim to proof of the cluster's 20 newest proven moves, excluding first installs. It
 // returns zero if there are none.
-func Took(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
+func MeanDuration(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms float64
 	err := q.QueryRowContext(ctx,
 		`SELECT coalesce(avg(ms), 0) FROM (SELECT closed_ms - opened_ms AS ms FROM moves WHERE cluster = ? AND closed_ms > 0 AND outcome = ? AND kind <> ? ORDER BY closed_ms DESC LIMIT 20)`,

@@ -19,13 +19,13 @@ func (s Store) Foreign() bool {
 		len(s.Leaf) > 0 && len(s.Wanted) == 0 && (s.Installed > 0 || s.State == agentv1.InstallState_INSTALL_STATE_FAILED))
 }
 
-// GoesBack reports whether the store still has to restore the leaf that it had before a take-over.
-func (s Store) GoesBack() bool {
+// MustRestoreLeaf reports whether the store still has to restore the leaf that it had before a take-over.
+func (s Store) MustRestoreLeaf() bool {
 	return s.Move == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && len(s.Kept) > 0 && !s.KeptDone && s.Installed < s.Generation && !s.Foreign()
 }
 
-// Back reports whether the previous leaf is already installed, although no move has reported that.
-func (s Store) Back() bool {
+// HasRestoredLeaf reports whether the previous leaf is already installed, although no move has reported that.
+func (s Store) HasRestoredLeaf() bool {
 	return s.Move == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && len(s.Kept) > 0 && !s.KeptDone && s.Installed < s.Generation &&
 		bytes.Equal(s.Leaf, s.Kept)
 }

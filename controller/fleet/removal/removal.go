@@ -113,7 +113,7 @@ func Update(a *state.Apply, cluster, by string) error {
 	if err != nil {
 		return err
 	}
-	now := ring.Gone(views, hosts)
+	now := ring.GoneNodes(views, hosts)
 	var said []string
 	for _, n := range nodes {
 		node := n.node

@@ -1,9 +1,9 @@
 package ring
 
-// Gone returns the nodes whose host ID is missing from at least two views and present in none. It maps each to up to
-// three of those witnesses. hosts maps node names to host IDs. A node that sees itself in its ring is not gone. Gone is
+// GoneNodes returns the nodes whose host ID is missing from at least two views and present in none. It maps each to up to
+// three of those witnesses. hosts maps node names to host IDs. A node that sees itself in its ring is not gone. GoneNodes is
 // pure.
-func Gone(views []View, hosts map[string]string) map[string][]string {
+func GoneNodes(views []View, hosts map[string]string) map[string][]string {
 	out := map[string][]string{}
 	sights := groupViews(views)
 	for node, id := range hosts {
@@ -19,7 +19,7 @@ func Gone(views []View, hosts map[string]string) map[string][]string {
 	return out
 }
 
-// SeesAll reports whether the view counts and contains all these hosts. If so, Gone returns none of them, whatever the
+// SeesAll reports whether the view counts and contains all these hosts. If so, GoneNodes returns none of them, whatever the
 // other views say.
 func (v View) SeesAll(hosts map[string]string) bool {
 	if !v.Counts {

@@ -7,10 +7,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Gossip returns the number of a cluster's active nodes and, for each address, how many of them see a member there. It
+// CountGossip returns the number of a cluster's active nodes and, for each address, how many of them see a member there. It
 // ignores the node besides. If hostID is not empty, the member must also have that host ID, unless the address is a
 // loopback address.
-func Gossip(ctx context.Context, q state.Querier, cluster, besides, hostID string,
+func CountGossip(ctx context.Context, q state.Querier, cluster, besides, hostID string,
 	addresses []string) (enrolled int, seenBy map[string]int, err error) {
 	if err := q.QueryRowContext(ctx,
 		`SELECT count(*) FROM nodes n JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation WHERE n.cluster = ? AND n.name <> ? AND g.state = 'active'`,

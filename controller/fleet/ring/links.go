@@ -127,7 +127,7 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 	}
 	var out []NodeLinks
 	for _, x := range rows {
-		if x.Request, err = RequestOf(ctx, q, x.Node, x.incarnation); err != nil {
+		if x.Request, err = LinkRequestOf(ctx, q, x.Node, x.incarnation); err != nil {
 			return nil, err
 		}
 		out = append(out, x.NodeLinks)
@@ -135,8 +135,8 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 	return out, nil
 }
 
-// RequestOf returns the newest request to close a node's old connections, or nil.
-func RequestOf(ctx context.Context, q state.Querier, node string, incarnation uint64) (*LinkRequest, error) {
+// LinkRequestOf returns the newest request to close a node's old connections, or nil.
+func LinkRequestOf(ctx context.Context, q state.Querier, node string, incarnation uint64) (*LinkRequest, error) {
 	var w LinkRequest
 	var requested, until int64
 	ok, err := state.Found(q.QueryRowContext(ctx,
@@ -149,10 +149,10 @@ func RequestOf(ctx context.Context, q state.Querier, node string, incarnation ui
 	return &w, nil
 }
 
-// TellWish adds the node's LinkRequest to its target, unless the request has expired. An agent ignores a request that
+// AddLinkRequest adds the node's LinkRequest to its target, unless the request has expired. An agent ignores a request that
 // it has completed.
-func TellWish(ctx context.Context, q state.Querier, t *agentv1.Target, now time.Time) error {
-	w, err := RequestOf(ctx, q, t.Node, t.Incarnation)
+func AddLinkRequest(ctx context.Context, q state.Querier, t *agentv1.Target, now time.Time) error {
+	w, err := LinkRequestOf(ctx, q, t.Node, t.Incarnation)
 	if err == nil && w != nil && now.Before(w.Until) {
 		t.Cycle, t.CycleUntil = w.Generation, timestamppb.New(w.Until)
 	}

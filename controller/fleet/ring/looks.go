@@ -66,9 +66,9 @@ CREATE TABLE clients_looked (
 ) STRICT, WITHOUT ROWID;
 `
 
-// TakeHealth encodes health and clients into the command. They change with each report, so they are kept apart from the
+// EncodeHealth encodes health and clients into the command. They change with each report, so they are kept apart from the
 // facts that are stored with the node.
-func TakeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error) {
+func EncodeHealth(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) (err error) {
 	if i.GetHealth() != nil {
 		if c.Health, err = (proto.MarshalOptions{Deterministic: true}).Marshal(dropUnsatisfiable(i.Health)); err != nil {
 			return fault.Wrap(err, fault.Invalid, "bad-facts", "the health of the ring cannot be encoded")
@@ -115,12 +115,12 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 		return fault.Wrap(err, fault.Invalid, "bad-facts", "the health of the ring cannot be read")
 	}
 	// An agent cannot answer a request that has not been made yet.
-	asked, err := LookOf(a.Context(), a.Querier(), n.Cluster)
+	asked, err := LastHealthRequest(a.Context(), a.Querier(), n.Cluster)
 	if err != nil {
 		return err
 	}
 	if asked > 0 && h.Look >= asked {
-		a.Touch(state.Signalled, LookSignal)
+		a.Touch(state.Signalled, HealthSignal)
 	}
 	_, err = a.Exec(`INSERT INTO ring_health (node, cluster, incarnation, look, health, seen_ms) VALUES (?,?,?,?,?,?) ON CONFLICT (node) DO UPDATE SET
 		cluster = excluded.cluster, incarnation = excluded.incarnation, look = excluded.look, health = excluded.health, seen_ms = excluded.seen_ms`,
@@ -128,8 +128,8 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 	return err
 }
 
-// Recorded reports whether the state already has the view, the health and the clients of a report.
-func Recorded(ctx context.Context, q state.Querier, node string, c *clusterv1.AgentReported) (bool, error) {
+// HasReport reports whether the state already has the view, the health and the clients of a report.
+func HasReport(ctx context.Context, q state.Querier, node string, c *clusterv1.AgentReported) (bool, error) {
 	var view, health, clients []byte
 	err := q.QueryRowContext(ctx, `SELECT (SELECT sha256 FROM ring_seen WHERE node = ?1 AND incarnation = ?2),
 		(SELECT health FROM ring_health WHERE node = ?1 AND incarnation = ?2), (SELECT facts FROM clients_looked WHERE node = ?1)`,
@@ -138,42 +138,42 @@ func Recorded(ctx context.Context, q state.Querier, node string, c *clusterv1.Ag
 	return same(view, c.RingSha256) && same(health, c.Health) && same(clients, c.Clients), err
 }
 
-// LookOf returns the number of a cluster's newest health request, or 0 if there is none.
-func LookOf(ctx context.Context, q state.Querier, cluster string) (look uint64, err error) {
+// LastHealthRequest returns the number of a cluster's newest health request, or 0 if there is none.
+func LastHealthRequest(ctx context.Context, q state.Querier, cluster string) (look uint64, err error) {
 	_, err = state.Found(q.QueryRowContext(ctx, `SELECT look FROM ring_looks WHERE cluster = ?`, cluster).Scan(&look))
 	return look, err
 }
 
-// LookAgain is the minimum time between the health requests of an operation that waits for the ring. Without a request,
+// HealthRequestInterval is the minimum time between the health requests of an operation that waits for the ring. Without a request,
 // reports can be ten minutes old, which is too long to wait for a member that has recovered.
-const LookAgain = time.Minute
+const HealthRequestInterval = time.Minute
 
-// MayLookAgain reports whether a cluster's last health request is at least LookAgain old.
-func MayLookAgain(ctx context.Context, q state.Querier, cluster string, now time.Time) (bool, error) {
+// MayRequestHealth reports whether a cluster's last health request is at least HealthRequestInterval old.
+func MayRequestHealth(ctx context.Context, q state.Querier, cluster string, now time.Time) (bool, error) {
 	var asked int64
 	_, err := state.Found(q.QueryRowContext(ctx, `SELECT asked_ms FROM ring_looks WHERE cluster = ?`, cluster).Scan(&asked))
-	return now.Sub(state.Time(asked)).Abs() >= LookAgain, err
+	return now.Sub(state.Time(asked)).Abs() >= HealthRequestInterval, err
 }
 
-// LookTook returns how long a cluster's agents took to answer the newest health request. It returns zero if there was
+// HealthResponseTime returns how long a cluster's agents took to answer the newest health request. It returns zero if there was
 // no request or the duration is no longer known.
-func LookTook(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
+func HealthResponseTime(ctx context.Context, q state.Querier, cluster string) (time.Duration, error) {
 	var ms int64
 	_, err := state.Found(q.QueryRowContext(ctx,
 		`SELECT coalesce(max(h.seen_ms) - l.asked_ms, 0) FROM ring_looks l JOIN ring_health h ON h.cluster = l.cluster AND h.look = l.look WHERE l.cluster = ?
 		GROUP BY l.cluster`, cluster).Scan(&ms))
-	if d := time.Duration(ms) * time.Millisecond; d > 0 && d < LookAgain {
+	if d := time.Duration(ms) * time.Millisecond; d > 0 && d < HealthRequestInterval {
 		return d, err
 	}
 	return 0, err // later periodic reports carry the same number and hide the duration
 }
 
-// LookSignal fires when an agent answers the newest health request. It is not a resource.
-const LookSignal = "signals/looks"
+// HealthSignal fires when an agent answers the newest health request. It is not a resource.
+const HealthSignal = "signals/looks"
 
-// Ask records a health request for a cluster. Answers to this request, or to a later one, carry at least the returned
+// RequestHealth records a health request for a cluster. Answers to this request, or to a later one, carry at least the returned
 // number.
-func Ask(a *state.Apply, cluster string) (look uint64, err error) {
+func RequestHealth(a *state.Apply, cluster string) (look uint64, err error) {
 	_, err = a.Exec(`INSERT INTO ring_looks (cluster, look, actor, asked_ms) VALUES (?,?,?,?) ON CONFLICT (cluster) DO UPDATE SET
 		look = excluded.look, actor = excluded.actor, asked_ms = excluded.asked_ms`, cluster, a.Index, a.Envelope.GetActor(),
 		a.Now.UnixMilli())

@@ -89,7 +89,7 @@ type indexedMembership struct {
 
 // membershipOf returns the membership of the whole ring. Caching it pays off, because a move changes no view.
 func membershipOf(ctx context.Context, q state.Querier, cluster string) (indexedMembership, error) {
-	minds, err := MindsLeavers(ctx, q)
+	minds, err := LeaversInForce(ctx, q)
 	if err != nil {
 		return indexedMembership{}, err
 	}

@@ -101,7 +101,7 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 			v.Counts, v.shared = rapid.Bool().Draw(t, "counts"), newSharedView(v.Members)
 			views, calm = append(views, v), calm || v.SeesAll(hosts)
 		}
-		if g := Gone(views, hosts); calm && len(g) > 0 {
+		if g := GoneNodes(views, hosts); calm && len(g) > 0 {
 			t.Errorf("%v are gone", g)
 		}
 	})

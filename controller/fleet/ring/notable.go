@@ -18,7 +18,7 @@ type overview struct {
 }
 
 func overviewOf(ctx context.Context, q state.Querier, cluster string) (overview, error) {
-	minds, err := MindsLeavers(ctx, q)
+	minds, err := LeaversInForce(ctx, q)
 	if err != nil {
 		return overview{}, err
 	}
@@ -55,16 +55,16 @@ func notableMembers(members []Member) (nodes []string) {
 	return nodes
 }
 
-// Notable returns the nodes that a derived.Excerpt must include for gates on the membership. Every other joined node is
+// NotableNodes returns the nodes that a derived.Excerpt must include for gates on the membership. Every other joined node is
 // a member that is up, normal and active, and runs the same Cassandra version as one of these.
-func Notable(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
+func NotableNodes(ctx context.Context, q state.Querier, cluster string) ([]string, error) {
 	o, err := overviewOf(ctx, q, cluster)
 	return slices.Clone(o.notable), err
 }
 
-// Calm returns true only if Weighed.Holds cannot return member-unseen, quorum-failed or busy, for any node and Need. A
+// IsCalm returns true only if Weighed.Holds cannot return member-unseen, quorum-failed or busy, for any node and Need. A
 // result of false proves nothing.
-func Calm(ctx context.Context, q state.Querier, cluster string) (bool, error) {
+func IsCalm(ctx context.Context, q state.Querier, cluster string) (bool, error) {
 	o, err := overviewOf(ctx, q, cluster)
 	if err != nil || o.unseen {
 		return false, err

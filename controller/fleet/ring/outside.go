@@ -7,15 +7,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 )
 
-// Leavers is the schema number from which gates stop waiting for nodes outside the ring. Until it is in force, gates
+// SchemaLeavers is the schema number from which gates stop waiting for nodes outside the ring. Until it is in force, gates
 // must wait, as controllers of the first release do.
-const Leavers = 556
+const SchemaLeavers = 556
 
 const LeaversSchema = `CREATE INDEX ring_seen_host ON ring_seen (cluster, host_id);`
 
-// MindsLeavers reports whether the Leavers migration is in force.
-func MindsLeavers(ctx context.Context, q state.Querier) (bool, error) {
-	return state.InForce(ctx, q, Leavers)
+// LeaversInForce reports whether SchemaLeavers is in force.
+func LeaversInForce(ctx context.Context, q state.Querier) (bool, error) {
+	return state.InForce(ctx, q, SchemaLeavers)
 }
 
 // findCoordinators returns the enrolled nodes that serve clients but own no token (join_ring: false). `nodetool status`
@@ -69,7 +69,7 @@ func joinedIn(ctx context.Context, q state.Querier, cluster string) (names []str
 			o.revoked[n.name] = true
 		}
 	}
-	o.inForce, err = MindsLeavers(ctx, q)
+	o.inForce, err = LeaversInForce(ctx, q)
 	return names, o, err
 }
 

@@ -260,8 +260,8 @@ func hostIDText(b []byte) string {
 	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }
 
-// TakeView encodes the ring view into the command, separately from the facts that are stored with the node.
-func TakeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
+// EncodeView encodes the ring view into the command, separately from the facts that are stored with the node.
+func EncodeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
 	if i.GetRing() == nil {
 		return nil
 	}
@@ -274,9 +274,9 @@ func TakeView(c *clusterv1.AgentReported, i *agentv1.InstanceFacts) error {
 	return nil
 }
 
-// Held reports whether the state already has the report's view. The nodes of a ring usually share one view, so only one
+// HasView reports whether the state already has the report's view. The nodes of a ring usually share one view, so only one
 // of them needs to send it.
-func Held(ctx context.Context, q state.Querier, c *clusterv1.AgentReported) (held bool, err error) {
+func HasView(ctx context.Context, q state.Querier, c *clusterv1.AgentReported) (held bool, err error) {
 	err = q.QueryRowContext(ctx,
 		`SELECT EXISTS (SELECT 1 FROM ring_views v JOIN agents g ON g.uid = ? AND g.incarnation = ? JOIN nodes n ON n.name = g.node AND n.cluster = v.cluster WHERE v.sha256 = ?)`,
 		c.Uid, c.Incarnation, c.RingSha256).Scan(&held)

@@ -66,7 +66,7 @@ func planOf(a *state.Apply, s Spec) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return Make(s, nodes, a.Now, Pace{})
+	return MakePlan(s, nodes, a.Now, Pace{})
 }
 
 func insertRollout(a *state.Apply, p Plan) (string, error) {
@@ -427,9 +427,9 @@ func resume(a *state.Apply, r *row) error {
 	return advance(a, r)
 }
 
-// Excuse sets the members that the rollout's owner has set aside, by host ID and by full node name. It does nothing to
+// SetExcused sets the members that the rollout's owner has set aside, by host ID and by full node name. It does nothing to
 // a rollout that has ended. Call it only in Apply.
-func Excuse(a *state.Apply, name string, members []string) error {
+func SetExcused(a *state.Apply, name string, members []string) error {
 	r, err := readRow(a.Context(), a.Querier(), name)
 	if err != nil || !isLive(r.state) || slices.Equal(r.spec.Aside, members) {
 		return err

@@ -161,14 +161,14 @@ func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
 	if w.tick(); look() != first {
 		t.Error("asked again at once")
 	}
-	w.log.Clock.Advance(ring.LookAgain)
+	w.log.Clock.Advance(ring.HealthRequestInterval)
 	if w.tick(); look() == first {
 		t.Error("not asked again after a minute")
 	}
 	w.gossip(func([]byte, *agentv1.RingMember) {})
 	w.tick()
 	last := look()
-	w.log.Clock.Advance(ring.LookAgain)
+	w.log.Clock.Advance(ring.HealthRequestInterval)
 	if w.tick(); look() != last {
 		t.Error("asked although the ring holds nothing")
 	}
@@ -240,7 +240,7 @@ func TestAgentsAwayAndCassandraDownHoldTheWaveToo(t *testing.T) {
 		return h
 	}
 	before := health().Look
-	w.log.Clock.Advance(ring.LookAgain)
+	w.log.Clock.Advance(ring.HealthRequestInterval)
 	if w.tick(); health().Look == before {
 		t.Error("an agent is away, perhaps its host, and no prober is asked whether the member is up")
 	}

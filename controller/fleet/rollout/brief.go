@@ -73,7 +73,7 @@ func allDecisions(f Facts) []any {
 // back in the queue.
 func decisiveNodes(ctx context.Context, q state.Querier, r row, now time.Time) ([]string, error) {
 	cluster := r.spec.Cluster
-	members, err := ring.Notable(ctx, q, cluster)
+	members, err := ring.NotableNodes(ctx, q, cluster)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,7 @@ func factsOf(ctx context.Context, q state.Querier, r row, now time.Time) (Facts,
 	for i := range f.Nodes {
 		if n := &f.Nodes[i]; n.Phase == Pending || n.Phase == Told {
 			if z := freezes.On(n.Name); z != nil {
-				n.Frozen = z.Words()
+				n.Frozen = z.Describe()
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 		if !begun {
 			return nil // subsetFacts discards these facts
 		}
-		if calm, err := ring.Calm(ctx, q, r.spec.Cluster); err != nil || calm {
+		if calm, err := ring.IsCalm(ctx, q, r.spec.Cluster); err != nil || calm {
 			return err
 		}
 	}
@@ -233,7 +233,7 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []m
 		return err
 	}
 	if z != nil {
-		f.Freeze = &Reason{Code: "frozen", Message: z.Words(), Remedy: z.Remedy(), Since: z.Since, Until: z.Until}
+		f.Freeze = &Reason{Code: "frozen", Message: z.Describe(), Remedy: z.Remedy(), Since: z.Since, Until: z.Until}
 	}
 	ring, err := ring.Of(ctx, q, f.Spec.Cluster)
 	if err != nil {

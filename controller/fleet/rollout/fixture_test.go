@@ -78,7 +78,7 @@ type member struct {
 func owner() state.Module {
 	return state.Module{Name: "owner", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, c *clusterv1.StartRotation) (*clusterv1.StartRotationReply, error) {
-			s := rollout.Usual(c.Cluster, rollout.Renew)
+			s := rollout.DefaultSpec(c.Cluster, rollout.Renew)
 			s.Owner = c.Cluster + "/rotations/r1"
 			name, err := rollout.Begin(a, s)
 			return &clusterv1.StartRotationReply{Name: name}, err
@@ -88,7 +88,7 @@ func owner() state.Module {
 			return &clusterv1.PrunedHistory{Rows: uint32(n)}, err
 		})
 		state.Handle(r, func(a *state.Apply, c *clusterv1.SetAsideMember) (*clusterv1.Empty, error) {
-			return &clusterv1.Empty{}, rollout.Excuse(a, c.Name, strings.Fields(c.Member))
+			return &clusterv1.Empty{}, rollout.SetExcused(a, c.Name, strings.Fields(c.Member))
 		})
 	}}
 }
@@ -285,7 +285,7 @@ func (m *member) back(outcome agentv1.MoveOutcome) {
 }
 
 func (w *world) spec() rollout.Spec {
-	s := rollout.Usual(cluster, rollout.Renew)
+	s := rollout.DefaultSpec(cluster, rollout.Renew)
 	s.Bake = 0
 	return s
 }

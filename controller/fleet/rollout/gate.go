@@ -183,9 +183,9 @@ func (r row) ownsStore(ctx context.Context, q state.Querier, node, store string)
 	return err == nil && x != nil && x.state != storeGone && x.state != storeDone, err
 }
 
-// Holds reports whether an active rollout is moving a store or is about to. Raising that store's generation would
+// ControlsStore reports whether an active rollout is moving a store or is about to. Raising that store's generation would
 // override the rollout's request.
-func Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
+func ControlsStore(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
 	r, err := liveRow(ctx, q, cluster)
 	if err != nil || r == nil {
 		return false, err

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Idle returns an error while any rollout is active.
-func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
+// CheckIdle returns an error while any rollout is active.
+func CheckIdle(ctx context.Context, q state.Querier, _ time.Time) error {
 	var name string
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name FROM rollouts WHERE end_ms = 0 ORDER BY name LIMIT 1`).Scan(&name))
 	if !found {

@@ -33,7 +33,7 @@ func moveDurations(ctx context.Context, q state.Querier, s Spec) (one, slowest t
 	if one, slowest = meanAndMax(took); one > 0 {
 		return one, slowest, nil
 	}
-	one, err = move.Took(ctx, q, s.Cluster)
+	one, err = move.MeanDuration(ctx, q, s.Cluster)
 	return one, one, err
 }
 

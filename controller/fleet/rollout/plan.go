@@ -89,7 +89,7 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 	if err != nil {
 		return Plan{}, err
 	}
-	p, err := Make(s, nodes, now, pace)
+	p, err := MakePlan(s, nodes, now, pace)
 	if err != nil {
 		return p, err
 	}
@@ -116,15 +116,15 @@ func paceOf(ctx context.Context, q state.Querier, s Spec) (p Pace, err error) {
 	if p.Move, p.Slowest, err = moveDurations(ctx, q, s); err != nil {
 		return p, err
 	}
-	if p.Look, err = ring.LookTook(ctx, q, s.Cluster); err != nil {
+	if p.Look, err = ring.HealthResponseTime(ctx, q, s.Cluster); err != nil {
 		return p, err
 	}
 	p.Settles, err = move.ReloadDelays(ctx, q, s.Cluster)
 	return p, err
 }
 
-// Make builds a plan from the nodes' status. It is pure.
-func Make(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error) {
+// MakePlan builds a plan from the nodes' status. It is pure.
+func MakePlan(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, error) {
 	if err := s.check(); err != nil {
 		return Plan{}, err
 	}

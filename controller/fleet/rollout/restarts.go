@@ -25,12 +25,12 @@ func CheckWindows(windows []string) error {
 	return err
 }
 
-// Gated returns the reasons for which a rollout with this spec would let no node begin now.
-func Gated(ctx context.Context, q state.Querier, s Spec, nodes []move.Standing, now time.Time) ([]Reason, error) {
+// GateReasons returns the reasons for which a rollout with this spec would let no node begin now.
+func GateReasons(ctx context.Context, q state.Querier, s Spec, nodes []move.Standing, now time.Time) ([]Reason, error) {
 	f := Facts{Now: now, Spec: s, State: Running}
 	err := f.readSurroundings(ctx, q, nodes)
 	return f.gateReasons(), err
 }
 
-// Unable returns why a node's agent cannot act now, or "" if it can.
-func Unable(n move.Standing) string { return whyUnable(n) }
+// WhyUnable returns why a node's agent cannot act now, or "" if it can.
+func WhyUnable(n move.Standing) string { return whyUnable(n) }

@@ -91,8 +91,8 @@ type Spec struct {
 	Gradual bool `json:"gradual,omitempty"`
 }
 
-// Usual returns the default spec of a kind. Trust changes run in parallel; leaves change one node at a time.
-func Usual(cluster, kind string) Spec {
+// DefaultSpec returns the default spec of a kind. Trust changes run in parallel; leaves change one node at a time.
+func DefaultSpec(cluster, kind string) Spec {
 	s := Spec{Cluster: cluster, Kind: kind, Width: 1, Canary: 1, Bake: time.Minute}
 	if kind == Trust {
 		s.Width = 16

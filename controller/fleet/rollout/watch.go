@@ -77,13 +77,13 @@ func (r *Rollouts) findWork(ctx context.Context, q state.Querier, name string, b
 	act, reasons := decide(f)
 	d.advance = act.Do != Wait || reasonsKey(reasons) != x.awaits || f.gone
 	if act.Do == Wait && slices.ContainsFunc(reasons, Reason.OfRing) {
-		d.look, err = ring.MayLookAgain(ctx, q, x.spec.Cluster, now)
+		d.look, err = ring.MayRequestHealth(ctx, q, x.spec.Cluster, now)
 	}
 	return d, err
 }
 
-// Runs reports whether a rollout exists and is in state Running.
-func Runs(ctx context.Context, q state.Querier, name string) (runs bool, err error) {
+// IsRunning reports whether a rollout exists and is in state Running.
+func IsRunning(ctx context.Context, q state.Querier, name string) (runs bool, err error) {
 	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM rollouts WHERE name = ? AND state = ?)`, name, Running).Scan(&runs)
 	return runs, err
 }

@@ -73,7 +73,7 @@ func (g Gates) subsetLoader(ctx context.Context, q state.Querier, now time.Time,
 	for _, a := range asides {
 		nodes = append(nodes, a.Node)
 	}
-	members, err := ring.Notable(ctx, q, r.cluster)
+	members, err := ring.NotableNodes(ctx, q, r.cluster)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -90,7 +90,7 @@ func (g Gates) notableIndex(ctx context.Context, q state.Querier, now time.Time,
 	if err != nil {
 		return x, err
 	}
-	withdrawn, err := trust.Withdrawn(ctx, q, r.trust)
+	withdrawn, err := trust.WithdrawnAnchors(ctx, q, r.trust)
 	if err != nil {
 		return x, err
 	}
@@ -133,7 +133,7 @@ func (g Gates) isNotable(r row, m Member) bool {
 			return true
 		}
 	}
-	// Skip one-version: ring.Notable already includes one node of each Cassandra version.
+	// Skip one-version: ring.NotableNodes already includes one node of each Cassandra version.
 	return len(g.Without("one-version").Ask(r.claimStep(), View{Phase: r.phase, Kind: r.kind, Members: []Member{m}}, "")) > 0
 }
 

@@ -114,7 +114,7 @@ func (eager) Begin(a *state.Apply, x rotation.Wave) (string, error) {
 	return "eager", nil
 }
 func (eager) Set(*state.Apply, string, string, string) error { return nil }
-func (eager) Stand(context.Context, state.Querier, string, time.Time) (rotation.Rollout, error) {
+func (eager) Status(context.Context, state.Querier, string, time.Time) (rotation.Rollout, error) {
 	return rotation.Rollout{Name: "eager", State: "done"}, nil
 }
 

@@ -178,7 +178,7 @@ func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, e
 		return nil, err
 	}
 	if r.phase == phases.Distribute {
-		told, known, err := move.Told(a.Context(), a.Querier(), node, store)
+		told, known, err := move.DesiredGeneration(a.Context(), a.Querier(), node, store)
 		if err != nil || known && told < r.generation {
 			return nil, err
 		}

@@ -59,7 +59,7 @@ func nextNodeToCycle(v View) string {
 
 // cycleLinks asks a node to close its old connections, and records that in the timeline.
 func (m machine) cycleLinks(a *state.Apply, r row, node string) error {
-	if _, err := fleet.WishCycle(a, node, shortName(r.name)); err != nil {
+	if _, err := fleet.RequestLinkCycle(a, node, shortName(r.name)); err != nil {
 		return err
 	}
 	return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", shortName(node)))

@@ -54,7 +54,7 @@ func (s *viewLoader) owedMove(missed []Aside, p move.Proven) (agentv1.MoveKind, 
 	if p.Authority == "" || p.Authority == s.r.before || !slices.ContainsFunc(missed, func(x Aside) bool { return x.Node == p.Node }) {
 		return none, nil
 	}
-	if renewed, err := trust.Renewed(s.ctx, s.q, p.Node, p.Store, s.r.created); err != nil || renewed {
+	if renewed, err := trust.RenewedAfter(s.ctx, s.q, p.Node, p.Store, s.r.created); err != nil || renewed {
 		return none, err
 	}
 	trust, err := trust.TrustOf(s.ctx, s.q, s.r.cluster)

@@ -17,8 +17,8 @@ type Waves interface {
 	Excuse(a *state.Apply, name string, members []string) error
 	// Holds reports whether waves are moving a store or will move it.
 	Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error)
-	// Stand returns the state of the named waves.
-	Stand(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error)
+	// Status returns the state of the named waves.
+	Status(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error)
 }
 
 // Wave describes all the moves of one phase.

@@ -12,7 +12,7 @@ import (
 // started, or serves clients without owning a token.
 func (s *viewLoader) membersOutsideGossip(members []Member, coordinators []ring.Member, asides []Aside, stores map[string][]Store,
 	links map[string]ring.NodeLinks) (out []Member, err error) {
-	minds, err := ring.MindsLeavers(s.ctx, s.q)
+	minds, err := ring.LeaversInForce(s.ctx, s.q)
 	if err != nil {
 		return nil, err
 	}

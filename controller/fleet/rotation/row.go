@@ -179,8 +179,8 @@ func (r row) emergencySuffix() string {
 	return ", an emergency that gives up " + strings.Join(r.relaxed, ", ")
 }
 
-// Idle returns an error while any rotation runs.
-func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
+// CheckIdle returns an error while any rotation runs.
+func CheckIdle(ctx context.Context, q state.Querier, _ time.Time) error {
 	var name, cluster string
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name, cluster FROM rotations WHERE ended_ms = 0 ORDER BY name LIMIT 1`).
 		Scan(&name, &cluster))

@@ -67,7 +67,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 	if z != nil {
-		v.Frozen = z.Words()
+		v.Frozen = z.Describe()
 	}
 	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err
@@ -116,7 +116,7 @@ func (s *viewLoader) loadRollout(waves Waves) (Rollout, error) {
 	case s.r.rollout == "" || waves == nil:
 		return Rollout{}, nil
 	}
-	return waves.Stand(s.ctx, s.q, s.r.rollout, s.now)
+	return waves.Status(s.ctx, s.q, s.r.rollout, s.now)
 }
 
 // loadMembers returns the ring's members with their stores.
@@ -193,7 +193,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	proven := map[string]move.Proven{}
 	var gone [][]byte // anchors that were withdrawn
 	if s.r.phase == phases.Retire || s.r.phase == phases.Withdrawing || s.r.phase.Ended() {
-		if gone, err = trust.Withdrawn(s.ctx, s.q, s.r.trust); err != nil {
+		if gone, err = trust.WithdrawnAnchors(s.ctx, s.q, s.r.trust); err != nil {
 			return nil, err
 		}
 	}
@@ -212,7 +212,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 			x.Ports, x.Lacks = s.portTrust(p, byReload)
 			x.Files = s.sideOfFiles(p.Authority)
 			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // a store that is behind gets its request from its wave
-				done, err := trust.Shrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
+				done, err := trust.HasShrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
 				if err != nil {
 					return nil, err
 				}
@@ -265,7 +265,7 @@ func (s *viewLoader) sideOfFiles(signer string) phases.Side {
 // portTrust returns, for each port, whether a neighbour verified that it trusts the new CA. lacks is true if the truststore
 // lacks the new anchors.
 func (s *viewLoader) portTrust(p move.Proven, byReload bool) (out []Port, lacks bool) {
-	for _, g := range p.Untrusting(s.r.after, s.r.sumsAfter) {
+	for _, g := range p.MissingTrustProofs(s.r.after, s.r.sumsAfter) {
 		lacks = lacks || g.Code == "anchor-missing"
 	}
 	for _, x := range p.Ports {

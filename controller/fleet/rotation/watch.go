@@ -107,7 +107,7 @@ func (r *Rotations) dueDuringWaves(ctx context.Context, q state.Querier, name st
 	if err != nil || x.phase.Ended() || x.phase == phases.Reissued {
 		return nil, false, err
 	}
-	if runs, err := rollout.Runs(ctx, q, x.rollout); err != nil || !runs {
+	if runs, err := rollout.IsRunning(ctx, q, x.rollout); err != nil || !runs {
 		return nil, false, err
 	}
 	s, _, err := r.gates.subsetLoader(ctx, q, r.clock.Now(), x)
@@ -142,7 +142,7 @@ func (r *Rotations) commandsFor(ctx context.Context, q state.Querier, x row, v V
 	if !slices.ContainsFunc(d.Reasons, Reason.OfRing) {
 		return nil, nil
 	}
-	if again, err := ring.MayLookAgain(ctx, q, x.cluster, r.clock.Now()); err != nil || !again {
+	if again, err := ring.MayRequestHealth(ctx, q, x.cluster, r.clock.Now()); err != nil || !again {
 		return nil, err
 	}
 	return []dueCommand{{x.cluster, &clusterv1.AskHealth{Cluster: x.cluster}}}, nil

@@ -16,7 +16,7 @@ var _ Waves = Rollouts{}
 
 // Begin starts a rollout that belongs to the rotation.
 func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
-	s := rollout.Usual(w.Cluster, w.Kind)
+	s := rollout.DefaultSpec(w.Cluster, w.Kind)
 	s.Owner, s.Authority, s.Bake, s.Undo, s.Aside, s.Gradual = w.Owner, w.Authority, w.Bake, w.Undo, w.Aside, w.Gradual
 	if w.Width > 0 {
 		s.Width = w.Width
@@ -38,16 +38,16 @@ func (Rollouts) Set(a *state.Apply, name, verb, reason string) error {
 
 // Excuse tells a rollout which members are set aside.
 func (Rollouts) Excuse(a *state.Apply, name string, members []string) error {
-	return rollout.Excuse(a, name, members)
+	return rollout.SetExcused(a, name, members)
 }
 
 // Holds reports whether a rollout is moving a store or will move it.
 func (Rollouts) Holds(ctx context.Context, q state.Querier, cluster, node, store string) (bool, error) {
-	return rollout.Holds(ctx, q, cluster, node, store)
+	return rollout.ControlsStore(ctx, q, cluster, node, store)
 }
 
-// Stand returns the state of a rollout, with its note and up to three reasons why it waits.
-func (Rollouts) Stand(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
+// Status returns the state of a rollout, with its note and up to three reasons why it waits.
+func (Rollouts) Status(ctx context.Context, q state.Querier, name string, now time.Time) (Rollout, error) {
 	r, err := rollout.Get(ctx, q, name, now)
 	if err != nil {
 		return Rollout{}, err

@@ -138,7 +138,7 @@ func (w *world) admin() {
 	if w.idle {
 		return
 	}
-	w.must(w.Saw(ctx, "csm2", false, []systemca.Sighting{{Identity: identity.AdminID(td, "ada").String(), Leaf: sum}}))
+	w.must(w.ReportSightings(ctx, "csm2", false, []systemca.Sighting{{Identity: identity.AdminID(td, "ada").String(), Leaf: sum}}))
 }
 
 // trusted are the sums of the roots that the state trusts.
@@ -157,7 +157,7 @@ func (w *world) see(trusts [][]byte, who ...string) {
 		if name == by {
 			by = "csm2"
 		}
-		w.must(w.Saw(ctx, by, true,
+		w.must(w.ReportSightings(ctx, by, true,
 			[]systemca.Sighting{{Identity: identity.ControllerID(td, name).String(), Leaf: sha256.Sum256(w.leaf[name].Raw),
 				Trusts: trusts}}))
 	}
@@ -377,7 +377,7 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	r = w.reissue(r)
 	w.want(r, fleetphases.Reissued)
 	// A restored machine presents an old identity, or a controller presents another one's leaf: the gate closes again.
-	w.must(w.Saw(ctx, "csm1", true,
+	w.must(w.ReportSightings(ctx, "csm1", true,
 		[]systemca.Sighting{{Identity: identity.ControllerID(td, "csm2").String(), Leaf: sha256.Sum256(w.leaf["csm3"].Raw),
 			Trusts: w.trusted()}}))
 	w.refused(w.retire(r, "system/admins/ada"), "gate-controller-leaf")

@@ -234,7 +234,7 @@ func (k *beings) seen(b *being) {
 	if c == nil || !b.live() {
 		return
 	}
-	k.must(k.Saw(ctx, c.id.Path, b.controller(),
+	k.must(k.ReportSightings(ctx, c.id.Path, b.controller(),
 		[]systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(b.leaf.Raw), Trusts: sums(b.roots)}}))
 }
 

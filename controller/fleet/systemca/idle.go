@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Idle returns a fault while a system CA rotation runs. It guards operations that must not overlap with one.
-func Idle(ctx context.Context, q state.Querier, _ time.Time) error {
+// CheckIdle returns a fault while a system CA rotation runs. It guards operations that must not overlap with one.
+func CheckIdle(ctx context.Context, q state.Querier, _ time.Time) error {
 	var name string
 	found, err := state.Found(q.QueryRowContext(ctx, `SELECT name FROM system_rotations WHERE ended_ms = 0`).Scan(&name))
 	if !found {

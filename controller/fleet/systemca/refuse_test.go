@@ -38,7 +38,8 @@ func (k *beings) shows(b *being, leaf *x509.Certificate, roots ...*x509.Certific
 	if b.id.Path == by {
 		by = "csm2"
 	}
-	k.must(k.Saw(ctx, by, false, []systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(leaf.Raw), Trusts: sums(roots)}}))
+	k.must(k.ReportSightings(ctx, by, false,
+		[]systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(leaf.Raw), Trusts: sums(roots)}}))
 }
 
 // sides are the two roots.
@@ -233,7 +234,7 @@ func TestWhoShowsALeafThatTheLedgerDoesNotKnowIsToldToRenew(t *testing.T) {
 			leaf = foreign
 		}
 		told := k.log.Store.Watch(authority.SystemName)
-		k.must(k.Saw(ctx, "csm1", false, []systemca.Sighting{{Identity: b.id.String(), Leaf: leaf, Trusts: sums(b.roots)}}))
+		k.must(k.ReportSightings(ctx, "csm1", false, []systemca.Sighting{{Identity: b.id.String(), Leaf: leaf, Trusts: sums(b.roots)}}))
 		woken := false
 		select {
 		case <-told.C():
@@ -346,10 +347,10 @@ func TestTheOnlyControllerSpeaksForItselfWhoeverKnocks(t *testing.T) {
 		Member: &clusterv1.Member{Name: "csm9", Id: "csm9", Address: "csm9:9642", Key: key[:], Voter: true}}))
 	b := k.by("csm1")
 	self := []systemca.Sighting{{Identity: b.id.String(), Leaf: sha256.Sum256(b.leaf.Raw), Trusts: sums(k.bundle())}}
-	k.must(k.Saw(ctx, "csm1", true, self))
+	k.must(k.ReportSightings(ctx, "csm1", true, self))
 	k.must(k.propose(&clusterv1.ApproveMember{Name: "csm9", Key: key[:]}))
 	k.log.Clock.Advance(time.Minute)
-	if err := k.Saw(ctx, "csm1", true, self); !fault.HasReason(err, "own-witness") {
+	if err := k.ReportSightings(ctx, "csm1", true, self); !fault.HasReason(err, "own-witness") {
 		t.Errorf("with another one that was let in: %v", err)
 	}
 }

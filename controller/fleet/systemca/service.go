@@ -450,7 +450,7 @@ type Sighting struct {
 const maxUsed = 256
 
 // Use notes that a client used its certificate at this controller. It only writes to memory, so it does not delay the
-// request. The reporting loop collects the notes with Used.
+// request. The reporting loop collects the notes with TakeSightings.
 func (r *Rotations) Use(identity string, leaf [32]byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -462,8 +462,8 @@ func (r *Rotations) Use(identity string, leaf [32]byte) {
 	}
 }
 
-// Used returns and clears the sightings that Use has noted.
-func (r *Rotations) Used() []Sighting {
+// TakeSightings returns and clears the sightings that Use has noted.
+func (r *Rotations) TakeSightings() []Sighting {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := slices.SortedFunc(maps.Values(r.used), func(a, b Sighting) int { return strings.Compare(a.Identity, b.Identity) })
@@ -477,9 +477,9 @@ const sightingRefresh = 5 * time.Second
 // sightingsPerCommand bounds the sightings in one command.
 const sightingsPerCommand = 200
 
-// Saw reports new or changed sightings while a rotation runs. If keep is set, it also repeats unchanged ones that are
+// ReportSightings reports new or changed sightings while a rotation runs. If keep is set, it also repeats unchanged ones that are
 // older than sightingRefresh.
-func (r *Rotations) Saw(ctx context.Context, by string, keep bool, saw []Sighting) error {
+func (r *Rotations) ReportSightings(ctx context.Context, by string, keep bool, saw []Sighting) error {
 	w, err := r.DesiredRoots(ctx)
 	if err != nil || !w.Running || len(saw) == 0 {
 		return err

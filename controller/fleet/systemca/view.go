@@ -51,7 +51,7 @@ func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View,
 	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
 		return v, err
 	} else if z != nil {
-		v.Frozen = z.Words()
+		v.Frozen = z.Describe()
 	}
 	var err error
 	if s.sys, err = authority.InState(ctx, q, authority.SystemName); err != nil {

@@ -148,7 +148,7 @@ func (k *walk) people(t *rapid.T) {
 	case "lie": // another party's leaf
 		a, b := k.pick(t), k.pick(t)
 		if c := k.witness(a); c != nil && b.leaf != nil {
-			_ = k.Saw(ctx, c.id.Path, false,
+			_ = k.ReportSightings(ctx, c.id.Path, false,
 				[]systemca.Sighting{{Identity: a.id.String(), Leaf: sha256.Sum256(append([]byte(a.name), b.leaf.Raw...)),
 					Trusts: sums(a.roots)}})
 		}

@@ -145,18 +145,18 @@ func signalNewBundle(a *state.Apply, cluster, trustDomain string) error {
 		return err
 	}
 	a.Touch(state.Updated, trustDomain)
-	return ClusterMoved(a, cluster)
+	return SignalCluster(a, cluster)
 }
 
-// Withdrawn returns the SHA-256 of each withdrawn anchor of a trust domain, newest first.
-func Withdrawn(ctx context.Context, q state.Querier, trustDomain string) ([][]byte, error) {
+// WithdrawnAnchors returns the SHA-256 of each withdrawn anchor of a trust domain, newest first.
+func WithdrawnAnchors(ctx context.Context, q state.Querier, trustDomain string) ([][]byte, error) {
 	return state.Collect(ctx, q, state.Bytes,
 		`SELECT sha256 FROM withdrawn_anchors WHERE trust_domain = ? ORDER BY withdrawn DESC, sha256 LIMIT ?`, trustDomain, maxWithdrawn)
 }
 
-// Shrunk reports whether a store has completed a shrink move at generation since or later. If so, any withdrawn anchor
+// HasShrunk reports whether a store has completed a shrink move at generation since or later. If so, any withdrawn anchor
 // that is still in the truststore was not put there by CSM.
-func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint64) (bool, error) {
+func HasShrunk(ctx context.Context, q state.Querier, node, store string, since uint64) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx,
 		`SELECT count(*) FROM moves WHERE node = ? AND store = ? AND kind = ? AND outcome IN (?,?) AND generation >= ?`, node, store,
@@ -165,8 +165,8 @@ func Shrunk(ctx context.Context, q state.Querier, node, store string, since uint
 	return n > 0, err
 }
 
-// Renewed reports whether a store installed a new leaf after the given time.
-func Renewed(ctx context.Context, q state.Querier, node, store string, after time.Time) (bool, error) {
+// RenewedAfter reports whether a store installed a new leaf after the given time.
+func RenewedAfter(ctx context.Context, q state.Querier, node, store string, after time.Time) (bool, error) {
 	var n int
 	err := q.QueryRowContext(ctx,
 		`SELECT count(*) FROM moves WHERE node = ? AND store = ? AND outcome IN (?,?) AND after_sha256 = issued_sha256 AND closed_ms > ?`,
@@ -180,8 +180,8 @@ func ChangesOnlyTrust(k agentv1.MoveKind) bool {
 	return k == agentv1.MoveKind_MOVE_KIND_TRUST || k == agentv1.MoveKind_MOVE_KIND_SHRINK
 }
 
-// Shrinks refuses a shrink move if no anchor was withdrawn.
-func Shrinks(a *state.Apply, n record.Node, kind agentv1.MoveKind) error {
+// CheckShrink refuses a shrink move if no anchor was withdrawn.
+func CheckShrink(a *state.Apply, n record.Node, kind agentv1.MoveKind) error {
 	if kind != agentv1.MoveKind_MOVE_KIND_SHRINK {
 		return nil
 	}
@@ -189,7 +189,7 @@ func Shrinks(a *state.Apply, n record.Node, kind agentv1.MoveKind) error {
 	if err != nil {
 		return err
 	}
-	list, err := Withdrawn(a.Context(), a.Querier(), trustDomain)
+	list, err := WithdrawnAnchors(a.Context(), a.Querier(), trustDomain)
 	if err == nil && len(list) == 0 {
 		err = fault.New(fault.Refused, "nothing-withdrawn", "no anchor of %s was withdrawn", resource.Short(n.Cluster)).
 			Do("anchors go as the last step of a rotation")

@@ -19,7 +19,7 @@ func CheckTrustFirst(n record.Node, s record.Store, l Lifecycle, kind agentv1.Mo
 	case takeOver && (!s.Foreign() || s.Move != kind || s.Installed == 0 || s.Installed >= s.Generation):
 		return fault.New(fault.Refused, "no-takeover", "nobody has asked to take over the certificate of store %s of %s",
 			s.Store, resource.Short(n.Name)).Do("it is a rotation: `csm rotation plan`")
-	case kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && !s.GoesBack():
+	case kind == agentv1.MoveKind_MOVE_KIND_GIVE_BACK && !s.MustRestoreLeaf():
 		return fault.New(fault.Refused, "nothing-kept", "no certificate of another CA is to come back to store %s of %s",
 			s.Store, resource.Short(n.Name)).Do("it is the way back of a take-over: `csm rotation rollback`")
 	case !s.Foreign() || l.Onboarded == 0 && s.State != agentv1.InstallState_INSTALL_STATE_FOREIGN:
@@ -54,7 +54,7 @@ func applyOnboardCluster(a *state.Apply, c *clusterv1.OnboardCluster) (*clusterv
 		c.Cluster, a.Now.UnixMilli(), a.Envelope.GetActor(), c.Reason); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, ClusterMoved(a, c.Cluster)
+	return &clusterv1.Empty{}, SignalCluster(a, c.Cluster)
 }
 
 func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv1.Empty, error) {
@@ -73,11 +73,11 @@ func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv
 	if _, err := a.Exec(`UPDATE node_tokens SET revoked = 1, revision = ? WHERE cluster = ?`, a.Index, c.Cluster); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, ClusterMoved(a, c.Cluster)
+	return &clusterv1.Empty{}, SignalCluster(a, c.Cluster)
 }
 
-// ClusterMoved signals every agent of the cluster that its target changed.
-func ClusterMoved(a *state.Apply, cluster string) error {
+// SignalCluster signals every agent of the cluster that its target changed.
+func SignalCluster(a *state.Apply, cluster string) error {
 	if _, err := a.Exec(`UPDATE clusters SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index,
 		a.Now.UnixMilli(), a.Index, cluster); err != nil {
 		return err

@@ -111,7 +111,7 @@ func checkFreeze(e evidence) []FailureCause {
 		return !z.Until.IsZero() && z.Until.Before(e.store.due.Add(grace)) && z.Until.Before(e.store.notAfter)
 	})
 	if z := lasting.On(e.node.Name); z != nil {
-		return cause("frozen", z.Remedy(), "%s", z.Words())
+		return cause("frozen", z.Remedy(), "%s", z.Describe())
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func newSystem(t *testing.T, token *rudehsm.Token) system {
 	ring, tokens, recorder := keyring.New(l.Store, l, kek, "csm1"), open(t, configOf(t, "a", token)), hsmlog.NewRecorder("csm1", l, l.Clock)
 	await(t, tokens, "a", "ready")
 	tokens.Observe(recorder.Note)
-	ring.LogUses(recorder)
+	ring.SetUseLog(recorder)
 	ring.Use(keyring.HSM, tokens)
 	recovery, _, err := keyring.NewRecovery()
 	must(t, err)

@@ -10,9 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// HandIn accepts one custodian's share of the PIN. actor identifies the custodian. The token opens once there are
+// AddShare accepts one custodian's share of the PIN. actor identifies the custodian. The token opens once there are
 // enough shares.
-func (s *Tokens) HandIn(_ context.Context, name, actor, line string) (have, need int, err error) {
+func (s *Tokens) AddShare(_ context.Context, name, actor, line string) (have, need int, err error) {
 	t, h, err := s.findToken(name)
 	switch {
 	case t == nil:

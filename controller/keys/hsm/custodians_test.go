@@ -23,7 +23,7 @@ func TestCustodiansOpenATokenTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	handIn := func(actor string, i int) error {
-		_, _, err := s.HandIn(t.Context(), "a", actor, shares[i].String())
+		_, _, err := s.AddShare(t.Context(), "a", actor, shares[i].String())
 		return err
 	}
 	if err := handIn("ada", 0); err != nil {

@@ -72,8 +72,8 @@ func New(c Config, log *slog.Logger) (*Tokens, error) {
 	return s, nil
 }
 
-// Reach sets the connection to the other controllers. Call it before the tokens are used.
-func (s *Tokens) Reach(p Peers) { s.peers = p }
+// SetPeers sets the connection to the other controllers. Call it before the tokens are used.
+func (s *Tokens) SetPeers(p Peers) { s.peers = p }
 
 // RememberPINs sets the folder that records a refused PIN across restarts. Call it before the tokens are used.
 func (s *Tokens) RememberPINs(dir string) {
@@ -82,8 +82,10 @@ func (s *Tokens) RememberPINs(dir string) {
 	}
 }
 
-// KnowKeys sets the function that lists CSM's keys for Test. Call it before the tokens are used.
-func (s *Tokens) KnowKeys(list func(context.Context) ([]keyring.HeldKey, error)) { s.ownKeys = list }
+// SetKeyLister sets the function that lists CSM's keys for Test. Call it before the tokens are used.
+func (s *Tokens) SetKeyLister(list func(context.Context) ([]keyring.HeldKey, error)) {
+	s.ownKeys = list
+}
 
 // Drill sets the function by which a drill simulates lost tokens. Call it before the tokens are used.
 func (s *Tokens) Drill(lost func(token string) bool) { s.lost = lost }

@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Measured is the result of Test.
-type Measured struct {
+// TestResult is the result of Test.
+type TestResult struct {
 	Algorithm         algorithm.Key
 	Signatures        int
 	Failed            int
@@ -28,14 +28,14 @@ type Measured struct {
 
 // Test signs with one of CSM's keys and verifies each signature. It signs once, or with concurrent workers for the
 // duration last. It never uses other programs' keys.
-func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.Duration) (Measured, error) {
+func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.Duration) (TestResult, error) {
 	t, h, err := s.findToken(name)
 	if err != nil {
-		return Measured{}, err
+		return TestResult{}, err
 	}
 	keys, err := s.testKeys(ctx)
 	if err != nil {
-		return Measured{}, err
+		return TestResult{}, err
 	}
 	for _, k := range keys {
 		sign := func() (time.Duration, error) { return s.testSign(ctx, t, h, k) }
@@ -44,16 +44,16 @@ func (s *Tokens) Test(ctx context.Context, name string, workers int, last time.D
 			continue
 		}
 		if err != nil {
-			return Measured{}, err
+			return TestResult{}, err
 		}
-		out := Measured{Signatures: 1, Took: took, P50: took, P99: took, Longest: took}
+		out := TestResult{Signatures: 1, Took: took, P50: took, P99: took, Longest: took}
 		if workers > 1 || last > 0 {
 			out = measure(ctx, max(1, workers), last, sign)
 		}
 		out.Algorithm = k.algorithm
 		return out, nil
 	}
-	return Measured{}, fault.New(fault.NotFound, "no-key", "token %s holds no key of a CA of CSM", name).
+	return TestResult{}, fault.New(fault.NotFound, "no-key", "token %s holds no key of a CA of CSM", name).
 		Do("restore the keys from the HSM's backup, or create an authority in it: `csm ca create NAME --key-protection hsm`")
 }
 
@@ -107,7 +107,7 @@ func (s *Tokens) testSign(ctx context.Context, t *token, h *helper, k testKey) (
 }
 
 // measure runs workers that each call sign until the time is up or a signature fails.
-func measure(ctx context.Context, workers int, last time.Duration, sign func() (time.Duration, error)) (out Measured) {
+func measure(ctx context.Context, workers int, last time.Duration, sign func() (time.Duration, error)) (out TestResult) {
 	began := time.Now()
 	var mu sync.Mutex
 	var times []time.Duration

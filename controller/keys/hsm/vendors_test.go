@@ -52,7 +52,7 @@ func tool(t *testing.T, token *rudehsm.Token, args ...string) string {
 }
 
 func knows(s *hsm.Tokens, keys ...keyring.HeldKey) {
-	s.KnowKeys(func(context.Context) ([]keyring.HeldKey, error) { return keys, nil })
+	s.SetKeyLister(func(context.Context) ([]keyring.HeldKey, error) { return keys, nil })
 }
 
 // withKey makes a key in a token, and gives what signs with it without waiting for the token.

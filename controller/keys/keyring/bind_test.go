@@ -28,7 +28,7 @@ type regions struct {
 func newRegions(t *testing.T) *regions {
 	r := &regions{T: t, log: statetest.New(t, members.Module(), keyring.Module(), keyring.BindModule())}
 	r.us1 = keyring.New(r.log.Store, r.log, kek(t), "us1")
-	r.us1.Locate("us")
+	r.us1.SetRegion("us")
 	public, share, err := keyring.NewRecovery()
 	must(t, err)
 	must(t, r.us1.Initialise(ctx, "test", public))
@@ -184,7 +184,7 @@ func TestAControllerThatMovesAwayLosesTheKeys(t *testing.T) {
 	r := newRegions(t)
 	r.bind(r.us1, r.eu1, "eu")
 	before := r.blue().Active
-	r.eu2.Locate("us")
+	r.eu2.SetRegion("us")
 	r.locked(r.eu2)
 	must(t, r.propose(&clusterv1.MoveMember{Name: "eu2", Id: "eu2", Address: "eu2:9642", Region: "us"}))
 	must(t, r.eu1.SettleBindings(ctx))
@@ -228,7 +228,7 @@ func TestKeysAreReplacedWhileTheHoldersDoTheirPart(t *testing.T) {
 	must(t, err)
 	offline := keyring.New(r.log.Store, r.log, recovery, keyring.RecoveryRecipient)
 	r.opens(r.eu1, r.eu2, offline)
-	offline.Locate("us") // a restore there
+	offline.SetRegion("us") // a restore there
 	r.locked(r.us1, offline)
 }
 

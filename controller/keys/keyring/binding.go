@@ -11,8 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Residency is the schema number from which a tenant's data encryption keys can be bound to regions.
-const Residency = 1330
+// SchemaResidency is the schema number from which a tenant's data encryption keys can be bound to regions.
+const SchemaResidency = 1330
 
 // The column regions is a space-separated list. It is empty after unbinding, until the tenant's keys are wrapped to
 // every controller.
@@ -175,10 +175,10 @@ func (k *Keyring) mayHold(ctx context.Context, scope, recipient string) (allowed
 	return allowed, err
 }
 
-// Locate sets the region in which the keyring runs. Call it before first use. The keyring then opens no key that is
+// SetRegion sets the region in which the keyring runs. Call it before first use. The keyring then opens no key that is
 // bound to other regions, even one that is wrapped to it. Such wraps exist after a controller moves, or when the
 // recovery share restores a backup in another region.
-func (k *Keyring) Locate(region string) { k.region = region }
+func (k *Keyring) SetRegion(region string) { k.region = region }
 
 // isHolder reports whether this keyring is both allowed and able to open all keys of a bound tenant.
 func (k *Keyring) isHolder(b Binding) bool {

@@ -28,7 +28,7 @@ const KindCustodians = "custodians"
 type CustodianSealer struct {
 	mu  sync.Mutex
 	now *Custodians
-	// secret is set only while OpenTogether runs.
+	// secret is set only while OpenWithSecret runs.
 	secret *pair.Pair
 }
 
@@ -56,7 +56,7 @@ func (s *CustodianSealer) Seal(plain Secret, aad []byte) ([]byte, error) {
 	return json.Marshal(custodianSeal{*s.now, sealed})
 }
 
-// Open fails with reason "needs-custodians" unless it is called through KEK.OpenTogether.
+// Open fails with reason "needs-custodians" unless it is called through KEK.OpenWithSecret.
 func (s *CustodianSealer) Open(sealed, aad []byte) (Secret, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,8 +148,8 @@ func (k *KEK) Set() string {
 	return NoSet
 }
 
-// Entrust is like Reseal, but switches to new custodians first. It ignores c if the custodians' seal is not configured.
-func (k *KEK) Entrust(c Custodians) error {
+// SealToCustodians is like Reseal, but switches to new custodians first. It ignores c if the custodians' seal is not configured.
+func (k *KEK) SealToCustodians(c Custodians) error {
 	s := k.custodianSealer()
 	if s == nil {
 		return k.Reseal()
@@ -169,8 +169,8 @@ func (k *KEK) Entrust(c Custodians) error {
 	return err
 }
 
-// OpenTogether opens the key with the secret that was recovered from the custodians' shares.
-func (k *KEK) OpenTogether(secret Secret) error {
+// OpenWithSecret opens the key with the secret that was recovered from the custodians' shares.
+func (k *KEK) OpenWithSecret(secret Secret) error {
 	c, ok := k.Custodians()
 	p, err := pair.Parse(secret.bytes())
 	if !ok || err != nil || !bytes.Equal(p.Public(), c.Public) {
@@ -206,7 +206,7 @@ func (k *KEK) OpenByShares(lines []string) error {
 	}
 	secret := NewSecret(raw)
 	defer secret.Zero()
-	return k.OpenTogether(secret)
+	return k.OpenWithSecret(secret)
 }
 
 func errNoCustodians() error {

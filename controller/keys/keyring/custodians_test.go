@@ -35,9 +35,9 @@ func TestCustodiansOpenAKeyThatWasSealedWithoutThem(t *testing.T) {
 		t.Errorf("the set is %q", k.Set())
 	}
 	first, old := custodians(t, 2)
-	must(t, k.Entrust(first))
+	must(t, k.SealToCustodians(first))
 	second, lines := custodians(t, 2)
-	must(t, k.Entrust(second))
+	must(t, k.SealToCustodians(second))
 	_, err = k.Renew() // both pairs are sealed to them
 	must(t, err)
 	public, next := string(k.Public()), string(k.Next())

@@ -80,8 +80,8 @@ type Remote interface {
 	Reached() bool
 }
 
-// Prompt returns a signer that fails at once if its key is unreachable. Use it for work that is retried anyway.
-func Prompt(ctx context.Context, s Signer) crypto.Signer {
+// WithoutWaiting returns a signer that fails at once if its key is unreachable. Use it for work that is retried anyway.
+func WithoutWaiting(ctx context.Context, s Signer) crypto.Signer {
 	if r, ok := s.(Remote); ok {
 		return promptSigner{r, ctx}
 	}
@@ -104,7 +104,7 @@ type heldSigner struct {
 	reference  []byte
 	Holder
 	uses UseLog
-	// purpose is set by For.
+	// purpose is set by SignerFor.
 	purpose Purpose
 }
 

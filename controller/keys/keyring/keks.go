@@ -16,8 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Renewals is the schema number from which key encryption keys can be replaced, and custodians can open them.
-const Renewals = 220
+// SchemaRenewals is the schema number from which key encryption keys can be replaced, and custodians can open them.
+const SchemaRenewals = 220
 
 // A row of keks holds a controller's last report about its key, and any pending rotation request. It never holds the
 // key. The column next is the public half of the next recovery share. A controller keeps its own next key in its file.

@@ -174,7 +174,7 @@ func (k *Keyring) RotateTenant(ctx context.Context, tenant, actor, reason string
 	if _, err := k.AwaitSettled(ctx, tenant); err != nil {
 		return out, err
 	}
-	out.Resealed, err = k.KeysOf(ctx, tenant)
+	out.Resealed, err = k.CountKeys(ctx, tenant)
 	return out, err
 }
 

@@ -19,11 +19,12 @@ func Module(guards ...ShredGuard) state.Module {
 		Migrations: []state.Migration{
 			{Number: 200, SQL: schema},
 			{Number: schemaProtections, SQL: protectionSchema, Opens: "CA keys in HSMs and in Vault"},
-			{Number: Renewals, SQL: renewalSchema, Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
-			{Number: Residency, SQL: residencySchema, Opens: "binding tenants to regions"},
+			{Number: SchemaRenewals, SQL: renewalSchema,
+				Opens: "custodians, and replacement of key encryption keys and of the recovery share"},
+			{Number: SchemaResidency, SQL: residencySchema, Opens: "binding tenants to regions"},
 		},
 		Alterations: []state.Alteration{
-			{Number: Rewraps, Opens: "`csm vault rewrap` for post-quantum keys"},
+			{Number: SchemaRewraps, Opens: "`csm vault rewrap` for post-quantum keys"},
 			{Number: schemaManyKeys, Opens: "new controllers in a system with several hundred data keys"},
 		},
 		Commands: func(r *state.Registry) {
@@ -35,15 +36,15 @@ func Module(guards ...ShredGuard) state.Module {
 			state.HandleSince(r, schemaProtections, holdKey)
 			state.HandleSince(r, schemaProtections, addDEK)
 			state.HandleSince(r, schemaProtections, guardedShred(guards))
-			state.HandleSince(r, Renewals, setCustodians)
-			state.HandleSince(r, Renewals, giveShare)
-			state.HandleSince(r, Renewals, reportKEK)
-			state.HandleSince(r, Renewals, askRotation)
-			state.HandleSince(r, Renewals, replaceRecovery)
-			state.HandleSince(r, Renewals, rewrapDeks)
-			state.HandleSince(r, Rewraps, rewrapHeldKey)
-			state.HandleSince(r, Residency, shareDEKs)
-			state.HandleSince(r, Residency, retireDEK)
+			state.HandleSince(r, SchemaRenewals, setCustodians)
+			state.HandleSince(r, SchemaRenewals, giveShare)
+			state.HandleSince(r, SchemaRenewals, reportKEK)
+			state.HandleSince(r, SchemaRenewals, askRotation)
+			state.HandleSince(r, SchemaRenewals, replaceRecovery)
+			state.HandleSince(r, SchemaRenewals, rewrapDeks)
+			state.HandleSince(r, SchemaRewraps, rewrapHeldKey)
+			state.HandleSince(r, SchemaResidency, shareDEKs)
+			state.HandleSince(r, SchemaResidency, retireDEK)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "keys key_protections deks dek_wraps tenant_bindings",
@@ -186,7 +187,7 @@ func checkSystemKeyWrapped(a *state.Apply, wraps []*clusterv1.DekWrap) error {
 
 // knownPublic returns a recipient's public key, or nil for a new recipient.
 func knownPublic(a *state.Apply, recipient string) (public []byte, err error) {
-	if a.InForce(Renewals) {
+	if a.InForce(SchemaRenewals) {
 		return recipientPublic(a, recipient)
 	}
 	err = a.QueryRow(`SELECT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY dek LIMIT 1`, recipient).Scan(&public)
@@ -236,7 +237,7 @@ func rotateDEK(a *state.Apply, c *clusterv1.RotateDek) (*clusterv1.Empty, error)
 			c.RemoveRecipient, c.Zone, c.Zone); err != nil {
 			return nil, err
 		}
-		if a.InForce(Renewals) {
+		if a.InForce(SchemaRenewals) {
 			if _, err := a.Exec(`DELETE FROM keks WHERE recipient = ?`, c.RemoveRecipient); err != nil {
 				return nil, err
 			}
@@ -269,7 +270,7 @@ func checkAllRecipients(a *state.Apply, previous string, wraps []*clusterv1.DekW
 		if err := rows.Scan(&r, &public); err != nil {
 			return err
 		}
-		if to, served := got[r]; !served || a.InForce(Renewals) && !bytes.Equal(to, public) {
+		if to, served := got[r]; !served || a.InForce(SchemaRenewals) && !bytes.Equal(to, public) {
 			return fault.New(fault.Stale, "dek-rotated", "%s would be left without the new data encryption key", r).Do("try again")
 		}
 	}

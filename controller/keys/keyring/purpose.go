@@ -54,8 +54,8 @@ func PurposeOf(ctx context.Context) Purpose {
 	return p
 }
 
-// For returns a signer whose uses are recorded with purpose p. It returns a software key or nil unchanged.
-func For(s Signer, p Purpose) Signer {
+// SignerFor returns a signer whose uses are recorded with purpose p. It returns a software key or nil unchanged.
+func SignerFor(s Signer, p Purpose) Signer {
 	h, ok := s.(*heldSigner)
 	if !ok {
 		return s
@@ -78,8 +78,8 @@ type UseLog interface {
 	Flush(ctx context.Context) error
 }
 
-// LogUses sets the log of key uses. Call it before first use of the keyring.
-func (k *Keyring) LogUses(l UseLog) { k.uses = l }
+// SetUseLog sets the log of key uses. Call it before first use of the keyring.
+func (k *Keyring) SetUseLog(l UseLog) { k.uses = l }
 
 // AwaitRecord waits until a crash can no longer lose the record of a key's signatures. Call it before a certificate is
 // stored or returned to a client. It returns at once for a software key.

@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Rewraps is the schema number from which a key that Vault encrypts can get a new ciphertext.
-const Rewraps = 861
+// SchemaRewraps is the schema number from which a key that Vault encrypts can get a new ciphertext.
+const SchemaRewraps = 861
 
 // VaultKey is a signing key that Vault holds or encrypts.
 type VaultKey struct {
@@ -58,7 +58,7 @@ func (k *Keyring) storedReference(ctx context.Context, name string) (reference [
 // ReplaceCiphertext records a new ciphertext of a key that Vault encrypts.
 func (k *Keyring) ReplaceCiphertext(ctx context.Context, name string, ciphertext []byte, actor, reason string) error {
 	err := k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		known, err := state.InForce(ctx, q, Rewraps)
+		known, err := state.InForce(ctx, q, SchemaRewraps)
 		if err == nil && !known {
 			err = state.NotUpgraded("keys can be rewrapped when the upgrade is finalized")
 		}
@@ -86,8 +86,8 @@ func rewrapHeldKey(a *state.Apply, c *clusterv1.RewrapHeldKey) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// CopyBy returns the copy of the key under one kind of seal, and its associated data. sealed is nil if there is no such copy.
-func (k *KEK) CopyBy(kind string) (sealed, aad []byte) {
+// SealedCopy returns the copy of the key under one kind of seal, and its associated data. sealed is nil if there is no such copy.
+func (k *KEK) SealedCopy(kind string) (sealed, aad []byte) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	current := k.file.content.allPairs()[0]

@@ -245,8 +245,8 @@ func shredScope(a *state.Apply, c *clusterv1.ShredScope) (*clusterv1.Empty, erro
 	return &clusterv1.Empty{}, nil
 }
 
-// KeysOf counts a tenant's software keys that have not been shredded.
-func (k *Keyring) KeysOf(ctx context.Context, tenant string) (n int, err error) {
+// CountKeys counts a tenant's software keys that have not been shredded.
+func (k *Keyring) CountKeys(ctx context.Context, tenant string) (n int, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		return q.QueryRowContext(ctx,
 			`SELECT count(*) FROM keys WHERE kind = ? AND tenant = ? AND dek NOT IN (SELECT id FROM deks WHERE state = 'shredded')`,

@@ -25,7 +25,7 @@ func guardedShred(guards []ShredGuard) func(*state.Apply, *clusterv1.ShredScope)
 
 // Shreddable reports whether a tenant has a signing key or a data encryption key that Shred would destroy.
 func (k *Keyring) Shreddable(ctx context.Context, tenant string) (bool, error) {
-	if n, err := k.KeysOf(ctx, tenant); err != nil || n > 0 {
+	if n, err := k.CountKeys(ctx, tenant); err != nil || n > 0 {
 		return n > 0, err
 	}
 	all, err := k.DataKeys(ctx)

@@ -70,7 +70,7 @@ func TestRewrapLetsAnOldVersionRetire(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, aad := kek.CopyBy("vault")
+	first, aad := kek.SealedCopy("vault")
 	w.Write("transit/keys/csm-seal/rotate", nil)
 	second, err := s.Rewrap(first, aad)
 	if err != nil || vault.KeyVersion(first) != 1 || vault.KeyVersion(second) != 2 {

@@ -98,7 +98,7 @@ func (s *Authorities) Request(ctx context.Context, name string, o RequestOptions
 	if err != nil {
 		return nil, err
 	}
-	return certificate.CreateRequest(template, keyring.For(signer, keyring.Purpose{Actor: o.Actor, Object: keyring.Request}))
+	return certificate.CreateRequest(template, keyring.SignerFor(signer, keyring.Purpose{Actor: o.Actor, Object: keyring.Request}))
 }
 
 func checkName(name string) error {

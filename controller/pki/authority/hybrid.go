@@ -81,7 +81,7 @@ func (s *Authorities) signing(ctx context.Context, i *Issuer, tmpl *x509.Certifi
 	other, err := s.Second(ctx, i)
 	p := keyring.CertificatePurpose(actor, tmpl)
 	// The second key signs first, so that recording the first key's use commits both records.
-	return certificate.Signing{Key: keyring.Recorded(ctx, keyring.For(key, p)), Alternative: keyring.For(other, p)}, err
+	return certificate.Signing{Key: keyring.Recorded(ctx, keyring.SignerFor(key, p)), Alternative: keyring.SignerFor(other, p)}, err
 }
 
 // newSecondKey makes the second key of a new issuer. It gives the extension that names it. alg may be empty.

@@ -104,7 +104,7 @@ func (s *Authorities) RenewalRequest(ctx context.Context, i *Issuer, actor strin
 	if err != nil {
 		return nil, err
 	}
-	signer = keyring.For(signer, keyring.Purpose{Actor: actor, Object: keyring.Request})
+	signer = keyring.SignerFor(signer, keyring.Purpose{Actor: actor, Object: keyring.Request})
 	return certificate.CreateRequest(&x509.CertificateRequest{RawSubject: i.Certificate.RawSubject}, signer)
 }
 

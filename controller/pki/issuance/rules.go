@@ -191,7 +191,7 @@ func (s *Issuance) rulesChanged(ctx context.Context, o order, err error, attempt
 	if fault.HasReason(err, regionChanged) {
 		return attempt <= 2
 	}
-	if !fault.HasReason(err, rules.Changed) || attempt > 2 || s.options.Rules == nil {
+	if !fault.HasReason(err, rules.ReasonChanged) || attempt > 2 || s.options.Rules == nil {
 		return false
 	}
 	s.options.Rules.Await(ctx, o.record.Tenant, o.record.Rules)

@@ -67,7 +67,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 	if !certificate.SameKey(key.Public(), i.Certificate.PublicKey) {
 		return nil, otherKey(i)
 	}
-	key = keyring.For(key, purpose)
+	key = keyring.SignerFor(key, purpose)
 	h := how.Hash.New()
 	h.Write(tbs)
 	digest := h.Sum(nil)
@@ -101,10 +101,10 @@ func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *aut
 	if named, err := certificate.AlternativeKey(i.Certificate); err != nil || !certificate.SameKey(key.Public(), named) {
 		return nil, otherKey(i)
 	}
-	key = keyring.For(key, p)
+	key = keyring.SignerFor(key, p)
 	signer := crypto.Signer(key)
 	if !wait {
-		signer = keyring.Prompt(ctx, key)
+		signer = keyring.WithoutWaiting(ctx, key)
 	}
 	if tbs, err = certificate.AddAlternative(tbs, signer); err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "signer", "the post-quantum key of %s could not sign", i.Name).

@@ -305,7 +305,7 @@ func TestAControllerThatLagsSignsNothingByAnOldPolicy(t *testing.T) {
 		waits.Advance(time.Minute)
 	}
 	err := <-answer
-	wantReason(t, err, rules.Changed)
+	wantReason(t, err, rules.ReasonChanged)
 	if !fault.Is(err, fault.Unavailable) {
 		t.Errorf("%v cannot be asked again", err)
 	}

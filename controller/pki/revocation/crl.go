@@ -215,7 +215,7 @@ func (s *Publisher) signEdition(ctx context.Context, i *authority.Issuer, shard 
 	}
 	tmpl := &x509.RevocationList{Number: next.number(), ThisUpdate: next.time, NextUpdate: next.nextUpdate}
 	purpose := keyring.Purpose{Actor: keyring.PurposeOf(ctx).Actor, Object: keyring.CRL}
-	signer, other = keyring.For(signer, purpose), keyring.For(other, purpose)
+	signer, other = keyring.SignerFor(signer, purpose), keyring.SignerFor(other, purpose)
 	var base *big.Int
 	if next.base != nil {
 		base = next.base.number()
@@ -229,7 +229,7 @@ func (s *Publisher) signEdition(ctx context.Context, i *authority.Issuer, shard 
 			SerialNumber: r.Serial, RevocationTime: r.Time.Truncate(time.Second), ReasonCode: int(r.Reason)}
 	}
 	der, err := signList(tmpl, i.Certificate,
-		certificate.Signing{Key: keyring.Prompt(ctx, signer), Alternative: keyring.Prompt(ctx, other)})
+		certificate.Signing{Key: keyring.WithoutWaiting(ctx, signer), Alternative: keyring.WithoutWaiting(ctx, other)})
 	if err != nil {
 		return List{}, fault.Wrap(err, fault.From(err).Code, "crl", "the revocation list of %s could not be signed", i.Name)
 	}

@@ -34,7 +34,7 @@ func (s *Publisher) answerable(ctx context.Context, id string) (*ocsp.CA, error)
 			if err != nil {
 				return nil, err
 			}
-			return keyring.Prompt(ctx, keyring.For(k, keyring.Purpose{Object: keyring.OCSPSigner})), nil
+			return keyring.WithoutWaiting(ctx, keyring.SignerFor(k, keyring.Purpose{Object: keyring.OCSPSigner})), nil
 		},
 		Status: func(ctx context.Context, serial *big.Int) (ocsp.Status, error) { return s.status(ctx, i, serial) },
 	}, nil

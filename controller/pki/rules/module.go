@@ -13,8 +13,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Known is the schema number from which tenants have templates and policies.
-const Known = 751
+// SchemaRules is the schema number from which tenants have templates and policies.
+const SchemaRules = 751
 
 // schemaRegions is the schema number from which every controller can read rules that name regions.
 const schemaRegions = 1331
@@ -50,10 +50,10 @@ const (
 // Module registers the tables of rules and their command.
 func Module() state.Module {
 	return state.Module{Name: "rulebook",
-		Migrations:  []state.Migration{{Number: Known, SQL: schema, Opens: "certificate templates and policies of tenants"}},
+		Migrations:  []state.Migration{{Number: SchemaRules, SQL: schema, Opens: "certificate templates and policies of tenants"}},
 		Alterations: []state.Alteration{{Number: schemaRegions, Opens: "templates and policies that differ by region"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Known, setRules)
+			state.HandleSince(r, SchemaRules, setRules)
 		},
 		TenantData:   []state.TenantData{{Tables: "rulebooks.tenant rules.tenant", Readable: "Templates and policies, with all versions"}},
 		DeleteTenant: announceDeletion, DeleteOrder: 3,
@@ -115,8 +115,8 @@ func setRules(a *state.Apply, c *clusterv1.SetRules) (*clusterv1.RulesSet, error
 	return &clusterv1.RulesSet{Version: newest + 1}, nil
 }
 
-// Changed is the fault reason for a certificate that was decided by outdated rules.
-const Changed = "rules-changed"
+// ReasonChanged is the fault reason for a certificate that was decided by outdated rules.
+const ReasonChanged = "rules-changed"
 
 // Guard returns a guard that refuses a certificate decided by outdated templates or policies, and otherwise calls next.
 // It first removes the names that the template grants to the node, because next knows only the node's own names.
@@ -133,7 +133,7 @@ func Guard(next ledger.Guard) ledger.Guard {
 			return err
 		}
 		if newest != c.Rules {
-			return fault.New(fault.Unavailable, Changed, "the templates or policies of tenant %s changed meanwhile", c.Tenant).
+			return fault.New(fault.Unavailable, ReasonChanged, "the templates or policies of tenant %s changed meanwhile", c.Tenant).
 				Do("ask again")
 		}
 		if newest == 0 || c.Node == "" {

@@ -115,7 +115,7 @@ func (r *Rulebooks) Draft(ctx context.Context, tenant string, k Kind, name, text
 		return nil, err
 	}
 	if k == Templates {
-		return out, out.Template(name).Clash(out.Templates)
+		return out, out.Template(name).CheckClash(out.Templates)
 	}
 	var cost uint64
 	for _, p := range out.Policies {

@@ -108,7 +108,7 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 	d.Node, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
 	d.Archive.Peers, d.Archive.Holders = node, sealed.Holders
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
-	d.Fleet.Holders(node.Answers)
+	d.Fleet.SetReachable(node.Answers)
 	d.Fleet.Regions(node.RegionOf)
 	d.Publisher.JudgeClock(d.JudgeClock)
 	d.Publisher.JudgeState(node)
@@ -126,7 +126,7 @@ func (d *Domain) JudgeClock() error {
 // AssembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
 func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics.Metrics) *Domain {
 	clock := clockwork.NewRealClock()
-	ring.Locate(cfg.Region)
+	ring.SetRegion(cfg.Region)
 	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
 	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
 		authority.Options{Addresses: cfg.AddressesIn(store), NameResponder: cfg.PKIOCSP, KeepIssuers: !cfg.CARenewal,

@@ -34,7 +34,7 @@ func (u *Upkeep) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 		for _, d := range u.Domain.Node.Doors() {
 			places = append(places, &agentv1.ControllerPlace{Name: d.Name, Region: d.Region, Address: d.Address, Ready: d.Ready})
 		}
-		agents.Places(places)
+		agents.SetControllers(places)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ const withoutLeader = 20 * time.Second
 func (u *Upkeep) agentsLoop(ctx context.Context, agents *agentapi.Server) error {
 	for wait(ctx, nil, withoutLeader/4) {
 		if age := u.Domain.Node.Age(); age > withoutLeader {
-			if n := agents.SendAway(); n > 0 {
+			if n := agents.CloseStreams(); n > 0 {
 				u.Logger.Warn("no leader: sending agents to other controllers", "agents", n)
 			}
 		}

@@ -23,19 +23,19 @@ func (u *Upkeep) systemCALoop(ctx context.Context, agents *agentapi.Server) erro
 }
 
 func (u *Upkeep) systemCATick(ctx context.Context, agents *agentapi.Server) error {
-	seen := u.Domain.SystemCA.Used()
+	seen := u.Domain.SystemCA.TakeSightings()
 	w, err := u.Domain.SystemCA.DesiredRoots(ctx)
 	if err != nil {
 		return err
 	}
-	if err := agents.Succeed(ctx, w); err != nil || !w.Running {
+	if err := agents.ApplyDesiredRoots(ctx, w); err != nil || !w.Running {
 		return err
 	}
 	for _, p := range u.Domain.Node.Prove(ctx) {
 		seen = append(seen, systemca.Sighting{Identity: identity.ControllerID(u.Installation.TrustDomain(), p.Name).String(),
 			Leaf: p.Leaf, Trusts: p.Trusts})
 	}
-	if err := u.Domain.SystemCA.Saw(ctx, u.Installation.Name, true, seen); err != nil {
+	if err := u.Domain.SystemCA.ReportSightings(ctx, u.Installation.Name, true, seen); err != nil {
 		return err
 	}
 	if !u.Domain.Node.IsLeader() {

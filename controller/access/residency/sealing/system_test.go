@@ -66,7 +66,7 @@ func newSystem(t *testing.T) *system {
 		sealing.Module(), audit.Module(), ledger.Module(ledgertest.AnyIssuer{}, sealing.Guard))...)}
 	s.mover = archivetest.New(t, s.state, sources...)
 	us := s.mover.Keyring
-	us.Locate("us")
+	us.SetRegion("us")
 	keyringtest.Admit(t, s.state, "csm1", "us", us.Public())
 	eu := keyringtest.Join(t, s.state, us, "csm2", "eu")
 	s.us = s.controller(us, s.mover.Archive)

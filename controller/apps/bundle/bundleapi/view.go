@@ -92,7 +92,7 @@ func readTenant(ctx context.Context, s *lifecycle.Service, tenant string) ([]Bun
 // readOpen returns what conditions and metrics need: the versions that have not ended, without their last use.
 func readOpen(ctx context.Context, s *lifecycle.Service) ([]Bundle, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Bundle, error) {
-		all, err := bundle.Open(ctx, q)
+		all, err := bundle.ListOpen(ctx, q)
 		if err != nil {
 			return nil, err
 		}

@@ -29,7 +29,7 @@ func (s *Service) Sweep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ending, err := state.Read(ctx, s.Store, bundle.BeingEnded)
+	ending, err := state.Read(ctx, s.Store, bundle.ListEnding)
 	for _, b := range ending {
 		if !duty.Covers(ctx, b.Name) {
 			continue

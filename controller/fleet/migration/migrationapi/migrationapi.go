@@ -31,7 +31,7 @@ func Feature(env feature.Env) feature.Feature {
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
 		Metrics:    []feature.Metrics{metrics(m)},
 		Loops: []feature.Loop{{Name: "carry on migrations", Leader: true, Every: time.Second, Rest: 50 * time.Millisecond, Sparing: true,
-			Wake: []string{ring.LookSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
+			Wake: []string{ring.HealthSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
 }
 
 func conditions(ctx context.Context, m migration.Migrations) (out []health.Condition, err error) {

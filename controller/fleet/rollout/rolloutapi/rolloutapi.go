@@ -32,7 +32,7 @@ const pause = 100 * time.Millisecond
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true,
-			Wake: []string{ring.LookSignal}, Run: d.Rollouts.Watch}}}
+			Wake: []string{ring.HealthSignal}, Run: d.Rollouts.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {

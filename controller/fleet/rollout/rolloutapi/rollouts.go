@@ -54,9 +54,9 @@ type RolloutStart struct {
 }
 
 func (b RolloutBody) spec(cluster string) (rollout.Spec, error) {
-	s := rollout.Usual(cluster, rollout.Renew)
+	s := rollout.DefaultSpec(cluster, rollout.Renew)
 	if b.Kind != "" {
-		s = rollout.Usual(cluster, b.Kind)
+		s = rollout.DefaultSpec(cluster, b.Kind)
 	}
 	s.Nodes, s.MaxUnavailable, s.FailureBudget, s.Windows, s.Blackouts, s.Start = b.Nodes, b.MaxUnavailable, b.FailureBudget, b.Windows, b.Blackouts, b.Start.UTC()
 	if b.Start.IsZero() {

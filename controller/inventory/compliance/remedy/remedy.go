@@ -100,7 +100,7 @@ func (r *Remedies) act(ctx context.Context, c *clusterv1.StartRemediation, reaso
 		generation, err := r.Fleet.RequestRenewal(ctx, resource.Parent(c.Target), resource.Last(c.Target), reason, actor)
 		return strconv.FormatUint(generation, 10), err
 	case compliance.Rollout:
-		spec := rollout.Usual(c.Target, rollout.Renew)
+		spec := rollout.DefaultSpec(c.Target, rollout.Renew)
 		p, err := r.Rollouts.Plan(ctx, spec)
 		if err != nil {
 			return "", err

@@ -132,7 +132,7 @@ const testAtMost = 30 * time.Second
 // HSMActivate gives a token a custodian's share of its PIN. Without a share, it reopens the token.
 func (s Service) HSMActivate(ctx context.Context, r *clusterv1.HSMActivateRequest) (*clusterv1.HSMActivateResponse, error) {
 	if r.GetShare() != "" {
-		have, need, err := s.Tokens.HandIn(ctx, r.GetToken(), r.GetActor(), r.GetShare())
+		have, need, err := s.Tokens.AddShare(ctx, r.GetToken(), r.GetActor(), r.GetShare())
 		return &clusterv1.HSMActivateResponse{Have: uint32(have), Need: uint32(need)}, err
 	}
 	return &clusterv1.HSMActivateResponse{}, s.Tokens.Activate(r.GetToken())

@@ -15,8 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Records is the schema number from which uses are recorded.
-const Records = 750
+// SchemaRecords is the schema number from which uses are recorded.
+const SchemaRecords = 750
 
 // schemaPurposes is the schema number from which a record names the CA and the certificate.
 const schemaPurposes = 850
@@ -58,11 +58,11 @@ const (
 func Module() state.Module {
 	return state.Module{
 		Name:       "hsm",
-		Migrations: []state.Migration{{Number: Records, SQL: schema, Opens: "records of what HSMs sign"}},
+		Migrations: []state.Migration{{Number: SchemaRecords, SQL: schema, Opens: "records of what HSMs sign"}},
 		Alterations: []state.Alteration{
 			{Number: schemaPurposes, SQL: purposesSchema, Opens: "records of HSMs and Vault that name the CA and the certificate"},
 		},
-		Commands: func(r *state.Registry) { state.HandleSince(r, Records, recordUses) },
+		Commands: func(r *state.Registry) { state.HandleSince(r, SchemaRecords, recordUses) },
 		TenantData: []state.TenantData{{Tables: "hsm_uses", Readable: "Uses of keys in HSMs and Vault: key, operation and actor",
 			Kept: "old records are pruned"}},
 	}

@@ -44,7 +44,7 @@ func sealedKEK(t *testing.T) (*keyring.KEK, []string) {
 	must(err)
 	shares, err := shamir.Split(private, 2, 2)
 	must(err)
-	must(k.Entrust(keyring.Custodians{Set: shares[0].Set(), Need: 2, Of: 2, Public: p.Public()}))
+	must(k.SealToCustodians(keyring.Custodians{Set: shares[0].Set(), Need: 2, Of: 2, Public: p.Public()}))
 	k, err = keyring.ReadKEK(filepath.Join(dir, "kek"), &keyring.CustodianSealer{})
 	must(err)
 	return k, []string{shares[0].String(), shares[1].String()}

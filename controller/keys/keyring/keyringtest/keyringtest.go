@@ -40,7 +40,7 @@ func Join(t testing.TB, l *statetest.Log, through *keyring.Keyring, name, region
 		t.Fatal(err)
 	}
 	k := keyring.New(l.Store, l, kek, name)
-	k.Locate(region)
+	k.SetRegion(region)
 	Admit(t, l, name, region, k.Public())
 	if err := through.WrapFor(t.Context(), name, k.Public(), "test"); err != nil {
 		t.Fatal(err)

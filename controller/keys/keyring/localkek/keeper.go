@@ -104,7 +104,7 @@ func (k *Keeper) Give(ctx context.Context, actor, line string, dryRun bool) (Pro
 	}
 	own := keyring.NewSecret(secret)
 	defer own.Zero()
-	if err := k.KEK.OpenTogether(own); err != nil {
+	if err := k.KEK.OpenWithSecret(own); err != nil {
 		k.tryReport(ctx, "system", "the shares did not open "+k.Controller, err)
 		return p, err
 	}
@@ -198,7 +198,7 @@ func (k *Keeper) Run(ctx context.Context) error {
 
 func (k *Keeper) renewalsInForce(ctx context.Context) (known bool, err error) {
 	err = k.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		known, err = state.InForce(ctx, q, keyring.Renewals)
+		known, err = state.InForce(ctx, q, keyring.SchemaRenewals)
 		return err
 	})
 	return known, err
@@ -230,7 +230,7 @@ func (k *Keeper) maintainOpenKey(ctx context.Context) error {
 		return err
 	}
 	if c.Set != "" {
-		err = k.KEK.Entrust(c)
+		err = k.KEK.SealToCustodians(c)
 	} else {
 		err = k.KEK.Reseal()
 	}

@@ -85,7 +85,7 @@ func (l *Local) runChecks(ctx context.Context, r *clusterv1.VaultTestRequest) (*
 	if report("login", l.Client.Status().LoginMethod, err); err != nil {
 		return out, nil
 	}
-	if sealed, aad := l.KEK.CopyBy(string(keyring.Vault)); l.SealKey != "" && sealed != nil {
+	if sealed, aad := l.KEK.SealedCopy(string(keyring.Vault)); l.SealKey != "" && sealed != nil {
 		sealer := l.Client.Sealer(l.SealKey)
 		record := l.Uses.StartVault()
 		_, err := sealer.Rewrap(sealed, aad) // tests both decrypt and encrypt; the result is discarded
@@ -130,9 +130,9 @@ func (l *Local) testSignature(ctx context.Context, key, actor string) error {
 	if err != nil {
 		return err
 	}
-	signer = keyring.For(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText})
+	signer = keyring.SignerFor(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText})
 	digest := sha512.Sum384([]byte("csm vault test"))
-	_, err = keyring.Prompt(ctx, signer).Sign(nil, digest[:], crypto.SHA384)
+	_, err = keyring.WithoutWaiting(ctx, signer).Sign(nil, digest[:], crypto.SHA384)
 	return err
 }
 
@@ -142,7 +142,7 @@ func (l *Local) resealKEK(r *clusterv1.VaultResealRequest) (*clusterv1.VaultRese
 		return &clusterv1.VaultResealResponse{}, nil
 	}
 	version := func() uint32 {
-		sealed, _ := l.KEK.CopyBy(string(keyring.Vault))
+		sealed, _ := l.KEK.SealedCopy(string(keyring.Vault))
 		return uint32(vault.KeyVersion(sealed))
 	}
 	out := &clusterv1.VaultResealResponse{Key: l.Client.Sealer(l.SealKey).Path(), PreviousVersion: version()}

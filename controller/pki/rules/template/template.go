@@ -113,8 +113,8 @@ func (r Replaces) byPrecedence() [3][]string {
 	return [3][]string{r.Clusters, r.Regions, r.Authorities}
 }
 
-// Clash returns an error if another template replaces the same base for the same cluster, region or authority.
-func (t *Template) Clash(all []*Template) error {
+// CheckClash returns an error if another template replaces the same base for the same cluster, region or authority.
+func (t *Template) CheckClash(all []*Template) error {
 	for _, o := range all {
 		if o.Name == t.Name || o.Base != t.Base {
 			continue
