@@ -78,3 +78,12 @@ func Parent(name string) string {
 	name = name[:strings.LastIndexByte(name, '/')]
 	return name[:strings.LastIndexByte(name, '/')]
 }
+
+// ActorName shortens an actor's SPIFFE ID for display.
+func ActorName(actor string) string {
+	if strings.HasPrefix(actor, "spiffe://") {
+		parts := strings.SplitN(actor, "/", 5)
+		return strings.Join(parts[3:], "/")
+	}
+	return actor
+}

@@ -77,7 +77,7 @@ func bindingsView(s *cli.Session, bindings []api.RoleBinding) ui.View {
 		Style: cli.StateStyle},
 		{Name: "GRANTED", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, b := range bindings {
-		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, s.Ago(b.CreateTime), cli.ActorName(b.CreatedBy))
+		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, s.Ago(b.CreateTime), resource.ActorName(b.CreatedBy))
 	}
 	return ui.View{Table: t}
 }

@@ -101,7 +101,7 @@ func listPermissions(a *cli.App) *cobra.Command {
 		Long:    "The administrator has every permission. \"(own)\" means only on applications that the subject owns.",
 		Example: "  csm role permissions\n  csm role permissions | grep rollout"}
 	return roleCommand(a, c, func(s *cli.Session, scope string, _ []string) error {
-		items, _, _, err := cli.ListAll(s, op.ListTenantRoles(scope), 0)
+		items, _, _, err := cli.List(s, op.ListTenantRoles(scope), 0)
 		if err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func Events(a *cli.App) *cobra.Command {
 	c.Flags().IntVar(&limit, "limit", 20, "number of events")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if follow {
-			return s.Follow("events", s.PrintEvent)
+			return s.FollowEvents()
 		}
 		return printEntries(s, op.ListAuditEntries(), limit)
 	})

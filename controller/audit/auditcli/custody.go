@@ -75,7 +75,7 @@ func printCustody(s *cli.Session, v api.AuditCustody) error {
 		{Name: "ACTION"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "NOTE"}, {Name: "RESOURCE", Wide: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range v.Entries {
-		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), cli.ActorName(e.Actor), e.Source, e.Action, resultCell(e), noteCell(e),
+		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), resource.ActorName(e.Actor), e.Source, e.Action, resultCell(e), noteCell(e),
 			resourceCell(e), changesCell(e))
 	}
 	view := ui.View{Table: t}

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // getProof returns the hashes of a proof, and the record that it is about, if any.
@@ -116,6 +117,6 @@ func proveInclusion(s *cli.Session, seq uint64, now auditfile.Checkpoint) (strin
 			Do("take the number from the column SEQ of `csm audit search`")
 	}
 	e, err := r.Event()
-	return fmt.Sprintf("%s %s %s %s %s", e.Time.Format(time.RFC3339), cli.ActorName(e.Actor), e.Type, e.Resource,
+	return fmt.Sprintf("%s %s %s %s %s", e.Time.Format(time.RFC3339), resource.ActorName(e.Actor), e.Type, e.Resource,
 		e.Result), err
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func seqCell(e api.AuditEntry) string {
@@ -169,7 +170,7 @@ func checkAction(s *cli.Session, name string) error {
 	if name == "" {
 		return nil
 	}
-	all, _, _, err := cli.ListAll(s, op.ListAuditActions(), 0)
+	all, _, _, err := cli.List(s, op.ListAuditActions(), 0)
 	if err == nil && !slices.ContainsFunc(all, func(x api.AuditAction) bool { return strings.HasPrefix(x.Name+".", name+".") }) {
 		s.Say("warning: `csm audit actions` does not list %q", ui.OneLine(name))
 	}
@@ -189,7 +190,7 @@ func entriesView(s *cli.Session, items []api.AuditEntry) ui.View {
 		{Name: "RESULT", Style: resultStyle}, {Name: "REASON"}, {Name: "FROM", Wide: true}, {Name: "SEVERITY", Wide: true},
 		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range slices.Backward(items) { // the newest last, as in a log
-		t.Add(seqCell(e), s.Ago(e.Time), cli.ActorName(e.Actor), cmp.Or(e.Action, commandCell(e)), resourceCell(e), resultCell(e),
+		t.Add(seqCell(e), s.Ago(e.Time), resource.ActorName(e.Actor), cmp.Or(e.Action, commandCell(e)), resourceCell(e), resultCell(e),
 			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, commandCell(e), fmt.Sprint(e.Revision), changesCell(e))
 	}
 	return ui.View{Table: t}

@@ -179,7 +179,7 @@ func (a *adoption) waitForNodes() error {
 	err := a.Show(cli.Followed{Collection: op.ListNodes(a.name).Path, Again: a.again(),
 		Read: func(ctx context.Context) (err error) {
 			r := a.ring
-			if r.Nodes, _, _, err = cli.ListAll(a.Session, op.ListNodes(a.name), 0); err != nil {
+			if r.Nodes, _, _, err = cli.List(a.Session, op.ListNodes(a.name), 0); err != nil {
 				return err
 			}
 			// The report and the rotation plan are costly on a large ring. They matter only when the nodes are done.

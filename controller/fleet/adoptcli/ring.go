@@ -50,13 +50,13 @@ func readRing(ctx context.Context, s *cli.Session, name string) (r ring, err err
 	if r.Cluster, _, err = cli.Do(ctx, s, op.GetCluster(name).Linearizable()); err != nil {
 		return r, err
 	}
-	if r.Nodes, _, _, err = cli.ListAll(s, op.ListNodes(name), 0); err != nil {
+	if r.Nodes, _, _, err = cli.List(s, op.ListNodes(name), 0); err != nil {
 		return r, err
 	}
 	if r.Report, _, err = cli.Do(ctx, s, op.CheckClusterReadiness(name).Linearizable()); err != nil {
 		return r, err
 	}
-	rotations, _, _, err := cli.ListAll(s, op.ListRotations(r.Cluster.TrustDomain), 0)
+	rotations, _, _, err := cli.List(s, op.ListRotations(r.Cluster.TrustDomain), 0)
 	if err != nil {
 		return r, err
 	}

@@ -38,7 +38,7 @@ func emergencyReissue(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		nodes, _, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
+		nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
 		if err != nil {
 			return err
 		}

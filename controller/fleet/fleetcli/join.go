@@ -17,16 +17,12 @@ import (
 func joinTokens(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "join-tokens [NAME]", Short: "List the join tokens of a cluster", Args: cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.ClusterNames), Example: "  csm cluster join-tokens prod-eu"}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.ClusterName(cli.First(args))
-		if err != nil {
-			return err
-		}
+	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		columns := []ui.Column{{Name: "TOKEN"}, {Name: "NODE"}, {Name: "STATE", Style: cli.StateStyle},
 			{Name: "USED", Right: true}, {Name: "EXPIRES"}, {Name: "BY"}, {Name: "CONFIRMED", Wide: true}}
 		return cli.PrintList(s, op.ListJoinTokens(name), columns, func(t api.JoinToken) []string {
 			return []string{resource.Last(t.Name), resource.Last(t.Node), t.State, fmt.Sprintf("%d/%d", t.Used, t.Uses),
-				s.Ago(t.ExpireTime), cli.ActorName(t.Creator), t.Confirmed}
+				s.Ago(t.ExpireTime), resource.ActorName(t.Creator), t.Confirmed}
 		})
 	})
 }

@@ -143,11 +143,7 @@ func nodeSetNames(a *cli.App) *cobra.Command {
 func nodeVerb(a *cli.App, change func(string, api.ReasonBody) op.Request[api.Node], verb, shortHelp, flag string) *cobra.Command {
 	c := &cobra.Command{Use: verb + " NODE", Short: shortHelp, Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: fmt.Sprintf("  csm node %s prod-eu/n7 --reason 'disk swap' %s", verb, flag)}
-	return a.Run(c, func(s *cli.Session, args []string) error {
-		name, err := s.NodeName(args[0])
-		if err != nil {
-			return err
-		}
+	return a.OnNode(c, func(s *cli.Session, name string) error {
 		return changeState(s, name, change(name, api.ReasonBody{Reason: s.Reason}))
 	})
 }
@@ -175,7 +171,7 @@ func nodeMoves(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		items, raws, doc, err := cli.ListAll(s, op.ListMoves(name), limit)
+		items, raws, doc, err := cli.List(s, op.ListMoves(name), limit)
 		if err != nil {
 			return err
 		}
@@ -331,7 +327,7 @@ func timedOut(n api.Node) error {
 // refusedMove finds a move of this generation that the node itself refused: nothing was written, and what it says has to
 // be put right first. Such a move can be over before its claim was ever seen here.
 func refusedMove(s *cli.Session, name, store string, generation int) error {
-	moves, _, _, err := cli.ListAll(s, op.ListMoves(name), 5)
+	moves, _, _, err := cli.List(s, op.ListMoves(name), 5)
 	if err != nil {
 		return err
 	}

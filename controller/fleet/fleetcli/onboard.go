@@ -115,7 +115,7 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 			"renew each certificate before its notAfter: CSM no longer does",
 			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
 			"keep the anchors in every truststore until no certificate chains to them"}}
-	nodes, raws, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
+	nodes, raws, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	if err != nil {
 		return h, err
 	}

@@ -37,7 +37,7 @@ func requestTable(s *cli.Session, rs []api.JoinRequest) *ui.Table {
 			why = strings.Join(r.Doubts, "; ")
 		}
 		t.Add(resource.Last(r.Name), cli.Short(r.Node), r.State, r.Method, r.Peer, s.Ago(r.CreateTime),
-			cli.NamesCell(r.Names.DNS, r.Names.IPs), cli.ActorName(r.Decider), why)
+			cli.NamesCell(r.Names.DNS, r.Names.IPs), resource.ActorName(r.Decider), why)
 	}
 	return t
 }
@@ -52,7 +52,7 @@ func requestList(a *cli.App) *cobra.Command {
 
 // listRequests shows those that are pending, or all; -o json is the list as REST gives it when all are wanted.
 func listRequests(s *cli.Session, all bool) error {
-	items, raws, doc, err := cli.ListAll(s, op.ListRequests(s.TenantName()), 0)
+	items, raws, doc, err := cli.List(s, op.ListRequests(s.TenantName()), 0)
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func requestDetails(_ *cli.Session, r api.JoinRequest) ui.View {
 	var p ui.Pairs
 	p.Add("request", "%s", r.Name)
 	p.Add("node", "%s", cli.Short(r.Node))
-	p.Add("state", "%s", strings.TrimSpace(r.State+"  "+cli.ActorName(r.Decider)+"  "+r.Reason))
+	p.Add("state", "%s", strings.TrimSpace(r.State+"  "+resource.ActorName(r.Decider)+"  "+r.Reason))
 	for _, d := range r.Doubts {
 		p.Add("why", "%s", d)
 	}

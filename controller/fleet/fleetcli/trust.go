@@ -58,7 +58,7 @@ func anchorTable(s *cli.Session, anchors []api.Anchor) *ui.Table {
 			rule, until = ruleText(x.Rule), s.Ago(x.ExpireTime)
 		}
 		t.Add(resource.Last(resource.Parent(x.Name)), cli.Finger(x.SHA256), x.Kind, x.State, x.Subject, s.Ago(x.NotAfter),
-			x.Owner, until, rule, x.Reason, cli.ActorName(x.Creator))
+			x.Owner, until, rule, x.Reason, resource.ActorName(x.Creator))
 	}
 	return t
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func eventMessage(system string, e events.Event) sender.Message {
@@ -39,7 +39,7 @@ func summary(e events.Event) string {
 	if e.Resource != "" {
 		text += " on " + e.Resource
 	}
-	text += " by " + view.ActorName(e.Actor)
+	text += " by " + resource.ActorName(e.Actor)
 	if e.Result != events.OK {
 		text += " (" + string(e.Result) + ")"
 	}

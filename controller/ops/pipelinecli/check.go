@@ -92,7 +92,7 @@ func (j *job) openFindings(s *cli.Session) (all []failure, err error) {
 		return nil, fault.New(fault.Unavailable, "not-assessed", "the tenant was not assessed within the last hour").
 			Do("run `csm compliance assess`, or wait five minutes")
 	}
-	findings, _, _, err := cli.ListAll(s, op.ListFindings(s.TenantName()).Filter("state=open"), 0)
+	findings, _, _, err := cli.List(s, op.ListFindings(s.TenantName()).Filter("state=open"), 0)
 	for _, f := range findings {
 		if !slices.Contains(levels[:slices.Index(levels, j.findings)], f.Level) {
 			all = append(all, failure{f.Name, f.Label, f.Level + ": " + f.Rule})

@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -65,7 +64,7 @@ func (j *job) getCertificate(s *cli.Session) error {
 
 // certificateRequest asks for all names of the application, except its patterns.
 func (j *job) certificateRequest(s *cli.Session) (api.IssueBody, error) {
-	app, _, err := cli.Get(s, op.GetApplication(view.ApplicationName(s.Target.Tenant, j.certificate)))
+	app, _, err := cli.Get(s, op.GetApplication(s.NameIn("applications", j.certificate)))
 	if err != nil {
 		return api.IssueBody{}, err
 	}
@@ -76,7 +75,7 @@ func (j *job) certificateRequest(s *cli.Session) (api.IssueBody, error) {
 		r.Template = app.Templates[0]
 	}
 	if r.Authority == "" {
-		all, _, _, err := cli.ListAll(s, op.ListAuthorities(s.TenantName()), 0)
+		all, _, _, err := cli.List(s, op.ListAuthorities(s.TenantName()), 0)
 		if err != nil {
 			return r, err
 		}

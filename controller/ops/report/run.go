@@ -11,7 +11,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -152,7 +151,7 @@ func (s *Reports) write(ctx context.Context, run *jobs.Run, b recipe, o ReportOp
 	}
 	var out boundedBuffer
 	var err error
-	if f.Title, err = b.render(ctx, r, o, view.ActorName(run.Actor), &out); err != nil {
+	if f.Title, err = b.render(ctx, r, o, resource.ActorName(run.Actor), &out); err != nil {
 		return nil, nil, err
 	}
 	return f, out.data.Bytes(), s.store(ctx, run, f, out.data.Bytes())

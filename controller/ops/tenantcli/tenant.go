@@ -72,7 +72,7 @@ func tenantView(s *cli.Session, v api.Tenant) ui.View {
 		notes = append(notes, "bound to "+strings.Join(v.Regions, ", "))
 	}
 	if x := v.Suspended; x != nil {
-		notes = append(notes, fmt.Sprintf("suspended since %s by %s: %s", s.At(x.Since), cli.ActorName(x.Actor), x.Reason))
+		notes = append(notes, fmt.Sprintf("suspended since %s by %s: %s", s.At(x.Since), resource.ActorName(x.Actor), x.Reason))
 	}
 	note := strings.Join(strings.FieldsFunc(strings.Join(notes, "\n"), func(r rune) bool { return r == '\n' }), "\n")
 	return ui.View{Table: table(v), Note: note}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -19,7 +20,7 @@ func (a *App) apiCommand() *cobra.Command {
 	c.Flags().StringVarP(&data, "data", "d", "", "request body, JSON")
 	c.Flags().StringVarP(&file, "file", "f", "", "file with the request body, JSON; - for stdin")
 	return a.Run(c, func(s *Session, args []string) error {
-		q := Call{Method: strings.ToUpper(args[0]), Path: args[1]}
+		q := call{Method: strings.ToUpper(args[0]), Path: args[1]}
 		if s.DryRun && q.Method != http.MethodGet {
 			q.Query = url.Values{"validateOnly": {"true"}}
 		}
@@ -41,7 +42,7 @@ func (a *App) apiCommand() *cobra.Command {
 		if strings.Contains(args[1], "watch=true") {
 			return s.copyStream(q)
 		}
-		ans, err := s.Client.Do(ctx, q)
+		ans, err := s.Client.do(ctx, q)
 		if err != nil {
 			return err
 		}
@@ -51,6 +52,11 @@ func (a *App) apiCommand() *cobra.Command {
 		_, err = s.Out.Write(ans.Body)
 		return err
 	})
+}
+
+// rawGet reads a name whose kind is not known when csm is compiled.
+func rawGet[R any](name string) op.Request[R] {
+	return op.Request[R]{Call: op.Call{Method: http.MethodGet, Path: name, Query: url.Values{}}}
 }
 
 func indented(b []byte) string {
@@ -70,12 +76,12 @@ func (a *App) getCommand() *cobra.Command {
 	return a.Run(c, func(s *Session, args []string) error {
 		name := strings.TrimPrefix(strings.TrimPrefix(args[0], "/"), "v1/")
 		if watch {
-			return s.Follow(name, s.PrintEvent)
+			return s.follow(name)
 		}
-		ans, err := s.Get(name, nil)
+		_, raw, err := Get(s, rawGet[op.File](name))
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: ans.Body, Text: indented(ans.Body)})
+		return s.PrintRaw(raw, ui.View{Text: indented(raw)})
 	})
 }

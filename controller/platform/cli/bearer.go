@@ -122,7 +122,7 @@ func (b *bearer) refresh(ctx context.Context, c *client) error {
 			return err
 		}
 	}
-	g, _, err := sendBy(op.RefreshSession(api.RefreshSessionRequest{RefreshToken: t.Refresh}), func(q Call) (*Answer, error) {
+	g, _, err := sendBy(op.RefreshSession(api.RefreshSessionRequest{RefreshToken: t.Refresh}), func(q call) (*answer, error) {
 		q.Header = http.Header{"Idempotency-Key": {t.RetryKey}}
 		return c.send(ctx, q)
 	})
@@ -134,7 +134,7 @@ func (b *bearer) refresh(ctx context.Context, c *client) error {
 }
 
 // sendAsBearer is send with a token. It refreshes the session and retries if the token expired sooner than expected.
-func (c *client) sendAsBearer(ctx context.Context, q Call) (*Answer, error) {
+func (c *client) sendAsBearer(ctx context.Context, q call) (*answer, error) {
 	if q.Header = q.Header.Clone(); q.Header == nil {
 		q.Header = http.Header{}
 	}
@@ -188,7 +188,7 @@ func (s *Session) CheckLoginTarget() error {
 
 // StoreSession makes later requests and commands use the tokens of a login. It ends the session that they replace. If
 // there is no context at all, it creates one from the flags.
-func (s *Session) StoreSession(g Grant) error {
+func (s *Session) StoreSession(g api.LoginResult) error {
 	if err := s.saveFirstContext(); err != nil {
 		return err
 	}

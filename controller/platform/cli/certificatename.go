@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"net/url"
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -22,7 +21,7 @@ func (s *Session) CertificateName(arg string) (string, error) {
 	}
 	var names []string
 	if digits != "" {
-		items, _, _, err := List[view.Certificate](s, s.TenantName()+"/certificates:search", url.Values{"query": {digits}}, 50)
+		items, _, _, err := List(s, op.SearchCertificates(s.TenantName(), op.SearchCertificatesQuery{Query: digits}), 50)
 		if err != nil {
 			return "", err
 		}
@@ -33,8 +32,7 @@ func (s *Session) CertificateName(arg string) (string, error) {
 		}
 	}
 	if len(names) == 0 {
-		items, _, _, err := List[view.Certificate](s, s.TenantName()+"/certificates",
-			url.Values{"filter": {"serial=" + strconv.Quote(arg)}}, 50)
+		items, _, _, err := List(s, op.ListCertificates(s.TenantName()).Filter("serial="+strconv.Quote(arg)), 50)
 		if err != nil && !fault.HasReason(err, "bad-serial") {
 			return "", err
 		}

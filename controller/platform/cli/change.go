@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -13,30 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Post requests a change. With --dry-run it only validates the change.
-func (s *Session) Post(path string, body any) (*Answer, error) { return s.Send(post(path, body)) }
-
-// PostConfirmed shows the controller's plan for a change, and requests the change once the user has confirmed it.
-func (s *Session) PostConfirmed(path string, body any) (*Answer, error) {
-	return s.SendConfirmed(post(path, body))
-}
-
-// SendConfirmed is PostConfirmed for any method. q.Path begins with /v1/.
-func (s *Session) SendConfirmed(q Call) (*Answer, error) {
-	if err := s.confirmCall(q); err != nil {
-		return nil, err
-	}
-	return s.Send(q)
-}
-
-// ConfirmPost is the first half of PostConfirmed, for a command that has work to do before it calls Post.
-func (s *Session) ConfirmPost(path string, body any) error { return s.confirmCall(post(path, body)) }
-
-func post(path string, body any) Call {
-	return Call{Method: http.MethodPost, Path: "/v1/" + path, Body: body}
-}
-
-func (s *Session) confirmCall(q Call) error {
+func (s *Session) confirmCall(q call) error {
 	p, err := s.planOf(q)
 	if computesNoPlans(err) {
 		return s.confirmWithoutPlan(q)
@@ -64,7 +40,7 @@ type acceptedPlan struct {
 	plan.Plan
 }
 
-func (s *Session) planOf(q Call) (p plan.Plan, err error) {
+func (s *Session) planOf(q call) (p plan.Plan, err error) {
 	q.Header = nil
 	a, err := s.do(withFlag(q, plan.Query))
 	if err != nil {
@@ -74,16 +50,15 @@ func (s *Session) planOf(q Call) (p plan.Plan, err error) {
 }
 
 // withFlag returns q with a query parameter set to true.
-func withFlag(q Call, name string) Call {
+func withFlag(q call, name string) call {
 	query := url.Values{name: {"true"}}
 	maps.Copy(query, q.Query)
 	q.Query = query
 	return q
 }
 
-// Send requests a change. With --dry-run it only validates the change. With --wait it waits for a second person, if
-// the change needs approval.
-func (s *Session) Send(q Call) (*Answer, error) {
+// sendChange applies --dry-run, the accepted plan and --wait to a request.
+func (s *Session) sendChange(q call) (*answer, error) {
 	if s.DryRun {
 		a, err := s.do(withFlag(q, "validateOnly"))
 		if err == nil {
@@ -107,7 +82,7 @@ func (s *Session) Send(q Call) (*Answer, error) {
 }
 
 // sendWithHash adds the hash of the accepted plan to q.Header and sends the request.
-func (s *Session) sendWithHash(q Call) (*Answer, error) {
+func (s *Session) sendWithHash(q call) (*answer, error) {
 	var shown *acceptedPlan
 	if s.accepted != nil && s.accepted.path == q.Path {
 		shown, s.accepted = s.accepted, nil
@@ -132,11 +107,11 @@ func (s *Session) sendWithHash(q Call) (*Answer, error) {
 	return s.do(q)
 }
 
-func (s *Session) do(q Call) (*Answer, error) {
+func (s *Session) do(q call) (*answer, error) {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
 	q.Header = q.Header.Clone() // the client adds an Idempotency-Key, which must not reach the next request
-	return s.Client.Do(ctx, q)
+	return s.Client.do(ctx, q)
 }
 
 // computesNoPlans recognises the answer of a controller of an earlier release to a request for a plan.
@@ -146,7 +121,7 @@ func computesNoPlans(err error) bool {
 
 // confirmWithoutPlan confirms a change on a controller of an earlier release. It shows the command's help in place of
 // the effects, and asks as strictly as csm of that release does.
-func (s *Session) confirmWithoutPlan(q Call) error {
+func (s *Session) confirmWithoutPlan(q call) error {
 	name, verb, _ := strings.Cut(strings.TrimPrefix(q.Path, "/v1/"), ":")
 	c := Change{Verb: verb, Name: name, Effects: []string{s.Cmd.Short}}
 	if s.Cmd.Long != "" {
@@ -159,14 +134,11 @@ func (s *Session) confirmWithoutPlan(q Call) error {
 	case "replace":
 		c.Grave = strings.Contains(name, "/nodes/")
 	case "revoke":
-		if b, _ := q.Body.(map[string]any); b["issuer"] != nil {
-			c.Name, c.Grave = fmt.Sprint(b["issuer"]), true
-		}
 		if b, _ := q.Body.(api.RevokeManyBody); b.Issuer != "" {
 			c.Name, c.Grave = b.Issuer, true
 		}
 	}
-	v, _, err := Read[struct{ ETag string }](s, name, nil)
+	v, _, err := Get(s, rawGet[struct{ ETag string }](name))
 	if err != nil && !fault.Is(err, fault.NotFound) && !fault.Is(err, fault.Invalid) { // not every name can be read
 		return err
 	}

@@ -114,8 +114,8 @@ func (c *client) connections() *http.Client {
 	return c.http
 }
 
-// Call is one request.
-type Call struct {
+// call is one request.
+type call struct {
 	Method, Path string
 	Query        url.Values
 	Body         any
@@ -124,15 +124,15 @@ type Call struct {
 	stream bool
 }
 
-// Answer is a controller's response.
-type Answer struct {
+// answer is a controller's response.
+type answer struct {
 	Body   json.RawMessage
 	header http.Header
 	stream io.ReadCloser
 }
 
-// Do sends a request. It also refreshes the session or renews the client certificate when that is due.
-func (c *client) Do(ctx context.Context, q Call) (*Answer, error) {
+// do sends a request. It also refreshes the session or renews the client certificate when that is due.
+func (c *client) do(ctx context.Context, q call) (*answer, error) {
 	if c.bearer != nil {
 		return c.sendAsBearer(ctx, q)
 	}
@@ -148,7 +148,7 @@ func (c *client) Do(ctx context.Context, q Call) (*Answer, error) {
 
 // send tries the controllers in order until one is reachable and has a quorum. A request that may have arrived is safe
 // to retry elsewhere only if it is read-only or has an Idempotency-Key, so send adds one to every POST.
-func (c *client) send(ctx context.Context, q Call) (*Answer, error) {
+func (c *client) send(ctx context.Context, q call) (*answer, error) {
 	var payload []byte
 	if q.Body != nil {
 		var err error
@@ -167,7 +167,7 @@ func (c *client) send(ctx context.Context, q Call) (*Answer, error) {
 	var last error
 	for n, i := range c.order() {
 		server := c.Servers[i]
-		a, err := c.Ask(ctx, server, q, payload)
+		a, err := c.ask(ctx, server, q, payload)
 		if err == nil {
 			c.prefer(i)
 			return a, nil
@@ -204,8 +204,8 @@ func timedOut(ctx context.Context, err error) error {
 	return late.Do("ask again with a longer --timeout; `csm status` shows whether there is a quorum")
 }
 
-// Ask sends a request to one controller, without failover.
-func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byte) (*Answer, error) {
+// ask sends a request to one controller, without failover.
+func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byte) (*answer, error) {
 	u := *server
 	path, query, _ := strings.Cut(q.Path, "?")
 	u.Path = "/" + strings.TrimPrefix(path, "/")
@@ -238,7 +238,7 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 		c.g.Detail("trace %s", id)
 	}
 	if resp.StatusCode < 300 && q.stream {
-		return &Answer{header: resp.Header, stream: resp.Body}, nil
+		return &answer{header: resp.Header, stream: resp.Body}, nil
 	}
 	defer resp.Body.Close()
 	b, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
@@ -254,7 +254,7 @@ func (c *client) Ask(ctx context.Context, server *url.URL, q Call, payload []byt
 	c.mu.Lock()
 	c.by = resp.Header.Get("CSM-Controller")
 	c.mu.Unlock()
-	return &Answer{Body: b, header: resp.Header}, nil
+	return &answer{Body: b, header: resp.Header}, nil
 }
 
 // unreachable wraps a connection error. It passes faults through, such as an untrusted certificate, because trying
@@ -292,33 +292,6 @@ func problem(resp *http.Response, b []byte) error {
 		f = f.Do("%s", p.Remedy)
 	}
 	return f
-}
-
-// Get reads a path below /v1/.
-func (s *Session) Get(path string, query url.Values) (*Answer, error) {
-	return s.getWithin(s.Cmd.Context(), path, query)
-}
-
-func (s *Session) getWithin(ctx context.Context, path string, query url.Values) (*Answer, error) {
-	ctx, cancel := s.Global.Context(ctx)
-	defer cancel()
-	if s.consistent {
-		if query == nil {
-			query = url.Values{}
-		}
-		query.Set("consistency", "linearizable")
-	}
-	return s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + path, Query: query})
-}
-
-// Read gets a resource and returns it both decoded and raw.
-func Read[T any](s *Session, path string, query url.Values) (T, json.RawMessage, error) {
-	var v T
-	a, err := s.Get(path, query)
-	if err != nil {
-		return v, nil, err
-	}
-	return v, a.Body, Decode(a.Body, &v)
 }
 
 // Decode reads an answer into a value.

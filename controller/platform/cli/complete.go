@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,29 +19,6 @@ func (a *App) CompleteWith(names func(*cobra.Command) []string) cobra.Completion
 		}
 		return names(cmd), cobra.ShellCompDirectiveNoFileComp
 	}
-}
-
-// Offered returns the names in a collection, for completion. It returns nil on error or after two seconds.
-func (a *App) Offered(cmd *cobra.Command, path func(*Session) string, shorten func(string) string) []string {
-	s, err := a.Open(cmd)
-	if err != nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
-	defer cancel()
-	ans, err := s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + path(s) + "?pageSize=200"})
-	if err != nil {
-		return nil
-	}
-	var p struct{ Items []struct{ Name string } }
-	if Decode(ans.Body, &p) != nil {
-		return nil
-	}
-	var out []string
-	for _, i := range p.Items {
-		out = append(out, shorten(i.Name))
-	}
-	return out
 }
 
 // Names returns the first names of a list for completion, each passed through shorten. It returns nil on error or after

@@ -47,7 +47,7 @@ func (s *Session) showPlans() {
 // Confirm returns nil if the change may proceed. With --dry-run it always returns nil: the controller validates the
 // request without applying it, and the plan is shown if the request is valid.
 //
-// Confirm is for procedures that csm itself composes of many requests. For one request, use PostConfirmed.
+// Confirm is for procedures that csm itself composes of many requests. For one request, use SendConfirmed.
 func (s *Session) Confirm(c Change) error {
 	err := s.confirm(c)
 	s.confirmed = err == nil

@@ -19,8 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Event is one event of a watch.
-type Event struct {
+// event is one event of a watch.
+type event struct {
 	Type     string          `json:"type"`
 	Revision uint64          `json:"revision"`
 	Object   json.RawMessage `json:"object,omitempty"`
@@ -30,16 +30,16 @@ type Event struct {
 // ErrDone is returned by a watch callback to end the watch without an error.
 var ErrDone = errors.New("done")
 
-// WatchFrom calls see for each event of a collection after the revision since, until see returns an error. If the
+// watchFrom calls see for each event of a collection after the revision since, until see returns an error. If the
 // controller goes away, it resumes on the next one.
-func (s *Session) WatchFrom(ctx context.Context, collection string, since uint64, see func(Event) error) error {
+func (s *Session) watchFrom(ctx context.Context, collection string, since uint64, see func(event) error) error {
 	for {
 		q := url.Values{"watch": {"true"}, "since": {fmt.Sprint(since)}}
-		a, err := s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + collection, Query: q, stream: true})
+		a, err := s.Client.do(ctx, call{Method: http.MethodGet, Path: "/v1/" + collection, Query: q, stream: true})
 		if err != nil {
 			return err
 		}
-		err = readEvents(a.stream, func(e Event) error {
+		err = readEvents(a.stream, func(e event) error {
 			if e.Revision > since {
 				since = e.Revision
 			}
@@ -71,7 +71,7 @@ func Watch[T any](ctx context.Context, s *Session, r op.Request[op.Page[T]], sin
 	if r.Err != nil {
 		return r.Err
 	}
-	return s.WatchFrom(ctx, r.Path, uint64(since), func(e Event) error {
+	return s.watchFrom(ctx, r.Path, uint64(since), func(e event) error {
 		var item T
 		if e.Type == "BOOKMARK" {
 			return see(item, nil)
@@ -83,7 +83,7 @@ func Watch[T any](ctx context.Context, s *Session, r op.Request[op.Page[T]], sin
 	})
 }
 
-func readEvents(r io.Reader, see func(Event) error) error {
+func readEvents(r io.Reader, see func(event) error) error {
 	in := bufio.NewScanner(r)
 	in.Buffer(make([]byte, 0, 64<<10), 8<<20)
 	for in.Scan() {
@@ -91,7 +91,7 @@ func readEvents(r io.Reader, see func(Event) error) error {
 		if !ok {
 			continue
 		}
-		e := Event{raw: bytes.Clone(data)}
+		e := event{raw: bytes.Clone(data)}
 		if err := json.Unmarshal(e.raw, &e); err != nil {
 			return fault.Wrap(err, fault.Internal, "answer", "an event cannot be read")
 		}
@@ -108,31 +108,25 @@ func readEvents(r io.Reader, see func(Event) error) error {
 	return io.EOF
 }
 
-// revision returns the revision at which to start a watch.
-func (s *Session) revision() (uint64, error) {
-	v, _, err := Get(s, op.WatchEvents().Page(1, ""))
-	return v.Revision, err
-}
-
 // FollowEvents prints all changes until it is interrupted.
-func (s *Session) FollowEvents() error { return s.Follow(op.WatchEvents().Path, s.PrintEvent) }
+func (s *Session) FollowEvents() error { return s.follow(op.WatchEvents().Path) }
 
-// Follow shows events until it is interrupted.
-func (s *Session) Follow(collection string, show func(Event) error) error {
-	since, err := s.revision()
+// follow prints the events of a collection until it is interrupted.
+func (s *Session) follow(collection string) error {
+	now, _, err := Get(s, op.WatchEvents().Page(1, ""))
 	if err != nil {
 		return err
 	}
-	return s.WatchFrom(s.Cmd.Context(), collection, since, func(e Event) error {
+	return s.watchFrom(s.Cmd.Context(), collection, now.Revision, func(e event) error {
 		if e.Type == "BOOKMARK" {
 			return nil
 		}
-		return show(e)
+		return s.printEvent(e)
 	})
 }
 
-// PrintEvent prints one event in the chosen format.
-func (s *Session) PrintEvent(e Event) error {
+// printEvent prints one event in the chosen format.
+func (s *Session) printEvent(e event) error {
 	if s.Machine() {
 		return ui.WriteLine(s.Out, e.raw)
 	}
@@ -147,9 +141,9 @@ func (s *Session) PrintEvent(e Event) error {
 	return err
 }
 
-func (s *Session) copyStream(q Call) error {
+func (s *Session) copyStream(q call) error {
 	q.stream = true
-	a, err := s.Client.Do(s.Cmd.Context(), q)
+	a, err := s.Client.do(s.Cmd.Context(), q)
 	if err != nil {
 		return err
 	}

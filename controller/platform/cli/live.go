@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -151,7 +149,7 @@ func (s *Session) Ended(raw json.RawMessage, name, text string) error {
 // events are unavailable.
 func (s *Session) changes(ctx context.Context, collection string) <-chan struct{} {
 	out := make(chan struct{}, 1)
-	tell := func(Event) error {
+	tell := func(event) error {
 		select {
 		case out <- struct{}{}:
 		default: // a signal is already pending
@@ -162,7 +160,7 @@ func (s *Session) changes(ctx context.Context, collection string) <-chan struct{
 		for ctx.Err() == nil {
 			since, err := s.revisionWithin(ctx)
 			if err == nil {
-				err = s.WatchFrom(ctx, collection, since, tell)
+				err = s.watchFrom(ctx, collection, since, tell)
 			}
 			if f := fault.From(err); f != nil && f.Code != fault.Unavailable && f.Reason != "gone" {
 				return
@@ -206,19 +204,6 @@ func Pause(ctx context.Context, d time.Duration) error {
 	case <-time.After(d):
 		return nil
 	}
-}
-
-// ReadIn is like Read but linearizable, so that a controller that is cut off cannot return stale data.
-func ReadIn[T any](ctx context.Context, s *Session, path string, query url.Values) (v T, raw json.RawMessage, err error) {
-	if query == nil {
-		query = url.Values{}
-	}
-	query.Set("consistency", "linearizable")
-	a, err := s.Client.Do(ctx, Call{Method: http.MethodGet, Path: "/v1/" + path, Query: query})
-	if err != nil {
-		return v, nil, err
-	}
-	return v, a.Body, Decode(a.Body, &v)
 }
 
 // Hand returns a suggested command, with enough names and flags to mean the same in any context.

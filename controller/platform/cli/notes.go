@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // FreezeText describes a freeze in one line: scope, actor, start, end and reason.
@@ -14,7 +15,7 @@ func (s *Session) FreezeText(f api.Freeze) string {
 	if !f.Until.IsZero() {
 		until = " until " + s.At(f.Until)
 	}
-	return fmt.Sprintf("%s by %s %s%s: %s", f.Scope, ActorName(f.Actor), s.Ago(f.Since), until, f.Reason)
+	return fmt.Sprintf("%s by %s %s%s: %s", f.Scope, resource.ActorName(f.Actor), s.Ago(f.Since), until, f.Reason)
 }
 
 // Notes returns the lines to print below a table: the freeze, if any, and the conditions.

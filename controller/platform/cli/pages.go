@@ -2,9 +2,6 @@ package cli
 
 import (
 	"encoding/json"
-	"fmt"
-	"maps"
-	"net/url"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
@@ -12,28 +9,24 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type page = op.Page[json.RawMessage]
+const maxPage = 1000
+
+// rawPage keeps its items as the controller sent them.
+type rawPage = op.Page[json.RawMessage]
 
 // pages calls take for each page of a list, up to limit items (all if 0). An explicit --timeout covers the whole list.
 // The default timeout applies to each page, so that a long list can finish.
-func (s *Session) pages(path string, query url.Values, limit int, take func(page) error) error {
+func pages[T any](s *Session, list op.Request[op.Page[T]], limit int, take func(rawPage) error) error {
 	ctx, cancel := s.WaitContext()
 	defer cancel()
-	if query == nil {
-		query = url.Values{}
-	}
 	var unreachable []string
-	for got := 0; ; {
-		query.Set("pageSize", "1000")
+	for got, token := 0, ""; ; {
+		size := maxPage
 		if limit > 0 {
-			query.Set("pageSize", fmt.Sprint(min(limit-got, 1000)))
+			size = min(limit-got, maxPage)
 		}
-		a, err := s.getWithin(ctx, path, query)
+		p, _, err := getWithin(ctx, s, op.As[rawPage](list).Page(size, token))
 		if err != nil {
-			return err
-		}
-		var p page
-		if err := Decode(a.Body, &p); err != nil {
 			return err
 		}
 		for _, tenant := range p.Unreachable {
@@ -49,7 +42,7 @@ func (s *Session) pages(path string, query url.Values, limit int, take func(page
 		if got += len(p.Items); p.NextPageToken == "" || (limit > 0 && got >= limit) {
 			return nil
 		}
-		query.Set("pageToken", p.NextPageToken)
+		token = p.NextPageToken
 	}
 }
 
@@ -59,11 +52,11 @@ func (s *Session) WarnUnreachable(tenant string) {
 		ui.OneLine(resource.Last(tenant)))
 }
 
-// List reads a list into memory. raws holds the items for jsonl output, and doc the whole list as one REST document.
-func List[T any](s *Session, path string, query url.Values, limit int) (items []T, raws []any, doc json.RawMessage, err error) {
-	all := page{Items: []json.RawMessage{}}
+// List reads up to limit items of a list (all if 0). raws holds them for jsonl output, and doc the list as one document.
+func List[T any](s *Session, r op.Request[op.Page[T]], limit int) (items []T, raws []any, doc json.RawMessage, err error) {
+	all := rawPage{Items: []json.RawMessage{}}
 	raws = []any{}
-	err = s.pages(path, query, limit, func(p page) error {
+	err = pages(s, r, limit, func(p rawPage) error {
 		all.NextPageToken, all.Revision, all.Unreachable = p.NextPageToken, p.Revision, p.Unreachable
 		for _, raw := range p.Items {
 			var v T
@@ -81,9 +74,9 @@ func List[T any](s *Session, path string, query url.Values, limit int) (items []
 	return items, raws, doc, err
 }
 
-// EachPage calls take with each page of a list as it arrives.
-func EachPage[T any](s *Session, path string, query url.Values, limit int, take func([]T) error) error {
-	return s.pages(path, query, limit, func(p page) error {
+// Pages calls take with each page of a list as it arrives, up to limit items (all if 0).
+func Pages[T any](s *Session, r op.Request[op.Page[T]], limit int, take func([]T) error) error {
+	return pages(s, r, limit, func(p rawPage) error {
 		items := make([]T, len(p.Items))
 		for i, raw := range p.Items {
 			if err := Decode(raw, &items[i]); err != nil {
@@ -97,9 +90,9 @@ func EachPage[T any](s *Session, path string, query url.Values, limit int, take 
 // Streams says whether the chosen format prints items one by one, so that none has to be kept.
 func (s *Session) Streams() bool { return s.Format() == "jsonl" || s.Format() == "name" }
 
-// Stream prints each page of a list as it arrives.
-func (s *Session) Stream(path string, query url.Values, limit int) error {
-	return s.pages(path, query, limit, func(p page) error {
+// Stream prints each item of a list as it arrives, up to limit items (all if 0). Use it if s.Streams().
+func Stream[T any](s *Session, r op.Request[op.Page[T]], limit int) error {
+	return pages(s, r, limit, func(p rawPage) error {
 		for _, raw := range p.Items {
 			if err := s.Print(ui.View{Items: []any{raw}}); err != nil {
 				return err
@@ -107,28 +100,4 @@ func (s *Session) Stream(path string, query url.Values, limit int) error {
 		}
 		return nil
 	})
-}
-
-// ListAll reads up to limit items of a list (all if 0). raws holds them for jsonl output, and doc the list as one document.
-func ListAll[T any](s *Session, r op.Request[op.Page[T]], limit int) (items []T, raws []any, doc json.RawMessage, err error) {
-	if r.Err != nil {
-		return nil, nil, nil, r.Err
-	}
-	return List[T](s, r.Path, maps.Clone(r.Query), limit)
-}
-
-// Pages calls take with each page of a list as it arrives, up to limit items (all if 0).
-func Pages[T any](s *Session, r op.Request[op.Page[T]], limit int, take func([]T) error) error {
-	if r.Err != nil {
-		return r.Err
-	}
-	return EachPage(s, r.Path, maps.Clone(r.Query), limit, take)
-}
-
-// Stream prints each item of a list as it arrives, up to limit items (all if 0). Use it if s.Streams().
-func Stream[T any](s *Session, r op.Request[op.Page[T]], limit int) error {
-	if r.Err != nil {
-		return r.Err
-	}
-	return s.Stream(r.Path, maps.Clone(r.Query), limit)
 }

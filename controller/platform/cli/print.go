@@ -80,7 +80,7 @@ func PrintList[T any](s *Session, r op.Request[op.Page[T]], columns []ui.Column,
 
 // PrintItems reads up to limit items of a list (all if 0), and prints their view.
 func PrintItems[T any](s *Session, r op.Request[op.Page[T]], limit int, view Viewer[[]T]) error {
-	items, raws, doc, err := ListAll(s, r, limit)
+	items, raws, doc, err := List(s, r, limit)
 	if err != nil {
 		return err
 	}

@@ -28,16 +28,21 @@ func getWithin[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json
 
 // Do sends a request as it is. Only ctx limits the time, and no flag applies.
 func Do[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json.RawMessage, error) {
-	return sendBy(r, func(q Call) (*Answer, error) { return s.Client.Do(ctx, q) })
+	return sendBy(r, func(q call) (*answer, error) { return s.Client.do(ctx, q) })
 }
 
 // Send requests a change. With --dry-run it only validates the change, and the result can be zero. With --wait it
 // waits for a second person, if the change needs approval.
-func Send[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) { return sendBy(r, s.Send) }
+func Send[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
+	return sendBy(r, s.sendChange)
+}
 
 // SendConfirmed shows the controller's plan for a change, and requests the change once the user has confirmed it.
-func SendConfirmed[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
-	return sendBy(r, s.SendConfirmed)
+func SendConfirmed[R any](s *Session, r op.Request[R]) (result R, raw json.RawMessage, err error) {
+	if err := ConfirmRequest(s, r); err != nil {
+		return result, nil, err
+	}
+	return Send(s, r)
 }
 
 // ConfirmRequest is the first half of SendConfirmed, for a command that has work to do before it calls Send.
@@ -50,42 +55,42 @@ func ConfirmRequest[R any](s *Session, r op.Request[R]) error {
 
 // SendApproved is Send for the request that an approval holds. It returns the response's body.
 func (s *Session) SendApproved(a api.Approval) (json.RawMessage, error) {
-	q := Call{Method: a.Request.Method, Path: a.Request.Path, Header: http.Header{}}
+	q := call{Method: a.Request.Method, Path: a.Request.Path, Header: http.Header{}}
 	if a.Request.Body != nil {
 		q.Body = a.Request.Body
 	}
 	q.Header.Set(plan.ApprovalHeader, a.Name)
 	q.Header.Set(plan.Header, a.Plan.Hash)
 	s.Client.Reason = Pick(s.Reason, a.Reason)
-	answer, err := s.Send(q)
+	response, err := s.sendChange(q)
 	if err != nil {
 		return nil, err
 	}
-	return answer.Body, nil
+	return response.Body, nil
 }
 
 // sendPlain is Do without a bearer token, and without renewing the credentials.
 func sendPlain[R any](ctx context.Context, c *client, r op.Request[R]) (R, json.RawMessage, error) {
-	return sendBy(r, func(q Call) (*Answer, error) { return c.send(ctx, q) })
+	return sendBy(r, func(q call) (*answer, error) { return c.send(ctx, q) })
 }
 
 // Ready asks one controller whether it is ready. It needs no login.
 func (s *Session) Ready(server *url.URL) error {
 	ctx, cancel := s.Global.Context(s.Cmd.Context())
 	defer cancel()
-	_, err := s.Client.Ask(ctx, server, Call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
+	_, err := s.Client.ask(ctx, server, call{Method: http.MethodGet, Path: "/readyz", Header: http.Header{}}, nil)
 	return err
 }
 
-func callOf(c op.Call) Call {
-	q := Call{Method: c.Method, Path: "/v1/" + c.Path, Query: c.Query, Body: c.Body}
+func callOf(c op.Call) call {
+	q := call{Method: c.Method, Path: "/v1/" + c.Path, Query: c.Query, Body: c.Body}
 	if c.ETag != "" {
 		q.Header = http.Header{"If-Match": {c.ETag}}
 	}
 	return q
 }
 
-func sendBy[R any](r op.Request[R], send func(Call) (*Answer, error)) (result R, raw json.RawMessage, err error) {
+func sendBy[R any](r op.Request[R], send func(call) (*answer, error)) (result R, raw json.RawMessage, err error) {
 	if r.Err != nil {
 		return result, nil, r.Err
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"strings"
 
@@ -106,17 +105,6 @@ func (f *StoreFile) Write(s *Session, key crypto.Signer, certs []*x509.Certifica
 	}
 	s.Say("wrote %s", f.Out)
 	return nil
-}
-
-// Export reads a certificate with its chain, or the anchors of an authority, as PEM. It changes nothing, so it works with --dry-run too.
-func (s *Session) Export(name string, body any) ([]byte, error) {
-	ctx, cancel := s.Global.Context(s.Cmd.Context())
-	defer cancel()
-	ans, err := s.Client.Do(ctx, Call{Method: http.MethodPost, Path: "/v1/" + name + ":export", Body: body})
-	if err != nil {
-		return nil, err
-	}
-	return ans.Body, nil
 }
 
 // Unused returns an error if path exists, because the file may hold the only copy of another key.

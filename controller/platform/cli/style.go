@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -86,9 +85,6 @@ func NodesCell(names []string) string {
 	}
 	return strings.Join(out, ",")
 }
-
-// ActorName shortens an actor's SPIFFE ID for display.
-func ActorName(actor string) string { return view.ActorName(actor) }
 
 // Short is a name as people write it: prod-eu/n7 for a node, the last segment for the rest.
 func Short(name string) string {

@@ -34,10 +34,7 @@ type tokens struct {
 	RetryKey string `json:"retryKey,omitempty"`
 }
 
-// Grant holds the tokens in the response to a login or a refresh.
-type Grant = api.LoginResult
-
-func (t *tokens) take(g Grant, now time.Time) {
+func (t *tokens) take(g api.LoginResult, now time.Time) {
 	lifetime := time.Duration(g.ExpiresIn) * time.Second
 	t.Access, t.Refresh, t.RetryKey = g.AccessToken, g.RefreshToken, ""
 	t.RefreshTime, t.ExpireTime = now.Add(lifetime*4/5), now.Add(lifetime)

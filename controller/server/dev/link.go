@@ -1,6 +1,8 @@
 package dev
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -8,22 +10,17 @@ import (
 // loginLink returns a one-time link that logs a browser in as an administrator. The user has no password.
 func loginLink(s *cli.Session) (string, error) {
 	const user = "system/users/" + adminName
-	_, err := s.Get(user, nil)
+	_, _, err := cli.Get(s, op.GetUser(user))
 	if fault.Is(err, fault.NotFound) {
-		_, err = s.Post("system/users", map[string]string{"username": adminName})
+		_, _, err = cli.Send(s, op.CreateUser(api.CreateUserRequest{Username: adminName}))
 	}
 	if err != nil {
 		return "", err
 	}
-	grant := map[string]string{"role": "administrator", "subject": "user:" + adminName}
-	if _, err := s.Post("system/roleBindings", grant); err != nil && !fault.Is(err, fault.Conflict) {
+	grant := api.RoleBindingBody{Role: "administrator", Subject: "user:" + adminName}
+	if _, _, err := cli.Send(s, op.GrantSystemRole(grant)); err != nil && !fault.Is(err, fault.Conflict) {
 		return "", err
 	}
-	answer, err := s.Post(user+":createLoginLink", map[string]string{"ttl": tokenTTL.String()})
-	if err != nil {
-		return "", err
-	}
-	var link struct{ URL string }
-	err = cli.Decode(answer.Body, &link)
+	link, _, err := cli.Send(s, op.CreateLoginLink(user, api.CreateLoginLinkRequest{TTL: tokenTTL.String()}))
 	return link.URL, err
 }

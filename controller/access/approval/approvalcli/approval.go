@@ -49,7 +49,7 @@ func list(a *cli.App) *cobra.Command {
 		if state != "" {
 			r = r.Filter(fmt.Sprintf("state=%q", state))
 		}
-		items, raws, doc, err := cli.ListAll(s, r, limit)
+		items, raws, doc, err := cli.List(s, r, limit)
 		if err != nil {
 			return err
 		}

@@ -57,8 +57,7 @@ func Login(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		grant := cli.Grant{AccessToken: res.AccessToken, RefreshToken: res.RefreshToken, ExpiresIn: res.ExpiresIn}
-		if err := s.StoreSession(grant); err != nil {
+		if err := s.StoreSession(res); err != nil {
 			return err
 		}
 		if err := f.meetRequirements(s, res.Required); err != nil {

@@ -64,7 +64,7 @@ func listAccess(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the temporary access of the last 90 days", Args: cobra.NoArgs,
 		Long: "Requests that wait for approval are in `csm approval list`.", Example: "  csm db access list -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		all, raws, doc, err := cli.ListAll(s, op.ListAccessRequests(cluster), 0)
+		all, raws, doc, err := cli.List(s, op.ListAccessRequests(cluster), 0)
 		if err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func getRole(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "role ROLE", Short: "Show a role with its drift and the proofs of its end", Args: cobra.ExactArgs(1),
 		Long: "ROLE is the name in Cassandra.", Example: "  csm db role alice@corp -c prod-eu"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, args []string) error {
-		all, raws, _, err := cli.ListAll(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}), 0)
+		all, raws, _, err := cli.List(s, op.ListDatabaseRoles(cluster, op.ListDatabaseRolesQuery{}), 0)
 		if err != nil {
 			return err
 		}

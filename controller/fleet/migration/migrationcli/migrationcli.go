@@ -111,7 +111,7 @@ func nameIn(s *cli.Session, cluster, id string) (string, error) {
 	if id != "" {
 		return cluster + "/migrations/" + id, nil
 	}
-	all, _, _, err := cli.ListAll(s, op.ListMigrations(cluster), 0)
+	all, _, _, err := cli.List(s, op.ListMigrations(cluster), 0)
 	if err != nil {
 		return "", err
 	}

@@ -49,7 +49,7 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List the nodes that are reached over SSH, with their last result", Args: cobra.NoArgs,
 		Long: "Between two pushes a target is idle, and nothing of CSM runs on it.", Example: "  csm push list -c prod"}
 	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
-		all, raws, doc, err := cli.ListAll(s, op.ListPushTargets(cluster), 0)
+		all, raws, doc, err := cli.List(s, op.ListPushTargets(cluster), 0)
 		if err != nil {
 			return err
 		}

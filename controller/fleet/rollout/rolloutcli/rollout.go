@@ -307,7 +307,7 @@ func rollout(s *cli.Session, args []string) (r api.Rollout, raw json.RawMessage,
 	if len(args) > 0 {
 		return cli.Get(s, op.GetRollout(cluster+"/rollouts/"+args[0]))
 	}
-	items, _, _, err := cli.ListAll(s, op.ListRollouts(cluster), 0)
+	items, _, _, err := cli.List(s, op.ListRollouts(cluster), 0)
 	if err != nil {
 		return r, nil, err
 	}

@@ -144,7 +144,7 @@ func drillable(s *cli.Session, p api.RotationPlan) (drillSite, error) {
 			"the leaves of %s are of another CA, so its nodes take no client certificate of ours yet", resource.Last(p.Cluster)).
 			Do("take it over by `csm rotation`, and drill the next change")
 	}
-	nodes, _, _, err := cli.ListAll(s, op.ListNodes(p.Cluster), 0)
+	nodes, _, _, err := cli.List(s, op.ListNodes(p.Cluster), 0)
 	if err != nil {
 		return none, err
 	}

@@ -83,7 +83,7 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 	case name != "":
 		return cli.Get(s, getRotation(list.Path+"/"+name))
 	}
-	all, _, _, err := cli.ListAll(s, list, 0)
+	all, _, _, err := cli.List(s, list, 0)
 	if err != nil {
 		return r, nil, err
 	}

@@ -114,7 +114,7 @@ func findingView(s *cli.Session, f api.RiskFinding) ui.View {
 	}
 	p.Add("owner", "%s", cmp.Or(f.Owner, "none"))
 	if e := f.Exception; e != nil {
-		p.Add("exception", "until %s, by %s: %s", s.At(e.ExpireTime), cli.ActorName(e.Actor), e.Reason)
+		p.Add("exception", "until %s, by %s: %s", s.At(e.ExpireTime), resource.ActorName(e.Actor), e.Reason)
 	}
 	if f.Advice != "" {
 		p.Add("advice", "%s", f.Advice)

@@ -54,7 +54,7 @@ func remediationsView(s *cli.Session, all []api.Remediation) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "REMEDIATION"}, {Name: "STATE"}, {Name: "RULE"}, {Name: "TARGET"}, {Name: "BY"},
 		{Name: "STARTED"}, {Name: "DETAIL"}}}
 	for _, r := range all {
-		t.Add(resource.Last(r.Name), r.State, r.Rule, cli.Short(r.Target), cli.ActorName(r.Actor), s.Ago(r.StartTime), r.Detail)
+		t.Add(resource.Last(r.Name), r.State, r.Rule, cli.Short(r.Target), resource.ActorName(r.Actor), s.Ago(r.StartTime), r.Detail)
 	}
 	return ui.View{Table: t}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func allow(a *cli.App) *cobra.Command {
@@ -37,7 +38,7 @@ func ranges(a *cli.App) *cobra.Command {
 	columns := []ui.Column{{Name: "RANGE"}, {Name: "MAX RATE", Right: true}, {Name: "ALLOWED BY"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListScanRanges(s.TenantName()), columns, func(r api.ScanRange) []string {
-			return []string{r.Range, strconv.Itoa(r.MaxRate) + "/s", cli.ActorName(r.Actor)}
+			return []string{r.Range, strconv.Itoa(r.MaxRate) + "/s", resource.ActorName(r.Actor)}
 		})
 	})
 }

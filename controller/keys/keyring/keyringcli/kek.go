@@ -28,7 +28,7 @@ func kekList(a *cli.App) *cobra.Command {
 }
 
 func printKEKs(s *cli.Session, note string) error {
-	items, raws, doc, err := cli.ListAll(s, op.ListKeks(), 0)
+	items, raws, doc, err := cli.List(s, op.ListKeks(), 0)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func await(s *cli.Session, what string, so func(api.KEK) bool) error {
 	defer cancel()
 	said := ""
 	for {
-		items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
+		items, _, _, err := cli.List(s, op.ListKeks(), 0)
 		if err != nil && !fault.Is(err, fault.Unavailable) {
 			return err
 		}

@@ -31,7 +31,7 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
+		items, _, _, err := cli.List(s, op.ListKeks(), 0)
 		if err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ func status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status", Short: "Show whether each controller can use Vault", Args: cobra.NoArgs,
 		Long: "Each controller checks Vault about every 15 seconds. `csm vault test` checks now.", Example: "  csm vault status"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.ListAll(s, op.ListVaults(), 0)
+		items, raws, doc, err := cli.List(s, op.ListVaults(), 0)
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func test(a *cli.App) *cobra.Command {
 func runTests(s *cli.Session, named []string, retry bool) (checks []checkView, err error) {
 	controllers := named
 	if len(named) == 0 {
-		all, _, _, err := cli.ListAll(s, op.ListVaults(), 0)
+		all, _, _, err := cli.List(s, op.ListVaults(), 0)
 		if err != nil {
 			return nil, err
 		}

@@ -22,7 +22,7 @@ func holdsView(s *cli.Session, holds []api.LegalHold) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "HOLD"}, {Name: "COVERS"}, {Name: "PLACED"}, {Name: "BY"}, {Name: "REASON"}}}
 	for _, h := range holds {
 		covers, _, _ := strings.Cut(h.Name, "/legalHolds/")
-		t.Add(resource.Last(h.Name), covers, s.Ago(h.CreateTime), cli.ActorName(h.Actor), h.Reason)
+		t.Add(resource.Last(h.Name), covers, s.Ago(h.CreateTime), resource.ActorName(h.Actor), h.Reason)
 	}
 	return ui.View{Table: t}
 }
@@ -51,7 +51,7 @@ func listHolds(a *cli.App) *cobra.Command {
 		return cli.PrintItems(s, r, 0, func(s *cli.Session, holds []api.LegalHold) ui.View {
 			view := holdsView(s, holds)
 			// Only system-wide roles may read these, so an error here is no error of the command.
-			if system, _, _, _ := cli.ListAll(s, op.ListSystemLegalHolds(), 1); len(system) > 0 {
+			if system, _, _, _ := cli.List(s, op.ListSystemLegalHolds(), 1); len(system) > 0 {
 				view.Note = "a hold of the system covers all tenants: csm retention hold list --system"
 			}
 			return view

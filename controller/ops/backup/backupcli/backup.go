@@ -59,7 +59,7 @@ func list(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List backups, newest first", Args: cobra.NoArgs,
 		Example: "  csm backup list\n  csm backup list -o wide"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		items, raws, doc, err := cli.ListAll(s, op.ListBackups(), 0)
+		items, raws, doc, err := cli.List(s, op.ListBackups(), 0)
 		if err != nil {
 			return err
 		}

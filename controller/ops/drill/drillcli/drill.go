@@ -56,7 +56,7 @@ func list(a *cli.App) *cobra.Command {
 		if runs {
 			return listRuns(s)
 		}
-		items, raws, doc, err := cli.ListAll(s, op.ListDrills(), 0)
+		items, raws, doc, err := cli.List(s, op.ListDrills(), 0)
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func drillName(id string) string { return "system/drills/" + id }
 func allRuns() op.Request[op.Page[api.DrillRun]] { return op.ListDrillRuns(drillName("-")) }
 
 func listRuns(s *cli.Session) error {
-	items, raws, doc, err := cli.ListAll(s, allRuns(), 0)
+	items, raws, doc, err := cli.List(s, allRuns(), 0)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func listRuns(s *cli.Session) error {
 func newest(s *cli.Session, args []string, running bool) (r api.DrillRun, raw json.RawMessage, err error) {
 	id := cli.First(args)
 	if id == "" {
-		items, _, _, err := cli.ListAll(s, allRuns(), 0)
+		items, _, _, err := cli.List(s, allRuns(), 0)
 		if err != nil {
 			return r, nil, err
 		}

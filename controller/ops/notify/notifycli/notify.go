@@ -63,7 +63,7 @@ func onChannel(a *cli.App, c *cobra.Command, run func(s *cli.Session, name strin
 func listBoth[T any](s *cli.Session, list func(scope string) op.Request[op.Page[T]]) (items []T, view ui.View, err error) {
 	view.Items = []any{}
 	for _, scope := range []string{"system", s.TenantName()} {
-		more, raws, _, err := cli.ListAll(s, list(scope), 0)
+		more, raws, _, err := cli.List(s, list(scope), 0)
 		if err != nil {
 			return nil, view, err
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -76,7 +75,7 @@ func (r Reader) proofs(ctx context.Context, size uint64) (*document.ReportTable,
 		for _, h := range proof {
 			hashes = append(hashes, h.String())
 		}
-		t.Add(int(e.Seq), e.Time.UTC(), e.Type, strings.TrimPrefix(e.Resource, resource.Tenant(r.Tenant)+"/"), view.ActorName(e.Actor),
+		t.Add(int(e.Seq), e.Time.UTC(), e.Type, strings.TrimPrefix(e.Resource, resource.Tenant(r.Tenant)+"/"), resource.ActorName(e.Actor),
 			string(records[0].AppendLine(nil)), strings.Join(hashes, " "))
 	}
 	return t, nil

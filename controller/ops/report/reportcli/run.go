@@ -73,7 +73,8 @@ func filesCommand(a *cli.App) *cobra.Command {
 	header := columns("NAME", "TITLE", "FORMAT", "SIZE", "WRITTEN", "BY")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListReportFiles(s.TenantName()), header, func(f api.ReportFile) []string {
-			return []string{resource.Last(f.Name), f.Title, f.Format, cli.Bytes(int64(f.Size)), s.Ago(f.CreateTime), cli.ActorName(f.Actor)}
+			return []string{resource.Last(f.Name), f.Title, f.Format, cli.Bytes(int64(f.Size)), s.Ago(f.CreateTime),
+				resource.ActorName(f.Actor)}
 		})
 	})
 }

@@ -44,7 +44,7 @@ func scheduleListCommand(a *cli.App) *cobra.Command {
 				c.Channels[i] = cli.Short(name)
 			}
 			return []string{resource.Last(c.Name), c.Report, c.Format, c.Every + " " + c.At + " UTC", s.Ago(c.NextTime),
-				strings.Join(c.Channels, ","), cli.ActorName(c.Actor), c.Problem}
+				strings.Join(c.Channels, ","), resource.ActorName(c.Actor), c.Problem}
 		})
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
-	"github.com/cassandra-security-manager/csm/controller/platform/cli/view"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -82,7 +81,7 @@ func freezes(f Facts, l Limits) (out []Finding) {
 	for _, scope := range slices.Sorted(maps.Keys(byScope)) {
 		z := byScope[scope]
 		x := Finding{Severity: Info, Code: "frozen", Check: CheckFreeze, Resource: scope, Subject: scope,
-			Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(f.Now, z.Since), view.ActorName(z.Actor), z.Reason),
+			Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(f.Now, z.Since), resource.ActorName(z.Actor), z.Reason),
 			Next:    "csm " + unfreezeCommand(scope) + " --reason WHY", Runbook: Runbook("frozen-too-long")}
 		if due := dueUnder(f, scope, l); len(due) > 0 {
 			x.Severity, x.Message = Critical, x.Message+"; under it the certificates of "+listNodes(due)+" run out"

@@ -76,7 +76,7 @@ func examine(s *cli.Session, l doctor.Limits) (examination, error) {
 
 // diagnoseLocally judges the status and the nodes, after the controller's diagnosis failed with cause.
 func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.Limits, cause error) {
-	nodes, _, _, err := cli.ListAll(s, op.ListNodes(cluster), 0)
+	nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	e.diagnosis = doctor.Diagnose(doctor.Facts{Now: e.now, Status: *e.status, Nodes: nodes}, l)
 	if err != nil || !fault.Is(cause, fault.NotFound) {
 		e.missing = append(e.missing, cmp.Or(err, cause))

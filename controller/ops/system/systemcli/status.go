@@ -74,7 +74,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
 	if g := st.Grace; g != nil {
-		p.Add("grace", "until %s by %s: %s", s.At(g.Until), cli.ActorName(g.Actor), g.Reason)
+		p.Add("grace", "until %s by %s: %s", s.At(g.Until), resource.ActorName(g.Actor), g.Reason)
 	}
 	for _, pr := range st.Problems {
 		p.Add("problem", "%s", pr)

@@ -61,7 +61,7 @@ func systemUnseal(a *cli.App) *cobra.Command {
 
 // sealedControllers returns the controllers that custodians can unseal. A dry run includes unsealed ones.
 func sealedControllers(s *cli.Session) (names []string, err error) {
-	items, _, _, err := cli.ListAll(s, op.ListKeks(), 0)
+	items, _, _, err := cli.List(s, op.ListKeks(), 0)
 	if fault.Is(err, fault.Unauthenticated) { // an expired certificate may submit a share, but not list
 		return nil, fault.Wrap(err, fault.Unauthenticated, "no-list", "the sealed controllers cannot be listed").
 			Do("name them: csm system unseal CONTROLLER --share FILE")

@@ -78,7 +78,7 @@ func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 			Leader: resource.Last(c.Name) == st.Leader, Voter: c.Voter, Reachable: c.Reachable,
 			Lag: uint64(c.Lag), Clock: time.Duration(c.ClockOffsetMs * float64(time.Millisecond)), DiskFree: c.DiskFree})
 	}
-	backups, _, _, err := cli.ListAll(s, op.ListBackups(), 0)
+	backups, _, _, err := cli.List(s, op.ListBackups(), 0)
 	if err != nil {
 		return f, err
 	}
@@ -87,7 +87,7 @@ func upgradeFacts(s *cli.Session, version string) (f upgrade.Facts, err error) {
 			f.Backup = b.VerifyTime
 		}
 	}
-	nodes, _, _, err := cli.ListAll(s, op.ListNodes(resource.Cluster("-", "-")), 0)
+	nodes, _, _, err := cli.List(s, op.ListNodes(resource.Cluster("-", "-")), 0)
 	for _, n := range nodes {
 		if n.Agent.Version != "" {
 			f.Agents[n.Agent.Version]++

@@ -43,7 +43,7 @@ func listKeys(a *cli.App) *cobra.Command {
 	return withDirectory(a, c, func(s *cli.Session, name string) error {
 		return cli.PrintList(s, op.ListACMEKeys(name), columns, func(k api.ACMEKey) []string {
 			return []string{k.KeyID, resource.Last(k.Application), strconv.Itoa(k.UsesLeft), s.Ago(k.ExpireTime),
-				cli.ActorName(k.CreatedBy)}
+				resource.ActorName(k.CreatedBy)}
 		})
 	})
 }

@@ -24,7 +24,7 @@ func installCross(s *cli.Session, authority, pem string) error {
 
 // crossChains are the cross-certificates of an authority as servers send them: PEM.
 func crossChains(s *cli.Session, authority string) (pem []byte, err error) {
-	items, _, _, err := cli.ListAll(s, op.ListCrossCertificates(authority), 0)
+	items, _, _, err := cli.List(s, op.ListCrossCertificates(authority), 0)
 	for _, v := range items {
 		pem = append(pem, v.Chain...)
 	}
@@ -40,7 +40,7 @@ func caCrossRemove(a *cli.App) *cobra.Command {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
-		items, _, _, err := cli.ListAll(s, op.ListCrossCertificates(s.AuthorityName(args[0])), 0)
+		items, _, _, err := cli.List(s, op.ListCrossCertificates(s.AuthorityName(args[0])), 0)
 		if err != nil {
 			return err
 		}

@@ -34,14 +34,14 @@ func certificateTable(s *cli.Session, cs ...api.Certificate) *ui.Table {
 		case c.Node != "":
 			who = cli.Short(c.Node) + " " + c.Store
 		case c.Identity != "":
-			who = cli.ActorName(c.Identity)
+			who = resource.ActorName(c.Identity)
 		}
 		names := cli.NamesCell(c.DNS, c.IPs)
 		if c.Withheld {
 			names = "(withheld)"
 		}
 		t.Add(cli.Finger(resource.Last(c.Name)), c.State, who, names, s.Ago(c.NotAfter),
-			s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, cli.ActorName(c.Actor))
+			s.Ago(c.CreateTime), resource.Last(c.Issuer), c.Template, c.Algorithm, c.Serial, resource.ActorName(c.Actor))
 	}
 	return t
 }
@@ -150,7 +150,7 @@ func certificateView(s *cli.Session, v api.Certificate) ui.View {
 	p.Add("valid from", "%s", s.At(v.NotBefore))
 	p.Add("valid until", "%s", s.At(v.NotAfter))
 	p.Add("renews", "%s", s.At(v.RenewTime))
-	p.Add("asked for by", "%s", cli.ActorName(v.Actor))
+	p.Add("asked for by", "%s", resource.ActorName(v.Actor))
 	return ui.View{Pairs: p}
 }
 

@@ -130,7 +130,7 @@ func certificateKeys(a *cli.App) *cobra.Command {
 		{Name: "ALGORITHM"}, {Name: "ASKED FOR BY"}, {Name: "CREATED"}, {Name: "EXPIRES"}}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, op.ListCertificateKeys(s.TenantName()), columns, func(k api.CertificateKey) []string {
-			return []string{cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, cli.ActorName(k.Actor),
+			return []string{cli.Finger(resource.Last(k.Certificate)), k.State, k.Algorithm, resource.ActorName(k.Actor),
 				s.Ago(k.CreateTime), s.Ago(k.ExpireTime)}
 		})
 	})

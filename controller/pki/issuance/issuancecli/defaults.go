@@ -64,7 +64,7 @@ func ofCertificate(s *cli.Session, name string) (api.IssueBody, error) {
 
 // onlyAuthority returns the tenant's authority if it has exactly one.
 func onlyAuthority(s *cli.Session) (string, error) {
-	all, _, _, err := cli.ListAll(s, op.ListAuthorities(s.TenantName()), 0)
+	all, _, _, err := cli.List(s, op.ListAuthorities(s.TenantName()), 0)
 	if err != nil {
 		return "", err
 	}

@@ -72,7 +72,7 @@ func (k kind) list(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		return cli.PrintList(s, k.listAll(s.TenantName()), columns, func(r api.RuleVersion) []string {
 			k.warn(s, r)
-			return []string{resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), cli.ActorName(r.Actor), r.Reason}
+			return []string{resource.Last(r.Name), fmt.Sprint(r.Version), s.Ago(r.CreateTime), resource.ActorName(r.Actor), r.Reason}
 		})
 	})
 }

@@ -72,7 +72,7 @@ func visible(s *cli.Session, filter string) ([]job, error) {
 	}
 	var all []job
 	for i, parent := range parents {
-		items, raws, _, err := cli.ListAll(s, op.ListJobs(parent).Filter(filter), 0)
+		items, raws, _, err := cli.List(s, op.ListJobs(parent).Filter(filter), 0)
 		if err != nil && (i == 0 || !fault.Is(err, fault.Refused)) {
 			return nil, err
 		}
@@ -94,7 +94,7 @@ func table(s *cli.Session, all []job) *ui.Table {
 			problem = j.Error.Message
 		}
 		t.Add(resource.Last(j.Name), j.status(), progressBar(j.Progress, 10), s.Ago(j.CreateTime), j.Controller,
-			resource.Segment(j.Name, "tenants"), j.Title, fmt.Sprint(j.Attempts), cli.ActorName(j.Actor), problem)
+			resource.Segment(j.Name, "tenants"), j.Title, fmt.Sprint(j.Attempts), resource.ActorName(j.Actor), problem)
 	}
 	return t
 }
@@ -144,7 +144,7 @@ func show(s *cli.Session, j job) error {
 	add("progress", strings.TrimSpace(progressBar(j.Progress, barWidth)+"  "+j.Progress.Step))
 	add("controller", j.Controller)
 	add("attempts", fmt.Sprint(j.Attempts))
-	add("started by", cli.ActorName(j.Actor))
+	add("started by", resource.ActorName(j.Actor))
 	add("reason", j.Reason)
 	add("created", s.At(j.CreateTime))
 	add("ended", s.At(j.EndTime))
@@ -203,11 +203,4 @@ func Submit(s *cli.Session, r op.Request[api.Job]) error {
 		return Follow(s, j.Name)
 	}
 	return show(s, job{j, raw})
-}
-
-// Start is Submit with a path.
-//
-// Deprecated: use Submit.
-func Start(s *cli.Session, path string, body any) error {
-	return Submit(s, op.Request[api.Job]{Call: op.Call{Method: "POST", Path: path, Body: body}})
 }
