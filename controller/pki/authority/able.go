@@ -19,11 +19,11 @@ func (s *Authorities) Issues(ctx context.Context, region string) (bool, error) {
 		return false, err
 	}
 	for _, name := range names {
-		a, err := s.forSigning(ctx, name)
+		a, err := s.getCached(ctx, name)
 		if err != nil {
 			return false, err
 		}
-		if best := s.choose(ctx, a, region); best != nil && s.reached(ctx, best) {
+		if best := s.chooseReachable(ctx, a, region); best != nil && s.keysReachable(ctx, best) {
 			return true, nil
 		}
 	}

@@ -28,14 +28,14 @@ import (
 // SystemName is the resource name of the system authority.
 const SystemName = "system/authorities/system"
 
-// Lifetimes: the defaults, and the tolerance for clocks that are behind.
+// The default lifetimes of CAs. Backdate allows for clocks that are behind.
 const (
 	RootValidity   = 15 * 365 * 24 * time.Hour
 	IssuerValidity = 3 * 365 * 24 * time.Hour
 	Backdate       = 10 * time.Minute
 )
 
-// State of an authority or issuer.
+// State is the state of an authority or issuer.
 type State string
 
 // The states. A retired issuer signs only revocation lists. A Trusted root of the system authority is an anchor during
@@ -46,7 +46,7 @@ const (
 	Retired State = "retired"
 )
 
-// Kind of an issuer.
+// Kind is an issuer's place in the hierarchy.
 type Kind string
 
 // The kinds. The root of the system authority signs identities itself.
@@ -62,14 +62,14 @@ type Authority struct {
 	Zone        string
 	DisplayName string
 	Algorithm   algorithm.Key
-	// TrustDomain of all system identities ("<system id>.csm"); empty for tenant authorities.
+	// TrustDomain is the trust domain of all system identities, "<system id>.csm". It is empty for tenant authorities.
 	TrustDomain string
-	// KeyProtection says where every key of it must be; empty: anywhere.
+	// KeyProtection says where all its keys must be stored. The empty value allows any place.
 	KeyProtection keyring.Protection
 	State         State
 	CreateTime    time.Time
 	Revision      uint64
-	// Issuers, the root first, then by name.
+	// Issuers is sorted by kind, roots first, and then by name.
 	Issuers []Issuer
 }
 
@@ -78,30 +78,32 @@ type Authority struct {
 type Issuer struct {
 	Name      string
 	Authority string
-	// PublicID names it in URLs: 20 hex digits of the SHA-256 of its public key, and of its certificate too when that was renewed.
+	// PublicID identifies the issuer in URLs. It is 20 hex digits of a SHA-256, usually of the public key. A renewed issuer
+	// hashes its certificate instead.
 	PublicID string
 	Kind     Kind
 	Region   string
 	Zone     string
-	// Key is the name in the keyring.
+	// Key is the key's name in the keyring.
 	Key string
-	// Places says where its key and any second key are. It is empty for another CA's certificate.
+	// Places says where its key and any second key are stored. It is empty for an external CA.
 	Places []keyring.KeyPlace
-	// VaultParent is the PKI engine that signed it, like "vault:pki"; empty if Vault did not, or if that is not recorded.
+	// VaultParent is the PKI engine that signed it, such as "vault:pki". It is empty if Vault did not sign it, or if that
+	// is not recorded.
 	VaultParent string
-	// Parent is the issuer that signed it; its own name for a root.
+	// Parent is the issuer that signed it. A root is its own parent.
 	Parent   string
 	State    State
 	Shards   int
 	BaseURLs []string
-	// Responder says that certificates name the OCSP responder too.
+	// Responder is true if its certificates also name the OCSP responder.
 	Responder   bool
 	Certificate *x509.Certificate
 	CreateTime  time.Time
 	Revision    uint64
 }
 
-// Keys is what authorities need of the keyring.
+// Keys is the part of the keyring that Authorities uses.
 type Keys interface {
 	CreateKey(ctx context.Context, name string, alg algorithm.Key, actor string) (keyring.KeyInfo, error)
 	CreateHeldKey(ctx context.Context, p keyring.Protection, name string, alg algorithm.Key, region, actor string) (keyring.KeyInfo, error)
@@ -111,30 +113,30 @@ type Keys interface {
 	FindKey(ctx context.Context, authority, uri string, among []crypto.PublicKey, actor string) (crypto.Signer, error)
 }
 
-// Store is what authorities need of the state machine.
+// Store is the part of the state machine that Authorities uses.
 type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
 }
 
-// Options of one controller.
+// Options holds one controller's settings.
 type Options struct {
-	// BaseURLs of the public listeners ("http://csm1.example:9643"), written into every certificate of issuers made from now
-	// on. Without any, certificates carry no pointers to revocation lists and issuers.
+	// BaseURLs are the URLs of the public listeners, such as "http://csm1.example:9643". New issuers write them into every
+	// certificate. Without any, certificates do not point to revocation lists or issuers.
 	BaseURLs []string
-	// Addresses, if set, is asked for BaseURLs each time that an issuer is made: which controllers there are changes.
+	// Addresses, if set, replaces BaseURLs. It is called for each new issuer, because the set of controllers changes.
 	Addresses func(context.Context) []string
-	// CRLShards for issuers made from now on: a power of two, 8 when zero.
+	// CRLShards is the number of list shards for new issuers. It must be a power of two. Zero means 8.
 	CRLShards int
-	// NameResponder has certificates of issuers made from now on name the OCSP responder at BaseURLs.
+	// NameResponder makes new issuers name the OCSP responder at BaseURLs in their certificates.
 	NameResponder bool
-	// KeepIssuers has Upkeep leave issuing CAs as they are.
+	// KeepIssuers stops Upkeep from replacing or retiring issuing CAs.
 	KeepIssuers bool
-	// AllowBenchmark lets authorities be made with P-256.
+	// AllowBenchmark allows authorities with P-256 keys.
 	AllowBenchmark bool
 }
 
-// Authorities is the door to all of them.
+// Authorities reads, creates and maintains all authorities.
 type Authorities struct {
 	store   Store
 	log     state.Log
@@ -147,11 +149,10 @@ type Authorities struct {
 	cached map[string]cachedAuthority
 }
 
-// cachedAuthority is a cached authority with the version of the watch at which it was read.
 type cachedAuthority struct {
 	authority *Authority
 	watch     *state.Watch
-	version   uint64 // of the watch when authority was read
+	version   uint64 // the watch's version when authority was read
 }
 
 // New returns Authorities. rand provides serial numbers.
@@ -169,51 +170,51 @@ func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.R
 func (s *Authorities) Get(ctx context.Context, name string) (*Authority, error) {
 	var out []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = read(ctx, q, `a.name = ?`, name)
+		out, err = readAuthorities(ctx, q, `a.name = ?`, name)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	if len(out) == 0 {
-		return nil, noAuthority(name)
+		return nil, errNoAuthority(name)
 	}
 	return &out[0], nil
 }
 
-func noAuthority(name string) error {
+func errNoAuthority(name string) error {
 	return fault.New(fault.NotFound, "no-authority", "there is no authority %.200q", name).Do("list what there is with `csm ca list`")
 }
 
-// List reads the authorities of a tenant, by name; the system authority for an empty tenant.
+// List returns a tenant's authorities, sorted by name. The tenant "" selects the system authority, and "-" all tenants.
 func (s *Authorities) List(ctx context.Context, tenant string) ([]Authority, error) {
 	var out []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = read(ctx, q, `(a.tenant = ?1 OR ?1 = '-' AND a.tenant <> '')`, tenant)
+		out, err = readAuthorities(ctx, q, `(a.tenant = ?1 OR ?1 = '-' AND a.tenant <> '')`, tenant)
 		return err
 	})
 	return out, err
 }
 
-// forSigning is like Get with a cache, which is refreshed when the authority or an issuer changes. A stale entry causes
+// getCached is like Get with a cache, which is refreshed when the authority or an issuer changes. A stale entry causes
 // a refusal in Apply and a retry, never a wrong certificate.
-func (s *Authorities) forSigning(ctx context.Context, name string) (*Authority, error) {
+func (s *Authorities) getCached(ctx context.Context, name string) (*Authority, error) {
 	s.mu.RLock()
 	r, known := s.cached[name]
 	s.mu.RUnlock()
 	if known && r.version == r.watch.Version() {
 		return r.authority, nil
 	}
-	return s.remember(ctx, name)
+	return s.refreshCache(ctx, name)
 }
 
-func (s *Authorities) remember(ctx context.Context, name string) (*Authority, error) {
+func (s *Authorities) refreshCache(ctx context.Context, name string) (*Authority, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r, known := s.cached[name]
 	if !known {
 		r.watch = s.store.Watch(name, name+"/")
-	} else if r.version == r.watch.Version() { // another caller was first
+	} else if r.version == r.watch.Version() { // another caller has just read it
 		return r.authority, nil
 	}
 	r.version = r.watch.Version()
@@ -238,45 +239,45 @@ func (s *Authorities) Forget(name string) {
 	}
 }
 
-// minRemaining is the least remaining lifetime of an issuer that can be chosen. It equals the shortest leaf lifetime.
+// minRemaining is the minimum remaining lifetime of an issuer that can be chosen. It equals the shortest leaf lifetime.
 const minRemaining = 24 * time.Hour
 
 // IssuerFor chooses the signer: the region's newest active issuer, or else the newest of any region. The system
 // authority signs with its root.
 func (s *Authorities) IssuerFor(ctx context.Context, authority, region string) (*Issuer, error) {
-	a, err := s.forSigning(ctx, authority)
+	a, err := s.getCached(ctx, authority)
 	if err != nil {
 		return nil, err
 	}
-	if best := s.choose(ctx, a, region); best != nil {
+	if best := s.chooseReachable(ctx, a, region); best != nil {
 		return best, nil
 	}
 	s.Forget(authority)
-	if a, err = s.forSigning(ctx, authority); err != nil {
+	if a, err = s.getCached(ctx, authority); err != nil {
 		return nil, err
 	}
-	if best := s.choose(ctx, a, region); best != nil {
+	if best := s.chooseReachable(ctx, a, region); best != nil {
 		return best, nil
 	}
 	return nil, fault.New(fault.Unavailable, "no-issuer", "%s has no active issuer that is valid for another day", authority).
 		Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root")
 }
 
-// choose leaves out issuers whose keys were out of reach a moment ago, while there are others.
-func (s *Authorities) choose(ctx context.Context, a *Authority, region string) *Issuer {
+// chooseReachable is like chooseIssuer, but avoids issuers whose keys were recently unreachable, unless there are no others.
+func (s *Authorities) chooseReachable(ctx context.Context, a *Authority, region string) *Issuer {
 	now := s.clock.Now()
-	best := choose(a, region, now, nil)
-	if best == nil || s.reached(ctx, best) {
+	best := chooseIssuer(a, region, now, nil)
+	if best == nil || s.keysReachable(ctx, best) {
 		return best
 	}
-	return cmp.Or(choose(a, region, now, func(i *Issuer) bool { return s.reached(ctx, i) }), best)
+	return cmp.Or(chooseIssuer(a, region, now, func(i *Issuer) bool { return s.keysReachable(ctx, i) }), best)
 }
 
-// reached reports whether an issuer could use its keys a moment ago. One that misses its second key signs nothing.
-func (s *Authorities) reached(ctx context.Context, i *Issuer) bool {
+// keysReachable reports whether an issuer's keys are usable, judging by recent attempts. A hybrid issuer needs both keys.
+func (s *Authorities) keysReachable(ctx context.Context, i *Issuer) bool {
 	first, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
-		return fault.HasReason(err, keyring.ReasonElsewhere) // the tenant's regions sign for this controller
+		return fault.HasReason(err, keyring.ReasonElsewhere) // a controller in the tenant's regions signs instead
 	}
 	second, err := s.Second(ctx, i)
 	if err != nil {
@@ -290,7 +291,7 @@ func (s *Authorities) reached(ctx context.Context, i *Issuer) bool {
 	return true
 }
 
-func choose(a *Authority, region string, now time.Time, may func(*Issuer) bool) *Issuer {
+func chooseIssuer(a *Authority, region string, now time.Time, may func(*Issuer) bool) *Issuer {
 	want := Issuing
 	if a.Name == SystemName {
 		want = Root
@@ -323,16 +324,16 @@ func (s *Authorities) Signer(ctx context.Context, i *Issuer) (keyring.Signer, er
 	return s.keys.Signer(ctx, i.Key)
 }
 
-// Chain is what a server sends after its leaf: the issuer and what is above it, without the root.
+// Chain returns what a server sends after its leaf: the issuer and the CAs above it, without the root.
 func (s *Authorities) Chain(ctx context.Context, i *Issuer) ([]*x509.Certificate, error) {
-	a, err := s.forSigning(ctx, i.Authority)
+	a, err := s.getCached(ctx, i.Authority)
 	if err != nil {
 		return nil, err
 	}
 	var out []*x509.Certificate
 	for n := 0; i.Kind != Root && n < 8; n++ {
 		out = append(out, i.Certificate)
-		parent := a.issuer(i.Parent)
+		parent := a.findIssuer(i.Parent)
 		if parent == nil {
 			return nil, fault.New(fault.Internal, "broken-chain", "the parent %s of %s is missing", i.Parent, i.Name)
 		}
@@ -343,17 +344,17 @@ func (s *Authorities) Chain(ctx context.Context, i *Issuer) ([]*x509.Certificate
 
 // Issuer reads one issuer by its full name.
 func (s *Authorities) Issuer(ctx context.Context, name string) (*Issuer, error) {
-	a, err := s.forSigning(ctx, resource.Parent(name))
+	a, err := s.getCached(ctx, resource.Parent(name))
 	if err != nil {
 		return nil, err
 	}
-	if i := a.issuer(name); i != nil {
+	if i := a.findIssuer(name); i != nil {
 		return i, nil
 	}
 	return nil, fault.New(fault.NotFound, "no-issuer", "there is no issuer %.200q", name)
 }
 
-func (a *Authority) issuer(name string) *Issuer {
+func (a *Authority) findIssuer(name string) *Issuer {
 	for k := range a.Issuers {
 		if a.Issuers[k].Name == name {
 			return &a.Issuers[k]
@@ -378,21 +379,21 @@ func (s *Authorities) Anchors(ctx context.Context, authority string) ([]*x509.Ce
 	return out, nil
 }
 
-// SystemBundle are the anchors of the system authority.
+// SystemBundle returns the anchors of the system authority.
 func (s *Authorities) SystemBundle(ctx context.Context) ([]*x509.Certificate, error) {
 	return s.Anchors(ctx, SystemName)
 }
 
-// TrustDomain is the trust domain of all system identities.
+// TrustDomain returns the trust domain of all system identities.
 func (s *Authorities) TrustDomain(ctx context.Context) (string, error) {
-	a, err := s.forSigning(ctx, SystemName)
+	a, err := s.getCached(ctx, SystemName)
 	if err != nil {
 		return "", err
 	}
 	return a.TrustDomain, nil
 }
 
-// ByPublicID finds the issuer behind an id in a public URL.
+// ByPublicID returns the issuer with this PublicID.
 func (s *Authorities) ByPublicID(ctx context.Context, id string) (*Issuer, error) {
 	var out []Issuer
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -408,5 +409,5 @@ func (s *Authorities) ByPublicID(ctx context.Context, id string) (*Issuer, error
 	return &out[0], nil
 }
 
-// Name is the full name of a tenant's authority, from its id.
+// Name returns the full name of a tenant's authority.
 func Name(tenant, id string) string { return resource.Authority(tenant, id) }

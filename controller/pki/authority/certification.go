@@ -15,50 +15,50 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-// Certification is the certificate of a CA that a CA of ours is to sign.
+// Certification describes the CA certificate that one of our CAs is asked to sign.
 type Certification struct {
 	// Request is a PKCS#10 request in DER.
 	Request []byte
-	// Cross replaces a request. It is the certificate of a CA that keeps its name, key and key ID (RFC 4949,
+	// Cross is used instead of Request. It is the certificate of a CA that keeps its name, key and key ID (RFC 4949,
 	// cross-certificate).
 	Cross *x509.Certificate
-	// Issuer that signs is the last segment of its name; empty: the newest root.
+	// Issuer is the last segment of the signing issuer's name. If it is empty, the newest root signs.
 	Issuer string
-	// Validity is IssuerValidity when zero. The certificate never outlives a CA above it.
+	// Validity defaults to IssuerValidity. The certificate never outlives a CA above it.
 	Validity time.Duration
-	// PathLength is how many CAs may stand below the new one; nil: as many as the chain above permits.
+	// PathLength is the number of CAs allowed below the new one. If it is nil, it is the most that the chain above permits.
 	PathLength *int
-	// Names that certificates below the CA may have, and those that they may not.
+	// Permitted and Excluded constrain the names in certificates below the CA.
 	Permitted, Excluded Constraints
-	// Usages are the extended key usages of certificates below; none: any that the chain above permits.
+	// Usages restricts the extended key usages of certificates below the CA. If it is empty, only the chain above restricts them.
 	Usages   []x509.ExtKeyUsage
 	Policies []x509.OID
 	Actor    string
 	Reason   string
 }
 
-// certified is the CA to certify, as its request or certificate describes it.
-type certified struct {
+// subjectCA is the CA to certify, as its request or certificate describes it.
+type subjectCA struct {
 	template *x509.Certificate
 	public   crypto.PublicKey
-	// second names its post-quantum key, nil without one.
+	// second is the extension that names its post-quantum key, or nil.
 	second *pkix.Extension
 }
 
-// subject reads the name and key to certify. It refuses weak keys, and requests that their own key did not sign.
-func (c *Certification) subject() (*certified, error) {
+// readSubject returns the name and key to certify. It refuses weak keys, and requests that their own key did not sign.
+func (c *Certification) readSubject() (*subjectCA, error) {
 	if c.Cross != nil {
-		return c.crossed()
+		return c.readCrossSubject()
 	}
 	r, err := certificate.ParseTLSRequest(c.Request)
 	if err != nil {
 		return nil, err
 	}
-	second, err := secondOf(r.Extensions)
-	return &certified{&x509.Certificate{Subject: r.Subject, RawSubject: r.RawSubject}, r.PublicKey, second}, err
+	second, err := secondKeyExtension(r.Extensions)
+	return &subjectCA{&x509.Certificate{Subject: r.Subject, RawSubject: r.RawSubject}, r.PublicKey, second}, err
 }
 
-func (c *Certification) crossed() (*certified, error) {
+func (c *Certification) readCrossSubject() (*subjectCA, error) {
 	other := c.Cross
 	name := certificate.Subject(other)
 	if oldRoot := other.Version < 3 && certificate.SelfSigned(other); !oldRoot && (!other.IsCA || !other.BasicConstraintsValid) {
@@ -80,18 +80,18 @@ func (c *Certification) crossed() (*certified, error) {
 		if !e.Id.Equal(oidNameConstraints) {
 			continue
 		}
-		if !c.Permitted.empty() || !c.Excluded.empty() {
+		if !c.Permitted.isEmpty() || !c.Excluded.isEmpty() {
 			return nil, fault.New(fault.Invalid, "constrained-already",
 				"%s has name constraints, which the cross-certificate repeats", name).Do("leave yours out")
 		}
 		t.ExtraExtensions = append(t.ExtraExtensions, e)
 	}
-	second, err := secondOf(other.Extensions)
-	return &certified{t, certificate.KeyOf(other), second}, err
+	second, err := secondKeyExtension(other.Extensions)
+	return &subjectCA{t, certificate.KeyOf(other), second}, err
 }
 
-// secondOf finds the extension that names a post-quantum key.
-func secondOf(extensions []pkix.Extension) (*pkix.Extension, error) {
+// secondKeyExtension returns the extension that names a post-quantum key, or nil.
+func secondKeyExtension(extensions []pkix.Extension) (*pkix.Extension, error) {
 	key, err := certificate.AlternativeKey(&x509.Certificate{Extensions: extensions})
 	if key == nil || err != nil {
 		return nil, err
@@ -104,8 +104,8 @@ func secondOf(extensions []pkix.Extension) (*pkix.Extension, error) {
 	return &named, err
 }
 
-// template returns the certificate's content, except serial number and URLs. path leads from the signer to the root.
-func (c *Certification) template(who *certified, path []*x509.Certificate, now time.Time) (*x509.Certificate, error) {
+// buildTemplate returns the certificate's content, except serial number and URLs. path leads from the signer to the root.
+func (c *Certification) buildTemplate(who *subjectCA, path []*x509.Certificate, now time.Time) (*x509.Certificate, error) {
 	t, signer := *who.template, path[0]
 	if len(who.template.Subject.Names) == 0 {
 		return nil, fault.New(fault.Invalid, "no-subject", "the CA has no name").
@@ -144,22 +144,22 @@ func (c *Certification) template(who *certified, path []*x509.Certificate, now t
 	if who.second != nil && (&Issuer{Certificate: signer}).Signatures() == HybridSignatures {
 		t.ExtraExtensions = append(slices.Clip(t.ExtraExtensions), *who.second)
 	}
-	return &t, c.restrict(&t, path)
+	return &t, c.addConstraints(&t, path)
 }
 
-// restrict writes the constraints, and refuses what the chain above would make void.
-func (c *Certification) restrict(t *x509.Certificate, path []*x509.Certificate) error {
+// addConstraints adds the constraints to t. It refuses any that the chain above does not permit.
+func (c *Certification) addConstraints(t *x509.Certificate, path []*x509.Certificate) error {
 	t.ExtKeyUsage, t.Policies = c.Usages, c.Policies
 	if c.Cross != nil && len(c.Usages) == 0 {
 		t.ExtKeyUsage, t.UnknownExtKeyUsage = c.Cross.ExtKeyUsage, c.Cross.UnknownExtKeyUsage
 	}
-	t.PermittedDNSDomainsCritical = true // crypto/x509 marks the whole extension with it
+	t.PermittedDNSDomainsCritical = true // in crypto/x509 this marks the whole extension as critical
 	t.PermittedDNSDomains, t.PermittedIPRanges, t.PermittedURIDomains = c.Permitted.DNS, c.Permitted.Networks, c.Permitted.URIs
 	t.ExcludedDNSDomains, t.ExcludedIPRanges, t.ExcludedURIDomains = c.Excluded.DNS, c.Excluded.Networks, c.Excluded.URIs
-	if err := certificate.LimitsOf(path...).Check(c.Permitted.examples(), "", c.Usages...); err != nil {
+	if err := certificate.LimitsOf(path...).Check(c.Permitted.boundaryNames(), "", c.Usages...); err != nil {
 		return err
 	}
-	for _, above := range path[:len(path)-1] { // policies of the root do not count (RFC 5280, 6.1)
+	for _, above := range path[:len(path)-1] { // the root's policies do not count (RFC 5280, 6.1)
 		for _, p := range c.Policies {
 			if len(above.Policies) > 0 &&
 				!slices.ContainsFunc(above.Policies, func(o x509.OID) bool { return o.Equal(p) || o.String() == anyPolicy }) {
@@ -173,7 +173,7 @@ func (c *Certification) restrict(t *x509.Certificate, path []*x509.Certificate) 
 
 const anyPolicy = "2.5.29.32.0"
 
-// pathLength is how many CAs may stand below the new one; -1: any number.
+// pathLength returns the number of CAs allowed below the new one, or -1 for no limit.
 func (c *Certification) pathLength(path []*x509.Certificate) (int, error) {
 	free, by := levelsBelow(path)
 	if free == 0 {
@@ -218,9 +218,9 @@ const (
 	hybridLeafSize = leafSize + 3350
 )
 
-// checkSent refuses a CA that could issue no node certificate, because Cassandra nodes send the CAs too. path has the
-// CA first and the root last.
-func checkSent(path []*x509.Certificate) error {
+// checkSentChainSize refuses a CA whose chain would be too large for any node certificate, because Cassandra nodes send
+// the CAs too. path has the CA first and the root last.
+func checkSentChainSize(path []*x509.Certificate) error {
 	size := leafSize
 	if (&Issuer{Certificate: path[0]}).Signatures() == HybridSignatures {
 		size = hybridLeafSize

@@ -18,31 +18,31 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema Certified on, CAs can sign other CAs. An older controller would refuse to install a certificate that is
-// already in the ledger.
+// schemaCertified is the schema number from which CAs can sign other CAs. An older controller would refuse to install a
+// certificate that is already in the ledger.
 const schemaCertified = 330
 
-// CertifiedCA is the certificate of another CA that a CA of ours signed.
+// CertifiedCA is another CA's certificate that one of our CAs signed.
 type CertifiedCA struct {
-	// Name of the certificate in the ledger.
+	// Name is the certificate's name in the ledger.
 	Name   string
 	Issuer *Issuer
-	// Chain begins with the certificate, and the root is last.
+	// Chain has the certificate first and the root last.
 	Chain []*x509.Certificate
 }
 
-// certifying is a certificate that a CA is about to sign, decided before anything is written.
-type certifying struct {
+// certifyPlan is a certificate that a CA is about to sign. It is complete before anything is written.
+type certifyPlan struct {
 	signer   *Issuer
 	template *x509.Certificate
 	public   crypto.PublicKey
-	// path are the signer and what is above it, the root last.
+	// path leads from the signer to the root.
 	path []*x509.Certificate
-	// rehearsed is the certificate, signed by keys that were thrown away.
+	// rehearsed is the certificate, signed with throwaway keys.
 	rehearsed *x509.Certificate
 }
 
-// CheckCertify says what Certify would refuse. It gives the certificate as it would be, signed by a key that was thrown away.
+// CheckCertify is a dry run of Certify. The certificate that it returns is signed with a throwaway key.
 func (s *Authorities) CheckCertify(ctx context.Context, authority string, c Certification) (*CertifiedCA, error) {
 	p, err := s.planCertify(ctx, authority, c)
 	if err != nil {
@@ -51,23 +51,23 @@ func (s *Authorities) CheckCertify(ctx context.Context, authority string, c Cert
 	return &CertifiedCA{Issuer: p.signer, Chain: append([]*x509.Certificate{p.rehearsed}, p.path...)}, nil
 }
 
-// Certify signs the certificate of another CA, and gives it once it is recorded.
+// Certify signs the certificate of another CA, and returns it once it is recorded.
 func (s *Authorities) Certify(ctx context.Context, authority string, c Certification) (*CertifiedCA, error) {
 	p, err := s.planCertify(ctx, authority, c)
 	if err != nil {
 		return nil, err
 	}
-	err = s.need(ctx, schemaCertified,
+	err = s.requireSchema(ctx, schemaCertified,
 		state.NotUpgraded("CAs sign other CAs when the upgrade is finalized"))
 	if err != nil {
 		return nil, err
 	}
-	signing, err := s.signing(ctx, p.signer, p.template, c.Actor)
+	signing, err := s.signingKeys(ctx, p.signer, p.template, c.Actor)
 	if err != nil {
 		return nil, err
 	}
 	rec := &clusterv1.IssuerRecord{Name: certificate.Subject(p.template)}
-	if err := s.sign(rec, p.template, p.signer.Certificate, signing, p.public); err != nil {
+	if err := s.signCA(rec, p.template, p.signer.Certificate, signing, p.public); err != nil {
 		return nil, err
 	}
 	signed, err := certificate.Parse(rec.Certificate)
@@ -84,16 +84,16 @@ func (s *Authorities) Certify(ctx context.Context, authority string, c Certifica
 	return &CertifiedCA{r.Name, p.signer, append([]*x509.Certificate{signed}, p.path...)}, nil
 }
 
-func (s *Authorities) planCertify(ctx context.Context, authority string, c Certification) (*certifying, error) {
+func (s *Authorities) planCertify(ctx context.Context, authority string, c Certification) (*certifyPlan, error) {
 	signer, path, err := s.Certifier(ctx, authority, c.Issuer)
 	if err != nil {
 		return nil, err
 	}
-	who, err := c.subject()
+	who, err := c.readSubject()
 	if err != nil {
 		return nil, err
 	}
-	t, err := c.template(who, path, s.clock.Now())
+	t, err := c.buildTemplate(who, path, s.clock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -110,9 +110,9 @@ func (s *Authorities) planCertify(ctx context.Context, authority string, c Certi
 		return nil, err
 	}
 	signer.Point(t)
-	p := &certifying{signer: signer, template: t, public: who.public, path: path}
+	p := &certifyPlan{signer: signer, template: t, public: who.public, path: path}
 	if p.rehearsed, err = p.rehearse(); err == nil && c.Cross == nil {
-		err = checkSent(append([]*x509.Certificate{p.rehearsed}, path...))
+		err = checkSentChainSize(append([]*x509.Certificate{p.rehearsed}, path...))
 	}
 	return p, err
 }
@@ -129,7 +129,7 @@ func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Iss
 	}
 	i := newestRoot(a)
 	if id != "" {
-		i = a.issuer(resource.Issuer(authority, id))
+		i = a.findIssuer(resource.Issuer(authority, id))
 	}
 	see := "choose one that is with --issuer: `csm ca get " + resource.Last(authority) + "` lists them"
 	switch {
@@ -145,7 +145,7 @@ func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Iss
 	}
 	path := []*x509.Certificate{i.Certificate}
 	for at := i; at.Kind != Root && len(path) < certificate.MaxChain; {
-		if at = a.issuer(at.Parent); at == nil {
+		if at = a.findIssuer(at.Parent); at == nil {
 			return nil, nil, fault.New(fault.Internal, "broken-chain", "a CA above %s is missing", i.Name)
 		}
 		path = append(path, at.Certificate)
@@ -166,13 +166,13 @@ func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority strin
 	a, err := s.Get(ctx, authority)
 	switch {
 	case err == nil && a.withCertificate(path[len(path)-1]) == nil:
-		return nil, "", anotherRoot(authority)
+		return nil, "", errAnotherRoot(authority)
 	case err == nil:
 		p = a.KeyProtection
 	case !fault.Is(err, fault.NotFound):
 		return nil, "", err
 	}
-	// Two hybrid CAs and a leaf are more than a node can send, so only those directly under a root are hybrid.
+	// Two hybrid CAs and a leaf are more than a node can send, so only CAs directly under a root are hybrid.
 	if signer.Kind != Root || signer.Signatures() == ClassicalSignatures {
 		return signer, ClassicalSignatures, nil
 	}
@@ -180,14 +180,14 @@ func (s *Authorities) CheckBelow(ctx context.Context, above, id, authority strin
 }
 
 // rehearse builds the certificate with throwaway keys, to find encoding errors and its size before the CA signs.
-func (p *certifying) rehearse() (*x509.Certificate, error) {
+func (p *certifyPlan) rehearse() (*x509.Certificate, error) {
 	var keys certificate.Signing
 	var err error
 	if keys.Key, err = algorithm.Generate(algorithm.P384, rand.Reader); err != nil {
 		return nil, err
 	}
 	if p.signer.Signatures() == HybridSignatures {
-		if keys.Alternative, err = algorithm.Generate(second, rand.Reader); err != nil {
+		if keys.Alternative, err = algorithm.Generate(defaultSecondKey, rand.Reader); err != nil {
 			return nil, err
 		}
 	}
@@ -200,11 +200,11 @@ func (p *certifying) rehearse() (*x509.Certificate, error) {
 	return certificate.Parse(der)
 }
 
-// certifyCA writes the certificate of a CA that another CA signed into the ledger.
+// certifyCA records a CA certificate that one of our CAs signed in the ledger.
 func certifyCA(a *state.Apply, c *clusterv1.CertifyCA) (*clusterv1.CertifiedCA, error) {
 	authority := resource.Parent(c.Issuer)
 	if authority == SystemName {
-		return nil, byRotation()
+		return nil, errOnlyByRotation()
 	}
 	if err := (Issuers{}).CheckIssuer(a, &clusterv1.RecordCertificate{Issuer: c.Issuer, IssuerSha256: c.IssuerSha256}); err != nil {
 		return nil, err
@@ -229,9 +229,9 @@ func certifyCA(a *state.Apply, c *clusterv1.CertifyCA) (*clusterv1.CertifiedCA, 
 	return &clusterv1.CertifiedCA{Name: name}, err
 }
 
-// recorded reports whether the certificate of an issuer stands in the ledger already: another authority signed it, or
-// uses it too. One that was revoked is refused.
-func recorded(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, error) {
+// isInLedger reports whether an issuer's certificate is already in the ledger, because another authority signed it or
+// also uses it. It refuses a revoked certificate, unless the issuer is external.
+func isInLedger(a *state.Apply, i *clusterv1.IssuerRecord, external bool) (bool, error) {
 	if !a.InForce(schemaCertified) && !(external && a.InForce(ledger.SerialsPerIssuer)) {
 		return false, nil
 	}

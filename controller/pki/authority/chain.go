@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// minInstalled is how long a chain must still be valid to be worth installing.
+// minInstalled is the minimum remaining validity of a chain that is installed.
 const minInstalled = 30 * 24 * time.Hour
 
 // withoutInnerRoots drops a root that is followed by its cross-certificate or by its renewed certificate. The path is complete
@@ -28,20 +28,21 @@ func withoutInnerRoots(chain []*x509.Certificate) (out []*x509.Certificate) {
 	return out
 }
 
-// CheckInstalled reports whether a chain, issuing CA first and root last, may sign for us now: a pure rule.
+// CheckInstalled returns an error unless a chain, issuing CA first and root last, is fit to sign for CSM at the given
+// time. It is pure.
 func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 	const wholeChain = "add what is missing, up to the root: csm ca install takes --chain once for each file, PEM or DER"
 	if len(chain) == 1 {
-		return badChain("bad-chain", "%s is alone: the certificate of %s, which signed it, is missing",
+		return errBadChain("bad-chain", "%s is alone: the certificate of %s, which signed it, is missing",
 			certificate.Subject(chain[0]), chain[0].Issuer).Do(wholeChain)
 	}
 	if len(chain) == 0 || len(chain) > certificate.MaxChain {
-		return badChain("bad-chain", "a chain of %d certificates is not taken", len(chain)).
+		return errBadChain("bad-chain", "a chain of %d certificates is not taken", len(chain)).
 			Do("give the issuing CA's certificate, what is above it, and the root")
 	}
 	issuing, root := chain[0], chain[len(chain)-1]
 	if !certificate.SelfSigned(root) {
-		return badChain("no-root", "%s is signed by %s, whose certificate is missing", certificate.Subject(root), root.Issuer).
+		return errBadChain("no-root", "%s is signed by %s, whose certificate is missing", certificate.Subject(root), root.Issuer).
 			Do(wholeChain)
 	}
 	for i, c := range chain {
@@ -52,62 +53,62 @@ func CheckInstalled(chain []*x509.Certificate, now time.Time) error {
 			continue
 		}
 		if !certificate.SignedBy(chain[i-1], c) {
-			return badChain("bad-chain", "%s is not signed by %s", certificate.Subject(chain[i-1]), certificate.Subject(c)).
+			return errBadChain("bad-chain", "%s is not signed by %s", certificate.Subject(chain[i-1]), certificate.Subject(c)).
 				Do("put the certificates in order: issuing CA first, root last")
 		}
-		if err := checkSecond(chain[i-1].RawTBSCertificate, c); err != nil {
+		if err := verifySecondSignature(chain[i-1].RawTBSCertificate, c); err != nil {
 			return err
 		}
 		if c.MaxPathLen >= 0 && (c.MaxPathLen > 0 || c.MaxPathLenZero) && c.MaxPathLen < i {
-			return badChain("path-length", "%s allows %d CAs below it, the chain has %d", certificate.Subject(c), c.MaxPathLen, i).
+			return errBadChain("path-length", "%s allows %d CAs below it, the chain has %d", certificate.Subject(c), c.MaxPathLen, i).
 				Do("use a CA with a longer path length")
 		}
 	}
 	if signs := x509.KeyUsageCertSign | x509.KeyUsageCRLSign; issuing.KeyUsage&signs != signs {
-		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(issuing)).
+		return errBadChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(issuing)).
 			Do("ask for keyUsage keyCertSign, cRLSign")
 	}
 	if len(issuing.SubjectKeyId) == 0 {
-		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
+		return errBadChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
 			certificate.Subject(issuing)).
 			Do("have the request signed again with subjectKeyIdentifier=hash (RFC 5280, 4.2.1.2)")
 	}
-	return verifies(chain, now)
+	return verifyForTLS(chain, now)
 }
 
-func badChain(reason, format string, args ...any) *fault.Error {
+func errBadChain(reason, format string, args ...any) *fault.Error {
 	return fault.New(fault.Invalid, reason, format, args...)
 }
 
-// checkCA judges one certificate of a chain by itself.
+// checkCA runs the checks that concern a single certificate of a chain.
 func checkCA(c *x509.Certificate, root bool, now time.Time) error {
 	name := certificate.Subject(c)
 	if err := algorithm.CheckCA(c.PublicKey); err != nil {
 		return fault.New(fault.Refused, "weak-key", "the key of %s is %s, which is too weak", name, algorithm.Name(c.PublicKey)).
 			Do("have the request signed under a CA whose whole chain has keys of P-384, P-521 or RSA with 4096 bits")
 	}
-	// An old root of X.509 version 1 has no extensions. Java and OpenSSL take it as an anchor.
+	// An X.509 version 1 root has no extensions. Java and OpenSSL accept it as an anchor.
 	oldRoot := root && c.Version < 3
-	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 { // no keyUsage: anything
-		return badChain("not-a-ca", "%s is not a CA certificate", name).
+	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 { // no keyUsage allows all
+		return errBadChain("not-a-ca", "%s is not a CA certificate", name).
 			Do("ask for basicConstraints CA:TRUE and keyUsage keyCertSign, cRLSign")
 	}
 	if now.Before(c.NotBefore) {
-		return badChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
+		return errBadChain("expired-chain", "%s is not yet valid: it begins at %s, in %s", name, c.NotBefore.UTC().Format(time.RFC3339),
 			cli.Span(c.NotBefore.Sub(now))).
 			Do("run the command again then; if that time is wrong, check the clock of the CA that signed it")
 	}
 	if c.NotAfter.Sub(now) < minInstalled {
-		return badChain("expired-chain", "%s is valid from %s to %s", name, c.NotBefore.Format(time.DateOnly),
+		return errBadChain("expired-chain", "%s is valid from %s to %s", name, c.NotBefore.Format(time.DateOnly),
 			c.NotAfter.Format(time.DateOnly)).
 			Do("install a chain that is valid now and for another 30 days")
 	}
 	if a := c.SignatureAlgorithm; !root && (a == x509.SHA1WithRSA || a == x509.ECDSAWithSHA1) {
-		return badChain("weak-signature", "%s is signed with SHA-1 (%s)", name, a).
+		return errBadChain("weak-signature", "%s is signed with SHA-1 (%s)", name, a).
 			Do("have it signed again with SHA-256 or better; only a root may keep such a signature")
 	}
-	if constrainsOthers(c) {
-		return badChain("directory-constraints",
+	if hasUnsupportedConstraints(c) {
+		return errBadChain("directory-constraints",
 			"the name constraints of %s restrict directory names or other names than DNS names, addresses, URIs and e-mail addresses; this is not supported", name).
 			Do("have the request signed under a CA that restricts DNS names, addresses and URIs only")
 	}
@@ -116,8 +117,9 @@ func checkCA(c *x509.Certificate, root bool, now time.Time) error {
 
 var oidNameConstraints = asn1.ObjectIdentifier{2, 5, 29, 30}
 
-// constrainsOthers finds name constraints that CSM and crypto/x509 cannot apply. OpenSSL applies them, critical or not.
-func constrainsOthers(c *x509.Certificate) bool {
+// hasUnsupportedConstraints reports whether c has name constraints that CSM and crypto/x509 cannot apply. OpenSSL
+// applies them, critical or not.
+func hasUnsupportedConstraints(c *x509.Certificate) bool {
 	for _, e := range c.Extensions {
 		if !e.Id.Equal(oidNameConstraints) {
 			continue
@@ -149,8 +151,8 @@ func constrainsOthers(c *x509.Certificate) bool {
 	return false
 }
 
-// verifies checks the chain as a TLS peer would, for a server or a client. Package issuance checks each leaf.
-func verifies(chain []*x509.Certificate, now time.Time) error {
+// verifyForTLS checks the chain as a TLS peer would, for a server or a client. Package issuance checks each leaf.
+func verifyForTLS(chain []*x509.Certificate, now time.Time) error {
 	roots, above := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(chain[len(chain)-1])
 	for _, c := range chain[1 : len(chain)-1] {

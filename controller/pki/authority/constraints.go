@@ -9,25 +9,25 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Constraints are one half of the name constraints of a CA (RFC 5280, 4.2.1.10).
+// Constraints holds either the permitted or the excluded subtrees of a CA's name constraints (RFC 5280, 4.2.1.10).
 type Constraints struct {
-	// DNS domains, each with all that is below it.
+	// DNS lists domains, each including its subdomains.
 	DNS      []string
 	Networks []*net.IPNet
-	// URIs are hosts, or with a leading dot all hosts below a domain.
+	// URIs lists hosts. A leading dot matches all hosts below a domain.
 	URIs []string
 }
 
-// ParseConstraints reads names as openssl writes them: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example.
+// ParseConstraints parses names in OpenSSL's notation: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example.
 func ParseConstraints(names []string) (c Constraints, err error) {
 	for _, s := range names {
 		kind, value, _ := strings.Cut(s, ":")
 		value = strings.ToLower(value)
 		switch kind {
 		case "DNS":
-			// A leading dot is no DNS constraint for Java, and would say the same but for the domain itself.
+			// This refuses a leading dot, which Java does not accept in a DNS constraint. It would only exclude the domain itself.
 			if _, err := (certificate.Names{DNS: []string{value}}).Normalise(); err != nil {
-				return c, badConstraint(s)
+				return c, errBadConstraint(s)
 			}
 			c.DNS = append(c.DNS, value)
 		case "IP":
@@ -36,22 +36,22 @@ func ParseConstraints(names []string) (c Constraints, err error) {
 			}
 			_, n, err := net.ParseCIDR(value)
 			if err != nil {
-				return c, badConstraint(s)
+				return c, errBadConstraint(s)
 			}
 			c.Networks = append(c.Networks, n)
 		case "URI":
 			if _, err := (certificate.Names{DNS: []string{strings.TrimPrefix(value, ".")}}).Normalise(); err != nil {
-				return c, badConstraint(s)
+				return c, errBadConstraint(s)
 			}
 			c.URIs = append(c.URIs, value)
 		default:
-			return c, badConstraint(s)
+			return c, errBadConstraint(s)
 		}
 	}
 	return c, nil
 }
 
-func badConstraint(s string) error {
+func errBadConstraint(s string) error {
 	return fault.New(fault.Invalid, "bad-constraint", "%.80q is no name constraint", s).
 		Do("write DNS: and a domain, IP: and a network, or URI: and a host or a domain with a leading dot: DNS:corp.example, IP:10.0.0.0/8, URI:.corp.example")
 }
@@ -70,10 +70,11 @@ func (c Constraints) Strings() (out []string) {
 	return out
 }
 
-func (c Constraints) empty() bool { return len(c.DNS)+len(c.Networks)+len(c.URIs) == 0 }
+func (c Constraints) isEmpty() bool { return len(c.DNS)+len(c.Networks)+len(c.URIs) == 0 }
 
-// examples are names at the edges of what is permitted: if a CA above refuses one of them, it does not permit the whole.
-func (c Constraints) examples() (n certificate.Names) {
+// boundaryNames returns names at the edges of the constraints. If a CA above refuses one of them, it does not permit
+// the whole range.
+func (c Constraints) boundaryNames() (n certificate.Names) {
 	n.DNS = c.DNS
 	for _, w := range c.Networks {
 		first, _ := netip.AddrFromSlice(w.IP)

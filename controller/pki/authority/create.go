@@ -23,27 +23,27 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CreateOptions of an authority.
+// CreateOptions holds the settings of a new authority.
 type CreateOptions struct {
 	DisplayName string
-	// Algorithm of the root and the issuers, P-384 when empty.
+	// Algorithm is the key algorithm of the root and the issuers. The default is P-384.
 	Algorithm algorithm.Key
-	// Validity of the root, 15 years when zero.
+	// Validity is the root's lifetime. The default is RootValidity.
 	Validity time.Duration
-	// KeyProtection says where every key of the authority must be, those that it gets later too; empty: anywhere.
+	// KeyProtection says where all keys of the authority must be stored, including later ones. The empty value allows any place.
 	KeyProtection keyring.Protection
-	// Signatures of the authority; empty: DefaultSignatures.
+	// Signatures defaults to DefaultSignatures.
 	Signatures Signatures
 	// SecondKey is the root's post-quantum key, and makes the authority hybrid. The default is ML-DSA-65.
 	SecondKey algorithm.Key
-	// Levels of CAs that may stand below the root: 1 when zero, which are the issuing CAs.
+	// Levels is the number of CA levels allowed below the root. The default is 1, for the issuing CAs.
 	Levels int
 	Actor  string
 	Reason string
 }
 
-// Genesis makes the system authority: a self-signed P-384 CA of 15 years for the trust domain "<systemID>.csm". Again with the
-// same id it returns the one there is.
+// Genesis creates the system authority: a self-signed P-384 CA, valid for 15 years, for the trust domain
+// "<systemID>.csm". A second call with the same ID returns the existing authority.
 func (s *Authorities) Genesis(ctx context.Context, systemID, actor string) (*Authority, error) {
 	if err := resource.CheckID("system id", systemID); err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (s *Authorities) Genesis(ctx context.Context, systemID, actor string) (*Aut
 		CreateOptions{DisplayName: "System", Signatures: ClassicalSignatures, Actor: actor, Reason: "genesis"})
 }
 
-// CreateRoot makes a tenant's authority with its self-signed root. The root signs issuing CAs and nothing else.
+// CreateRoot creates a tenant's authority and its self-signed root. The root signs no leaves.
 func (s *Authorities) CreateRoot(ctx context.Context, tenant, id string, o CreateOptions) (*Authority, error) {
 	if err := s.CheckCreate(ctx, tenant, id, o.Algorithm); err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (s *Authorities) CreateRoot(ctx context.Context, tenant, id string, o Creat
 	return s.createRoot(ctx, name, tenant, "", subject, o)
 }
 
-// CheckCreate says what CreateRoot, and CreateIssuer for each of these regions after it, would refuse.
+// CheckCreate returns the error that CreateRoot, followed by CreateIssuer for each region, would return for these arguments.
 func (s *Authorities) CheckCreate(ctx context.Context, tenant, id string, alg algorithm.Key, regions ...string) error {
 	if err := resource.CheckID("tenant", tenant); err != nil {
 		return err
@@ -90,24 +90,24 @@ func (s *Authorities) CheckCreate(ctx context.Context, tenant, id string, alg al
 			return err
 		}
 	}
-	if _, err := s.algorithm(alg); err != nil {
+	if _, err := s.parseAlgorithm(alg); err != nil {
 		return err
 	}
 	name := resource.Authority(tenant, id)
 	if _, err := s.Get(ctx, name); err == nil {
-		return exists(name)
+		return errAuthorityExists(name)
 	} else if !fault.Is(err, fault.NotFound) {
 		return err
 	}
 	return nil
 }
 
-func exists(name string) error {
+func errAuthorityExists(name string) error {
 	return fault.New(fault.Conflict, "authority-exists", "there is an authority %s", name).Do("take another id, or use this one")
 }
 
 func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, subject pkix.Name, o CreateOptions) (*Authority, error) {
-	alg, err := s.algorithm(o.Algorithm)
+	alg, err := s.parseAlgorithm(o.Algorithm)
 	if err != nil {
 		return nil, err
 	}
@@ -115,8 +115,8 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		o.Validity = RootValidity
 	}
 	issuer := resource.Issuer(name, "root")
-	key := newKey{issuer, alg, o.KeyProtection, "", o.Actor}
-	rec, pub, err := s.newKey(ctx, key)
+	key := keySpec{issuer, alg, o.KeyProtection, "", o.Actor}
+	rec, pub, err := s.generateKey(ctx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -125,11 +125,11 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		return nil, err
 	}
 	if td != "" {
-		systemRoot(tmpl, td)
+		configureSystemRoot(tmpl, td)
 	} else {
 		tmpl.MaxPathLen = max(o.Levels, 1)
 	}
-	signatures, err := s.signatures(ctx, o)
+	signatures, err := s.chooseSignatures(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -140,11 +140,11 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		}
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, named)
 	}
-	signing, err := s.signing(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}}, tmpl, o.Actor)
+	signing, err := s.signingKeys(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}}, tmpl, o.Actor)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.sign(rec, tmpl, tmpl, signing, pub); err != nil {
+	if err := s.signCA(rec, tmpl, tmpl, signing, pub); err != nil {
 		return nil, err
 	}
 	rec.Kind, rec.Parent = string(Root), issuer
@@ -157,7 +157,7 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 	return s.Get(ctx, name)
 }
 
-// CheckIssuer says what CreateIssuer would refuse. It gives the authority with the root that would sign.
+// CheckIssuer is a dry run of CreateIssuer. It returns the authority and the root that would sign.
 func (s *Authorities) CheckIssuer(ctx context.Context, authority, region string) (*Authority, *Issuer, error) {
 	if err := resource.CheckID("region", region); err != nil {
 		return nil, nil, err
@@ -180,8 +180,9 @@ func (s *Authorities) CheckIssuer(ctx context.Context, authority, region string)
 	return a, root, nil
 }
 
-// CreateIssuer makes an issuing CA (path length 0, 3 years, never past its root) for a region of a tenant's authority. A
-// second one in the same region takes over at once; the first stays active until it is retired.
+// CreateIssuer creates an issuing CA for a region of a tenant's authority. It has path length 0 and is valid for 3
+// years, but never outlives its root. It takes over from an existing issuer of the region at once; that one stays
+// active until it is retired.
 func (s *Authorities) CreateIssuer(ctx context.Context, authority, region, actor string) (*Issuer, error) {
 	a, root, err := s.CheckIssuer(ctx, authority, region)
 	if err != nil {
@@ -193,32 +194,32 @@ func (s *Authorities) CreateIssuer(ctx context.Context, authority, region, actor
 // createIssuer creates a region's next issuing CA from the given view of the authority. Of two callers with the same
 // view, one is refused.
 func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issuer, region, actor, reason string) (*Issuer, error) {
-	authority, n := a.Name, 1+a.issuing(region)
+	authority, n := a.Name, 1+a.countIssuing(region)
 	name := resource.Issuer(authority, region+"-"+strconv.Itoa(n))
-	key := newKey{name, below(a.Algorithm), a.KeyProtection, region, actor}
-	rec, pub, err := s.newKey(ctx, key)
+	key := keySpec{name, childAlgorithm(a.Algorithm), a.KeyProtection, region, actor}
+	rec, pub, err := s.generateKey(ctx, key)
 	if err != nil {
 		return nil, err
 	}
 	validity := min(IssuerValidity, root.Certificate.NotAfter.Sub(s.clock.Now()))
-	tmpl, err := s.caTemplate(subject(authority, a.Tenant, region, n), pub, validity)
+	tmpl, err := s.caTemplate(issuingSubject(authority, a.Tenant, region, n), pub, validity)
 	if err != nil {
 		return nil, err
 	}
 	tmpl.MaxPathLen, tmpl.MaxPathLenZero = 0, true
 	root.Point(tmpl)
 	if root.Signatures() == HybridSignatures {
-		named, err := s.newSecondKey(ctx, rec.Key, key, second)
+		named, err := s.newSecondKey(ctx, rec.Key, key, defaultSecondKey)
 		if err != nil {
 			return nil, err
 		}
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, named)
 	}
-	signing, err := s.signing(ctx, root, tmpl, actor)
+	signing, err := s.signingKeys(ctx, root, tmpl, actor)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.sign(rec, tmpl, root.Certificate, signing, pub); err != nil {
+	if err := s.signCA(rec, tmpl, root.Certificate, signing, pub); err != nil {
 		return nil, err
 	}
 	rec.Kind, rec.Region, rec.Zone, rec.Parent = string(Issuing), region, a.Zone, root.Name
@@ -230,17 +231,18 @@ func (s *Authorities) createIssuer(ctx context.Context, a *Authority, root *Issu
 	if a, err = s.Get(ctx, authority); err != nil {
 		return nil, err
 	}
-	return a.created(name, region, res)
+	return a.findCreated(name, region, res)
 }
 
-// created finds the issuing CA that a command made. A repeated command made it the first time, perhaps under another name.
-func (a *Authority) created(name, region string, by state.Result) (*Issuer, error) {
+// findCreated returns the issuing CA that a command created. If the command was a repeat, the first attempt created the
+// CA, possibly under another name.
+func (a *Authority) findCreated(name, region string, by state.Result) (*Issuer, error) {
 	for _, i := range a.Issuers {
 		if by.Repeated && i.Kind == Issuing && i.Region == region && i.CreateTime.Equal(by.Time) {
 			name = i.Name
 		}
 	}
-	if i := a.issuer(name); i != nil {
+	if i := a.findIssuer(name); i != nil {
 		return i, nil
 	}
 	return nil, fault.New(fault.NotFound, "no-issuer", "the new issuing CA of %s has not reached this controller yet", region).
@@ -257,7 +259,7 @@ func newestRoot(a *Authority) *Issuer {
 	return best
 }
 
-// SetState activates or retires an issuer. Certificates that it signed stay valid, and its lists go on.
+// SetState activates or retires an issuer. Its certificates stay valid, and it keeps publishing revocation lists.
 func (s *Authorities) SetState(ctx context.Context, issuer string, st State, actor, reason string) error {
 	err := s.propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(issuer, "tenants"), Reason: reason,
 		Command: &clusterv1.SetIssuerState{Issuer: issuer, State: string(st)}})
@@ -271,7 +273,7 @@ func (s *Authorities) propose(ctx context.Context, p state.Proposal) error {
 }
 
 func (s *Authorities) commit(ctx context.Context, p state.Proposal) (state.Result, error) {
-	if err := s.announce(ctx, p); err != nil {
+	if err := s.proposeResponder(ctx, p); err != nil {
 		return state.Result{}, err
 	}
 	res, err := s.log.Propose(ctx, p)
@@ -287,7 +289,7 @@ func (s *Authorities) commit(ctx context.Context, p state.Proposal) (state.Resul
 	return res, nil
 }
 
-func (s *Authorities) algorithm(k algorithm.Key) (algorithm.Key, error) {
+func (s *Authorities) parseAlgorithm(k algorithm.Key) (algorithm.Key, error) {
 	if k == algorithm.P256 && !s.options.AllowBenchmark {
 		return "", fault.New(fault.Invalid, "weak-key", "P-256 is for benchmarks only").
 			Do("leave the algorithm out: %s is the default", algorithm.Default)
@@ -300,26 +302,26 @@ func (s *Authorities) algorithm(k algorithm.Key) (algorithm.Key, error) {
 	return parsed, err
 }
 
-// below returns the key type for CAs under a given one. It limits RSA sizes, because an imported CA may have a key size
-// that takes minutes to generate.
-func below(k algorithm.Key) algorithm.Key {
+// childAlgorithm returns the key algorithm for CAs under one with algorithm k. It limits RSA sizes, because an imported
+// CA may have a key size that takes minutes to generate.
+func childAlgorithm(k algorithm.Key) algorithm.Key {
 	if k == algorithm.RSA6144 || k == algorithm.RSA8192 {
 		return algorithm.RSA4096
 	}
 	return k
 }
 
-// newKey is what a key of an issuer is to be.
-type newKey struct {
+// keySpec describes a key to generate for an issuer.
+type keySpec struct {
 	issuer     string
 	algorithm  algorithm.Key
 	protection keyring.Protection
-	// region near which the key is to be held; empty: here.
+	// region is where the key should preferably be held. If it is empty, a local token is preferred.
 	region, actor string
 }
 
-// newKey generates an issuer's key under a unique name. A later failure leaves an unused key behind.
-func (s *Authorities) newKey(ctx context.Context, k newKey) (*clusterv1.IssuerRecord, crypto.PublicKey, error) {
+// generateKey generates an issuer's key under a unique name. A later failure leaves an unused key behind.
+func (s *Authorities) generateKey(ctx context.Context, k keySpec) (*clusterv1.IssuerRecord, crypto.PublicKey, error) {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
 		return nil, nil, err
@@ -338,7 +340,7 @@ func (s *Authorities) newKey(ctx context.Context, k newKey) (*clusterv1.IssuerRe
 		CrlShards: uint32(s.options.CRLShards), BaseUrls: s.baseURLs(ctx)}, info.Public, nil
 }
 
-func (s *Authorities) createKey(ctx context.Context, name string, k newKey) (keyring.KeyInfo, error) {
+func (s *Authorities) createKey(ctx context.Context, name string, k keySpec) (keyring.KeyInfo, error) {
 	if k.protection != "" {
 		return s.keys.CreateHeldKey(ctx, k.protection, name, k.algorithm, k.region, k.actor)
 	}
@@ -377,12 +379,12 @@ func (s *Authorities) caTemplate(subject pkix.Name, pub crypto.PublicKey, validi
 		KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign, BasicConstraintsValid: true, IsCA: true, SubjectKeyId: ski}, nil
 }
 
-// KeyID is the subject key identifier: the leftmost 160 bits of the SHA-256 of the public key's bit string (RFC 7093, 2(1)).
-// spki is the SubjectPublicKeyInfo in DER.
+// KeyID returns the subject key identifier: the leftmost 160 bits of the SHA-256 of the public key's bit string (RFC
+// 7093, 2(1)). spki is the SubjectPublicKeyInfo in DER.
 func KeyID(spki []byte) ([]byte, error) { return certificate.KeyID(spki) }
 
-// sign makes the certificate, reads it back, verifies it under its parent and puts it into the record.
-func (s *Authorities) sign(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certificate, signing certificate.Signing,
+// signCA signs the certificate, parses it again, verifies it against its parent, and stores it in rec.
+func (s *Authorities) signCA(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certificate, signing certificate.Signing,
 	pub crypto.PublicKey) error {
 	der, err := certificate.Create(tmpl, parent, pub, signing)
 	if err != nil {
@@ -396,7 +398,7 @@ func (s *Authorities) sign(rec *clusterv1.IssuerRecord, tmpl, parent *x509.Certi
 	if parent == tmpl {
 		above = c
 	}
-	if err := cmp.Or(c.CheckSignatureFrom(above), checkSecond(c.RawTBSCertificate, above)); err != nil || !c.IsCA ||
+	if err := cmp.Or(c.CheckSignatureFrom(above), verifySecondSignature(c.RawTBSCertificate, above)); err != nil || !c.IsCA ||
 		!certificate.SameKey(c.PublicKey, pub) {
 		return fault.New(fault.Internal, "sign-ca", "the certificate of %s came out wrong and is thrown away", rec.Name)
 	}

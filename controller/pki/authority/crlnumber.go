@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// schemaCRLFloors is the migration since which the list numbers of an imported CA continue above any number.
+// schemaCRLFloors is the schema number from which an imported CA's lists can continue above any previous number.
 const schemaCRLFloors = 830
 
 const crlFloors = `
@@ -23,7 +23,7 @@ CREATE TABLE crl_floors (
 `
 
 var (
-	// lowestOwnNumber is below every number that CSM gives a list, because each contains a Unix time after 2004.
+	// lowestOwnNumber is below every CRL number that CSM assigns, because each contains a Unix time after 2004.
 	lowestOwnNumber = big.NewInt(1 << 30)
 	// highestFloor leaves room for a revision and a time in the 20 bytes of a positive CRL number (RFC 5280, 5.2.3).
 	highestFloor = new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 159), new(big.Int).Lsh(big.NewInt(1), 64+CRLTimeBits))
@@ -44,12 +44,11 @@ func (s *Authorities) checkListNumber(ctx context.Context, list *x509.Revocation
 			list.Number).
 			Do("create another authority with `csm ca create`, and move the ring to it: `csm rotation plan --to NEW`")
 	}
-	return s.need(ctx, schemaCRLFloors, state.NotUpgraded(
+	return s.requireSchema(ctx, schemaCRLFloors, state.NotUpgraded(
 		"the revocation list has the number %d; CSM can continue above it when the upgrade is finalized", list.Number).
 		Do(state.NotFinalized+"; then import the CA"))
 }
 
-// raiseCRLNumber handles RaiseCRLNumber.
 func raiseCRLNumber(a *state.Apply, c *clusterv1.RaiseCRLNumber) (*clusterv1.Empty, error) {
 	old, err := CRLFloor(a.Context(), a.Querier(), c.Issuer)
 	if err != nil || new(big.Int).SetBytes(c.Number).Cmp(old) <= 0 {
@@ -76,5 +75,5 @@ func CRLFloor(ctx context.Context, q state.Querier, issuers ...string) (*big.Int
 	return floor, nil
 }
 
-// CRLTimeBits is the part of a list's number that holds its date.
+// CRLTimeBits is the number of bits in a CRL number that hold the list's date.
 const CRLTimeBits = 40

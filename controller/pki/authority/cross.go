@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema CrossCertificates on, an authority stores cross-certificates from other CAs.
+// CrossCertificates is the schema number from which an authority stores cross-certificates from other CAs.
 const CrossCertificates = 331
 
 const crossCertificates = `
@@ -29,20 +29,20 @@ CREATE TABLE cross_certificates (
 ) STRICT, WITHOUT ROWID;
 `
 
-// maxCross is how many cross-certificates an authority keeps.
+// maxCross is the maximum number of cross-certificates per authority.
 const maxCross = 32
 
-// CrossCertificate is one that a CA elsewhere signed for a CA of ours. It changes nothing here: servers send it to
-// programs that trust the other CA.
+// CrossCertificate is a certificate that an external CA signed for one of our CAs. CSM only stores it. Servers send it
+// to clients that trust the other CA.
 type CrossCertificate struct {
 	Name string
-	// Chain begins with the cross-certificate, and the root of the other CA is last.
+	// Chain has the cross-certificate first and the other CA's root last.
 	Chain      []*x509.Certificate
 	CreateTime time.Time
 	Revision   uint64
 }
 
-// AddCross keeps a cross-certificate. certs are that certificate and what is above it up to the root, in any order.
+// AddCross stores a cross-certificate. certs holds it and its chain up to the root, in any order.
 func (s *Authorities) AddCross(ctx context.Context, name string, certs []*x509.Certificate,
 	actor, reason string) (*CrossCertificate, error) {
 	a, err := s.Get(ctx, name)
@@ -66,7 +66,7 @@ func crossName(authority string, sum []byte) string {
 	return authority + "/crossCertificates/" + hex.EncodeToString(sum)
 }
 
-// checkCross reports whether a chain leads from a CA elsewhere to one of ours.
+// checkCross returns an error unless the chain leads from an external root to one of the authority's CAs.
 func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 	c := chain[0]
 	var ours *x509.Certificate
@@ -87,7 +87,7 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 			certificate.Subject(c)).
 			Do("have it signed again with the subject key identifier %X", ours.SubjectKeyId)
 	case len(chain) == 1 || !certificate.SelfSigned(chain[len(chain)-1]):
-		return badChain("no-root", "the certificate of %s is missing", chain[len(chain)-1].Issuer).
+		return errBadChain("no-root", "the certificate of %s is missing", chain[len(chain)-1].Issuer).
 			Do("add what is above the cross-certificate, up to the root")
 	}
 	for i, above := range chain {
@@ -96,7 +96,7 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 		}
 	}
 	if free, by := levelsBelow(chain); free == 0 && ours.MaxPathLen > 0 {
-		return badChain("path-length", "no CA may stand below the cross-certificate: the path length of %s ends there",
+		return errBadChain("path-length", "no CA may stand below the cross-certificate: the path length of %s ends there",
 			certificate.Subject(by)).Do("have it signed with a longer path length")
 	}
 	return nil
@@ -104,8 +104,8 @@ func (a *Authority) checkCross(chain []*x509.Certificate, now time.Time) error {
 
 var oidAuthorityKeyID = asn1.ObjectIdentifier{2, 5, 29, 35}
 
-// CrossWarnings says why a cross-certificate for a CA may be of no use. A CA whose own certificate names its issuer by
-// serial number, as easy-rsa writes it, usually does the same in the certificates that it signs.
+// CrossWarnings returns reasons why a cross-certificate for ca may not work. A CA whose own certificate names its
+// issuer by serial number, as easy-rsa writes it, usually does the same in the certificates that it signs.
 func CrossWarnings(ca *x509.Certificate) []string {
 	for _, e := range ca.Extensions {
 		var id struct {
@@ -125,7 +125,8 @@ func CrossWarnings(ca *x509.Certificate) []string {
 	return nil
 }
 
-// RemoveCross forgets a cross-certificate by its SHA-256. Programs that have a copy accept it until it expires or its signer revokes it.
+// RemoveCross deletes the cross-certificate with this SHA-256. Clients that have a copy accept it until it expires or
+// its signer revokes it.
 func (s *Authorities) RemoveCross(ctx context.Context, name string, sha256 []byte, actor, reason string) error {
 	_, err := s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(name, "tenants"), Reason: reason,
 		Command: &clusterv1.RemoveCrossCertificate{Authority: name, Sha256: sha256}})
@@ -169,7 +170,7 @@ func addCross(a *state.Apply, c *clusterv1.AddCrossCertificate) (*clusterv1.Empt
 		return nil, err
 	}
 	if !exists {
-		return nil, noAuthority(c.Authority)
+		return nil, errNoAuthority(c.Authority)
 	}
 	if n >= maxCross {
 		return nil, fault.New(fault.Exhausted, "too-many-cross-certificates", "%s has %d cross-certificates", c.Authority, n).

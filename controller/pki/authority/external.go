@@ -17,22 +17,23 @@ import (
 // For an authority under an external root, CSM generates the issuing CA's key, sends out a request, and installs the
 // returned chain. The chain's roots and intermediates are stored without keys, so they sign nothing here.
 
-// Intermediate is a CA between a foreign root and an issuing CA of ours. Its key is not here.
+// Intermediate is a CA between an external root and one of our issuing CAs. CSM does not have its key.
 const Intermediate Kind = "intermediate"
 
-// externalKey begins the name of a key that is not in the keyring.
+// externalKey is the name prefix of a key that is not in the keyring.
 const externalKey = "external/"
 
 // External reports whether the issuer's key is not in this system.
 func (i *Issuer) External() bool { return strings.HasPrefix(i.Key, externalKey) }
 
-// subject of an issuing CA: the request asks for it, and the certificate must carry its common name.
-func subject(authority, tenant, region string, n int) pkix.Name {
+// issuingSubject returns the subject for an issuing CA. An external CA must keep its common name.
+func issuingSubject(authority, tenant, region string, n int) pkix.Name {
 	return pkix.Name{CommonName: fmt.Sprintf("%s %s %d", resource.Last(authority), region, n), OrganizationalUnit: []string{tenant},
 		Organization: []string{"Cassandra Security Manager"}}
 }
 
-// CheckRequest says what Request would refuse. It gives the number that the issuing CA will have in its region, and its key algorithm.
+// CheckRequest is a dry run of Request. It returns the number that the issuing CA will have in its region, and its key
+// algorithm.
 func (s *Authorities) CheckRequest(ctx context.Context, name, region string, alg algorithm.Key) (int, algorithm.Key, error) {
 	if err := checkName(name); err != nil {
 		return 0, "", err
@@ -48,28 +49,31 @@ func (s *Authorities) CheckRequest(ctx context.Context, name, region string, alg
 			return 0, "", fault.New(fault.Refused, "own-root", "%s has a root of its own", name).
 				Do("make issuers with `csm ca create-issuer`, or request for another authority")
 		}
-		n += a.issuing(region)
-		alg = below(a.Algorithm)
+		n += a.countIssuing(region)
+		alg = childAlgorithm(a.Algorithm)
 	case !fault.Is(err, fault.NotFound):
 		return 0, "", err
 	}
-	alg, err = s.algorithm(alg)
+	alg, err = s.parseAlgorithm(alg)
 	return n, alg, err
 }
 
-// RequestOptions of an issuing CA that a CA elsewhere signs. An authority that exists decides all but the region itself.
+// RequestOptions holds the settings of an issuing CA that an external CA signs. An existing authority overrides
+// Algorithm and KeyProtection.
 type RequestOptions struct {
 	Region    string
 	Algorithm algorithm.Key
-	// KeyProtection says where the key must be.
+	// KeyProtection says where the key must be stored.
 	KeyProtection keyring.Protection
-	// Signatures of the issuing CA: hybrid when the CA elsewhere is, and copies the second key into the certificate. Classical when empty.
+	// Signatures may be hybrid if the external CA is hybrid too and copies the second key into the certificate. The default
+	// is that of an existing authority, or else classical.
 	Signatures Signatures
 	Actor      string
 }
 
-// Request makes a key for an issuing CA of a region and a certificate request (PKCS#10, DER) for it, to be signed by a CA
-// elsewhere. The authority need not exist yet. Each call makes another key; Install takes the one that was certified.
+// Request generates a key for a region's issuing CA, and returns a certificate request (PKCS#10, DER) for an external
+// CA to sign. The authority need not exist yet. Each call generates a new key; Install picks the one that was
+// certified.
 func (s *Authorities) Request(ctx context.Context, name string, o RequestOptions) ([]byte, error) {
 	n, alg, err := s.CheckRequest(ctx, name, o.Region, o.Algorithm)
 	if err != nil {
@@ -81,14 +85,14 @@ func (s *Authorities) Request(ctx context.Context, name string, o RequestOptions
 			o.Signatures = root.Signatures()
 		}
 	}
-	key := newKey{resource.Issuer(name, fmt.Sprintf("%s-%d", o.Region, n)), alg, o.KeyProtection, o.Region, o.Actor}
-	rec, _, err := s.newKey(ctx, key)
+	key := keySpec{resource.Issuer(name, fmt.Sprintf("%s-%d", o.Region, n)), alg, o.KeyProtection, o.Region, o.Actor}
+	rec, _, err := s.generateKey(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.CertificateRequest{Subject: subject(name, resource.Segment(name, "tenants"), o.Region, n)}
+	template := &x509.CertificateRequest{Subject: issuingSubject(name, resource.Segment(name, "tenants"), o.Region, n)}
 	if o.Signatures == HybridSignatures {
-		named, err := s.newSecondKey(ctx, rec.Key, key, second)
+		named, err := s.newSecondKey(ctx, rec.Key, key, defaultSecondKey)
 		if err != nil {
 			return nil, err
 		}
@@ -108,7 +112,7 @@ func checkName(name string) error {
 	return resource.CheckID("authority", resource.Last(name))
 }
 
-func (a *Authority) issuing(region string) (n int) {
+func (a *Authority) countIssuing(region string) (n int) {
 	for _, i := range a.Issuers {
 		if i.Kind == Issuing && i.Region == region {
 			n++

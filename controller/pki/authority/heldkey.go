@@ -11,7 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// FindKey finds the key of one of the CAs of a chain in an HSM, by its PKCS#11 URI. The result is for Import.Key.
+// FindKey finds a key in an HSM by its PKCS#11 URI. It must belong to one of the CAs in chain. Use the result as Import.Key.
 func (s *Authorities) FindKey(ctx context.Context, name, uri string, chain []*x509.Certificate, actor string) (crypto.Signer, error) {
 	if err := checkName(name); err != nil {
 		return nil, err

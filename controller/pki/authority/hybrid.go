@@ -19,14 +19,15 @@ import (
 // a post-quantum key (package certificate, alternative.go). Its issuers name that second key in their certificates.
 // Only OCSP signers, and leaves whose template says so, lack the second signature.
 
-// From schema Hybrid on, issuers may have a second key. An older controller would sign without it.
+// Hybrid is the schema number from which issuers may have a second key. An older controller would sign without it.
 const Hybrid = 310
 
-// schemaSecondKeyChoice is the alteration from which on a root's second key may be ML-DSA-87.
+// schemaSecondKeyChoice is the schema number from which a root's second key may be ML-DSA-87.
 const schemaSecondKeyChoice = 1011
 
-// second is the default algorithm of second keys: of the category of P-384 or above, and small enough for links between Cassandra nodes.
-const second = algorithm.MLDSA65
+// defaultSecondKey is the default algorithm of second keys. It is at least as strong as P-384, and small enough for
+// links between Cassandra nodes.
+const defaultSecondKey = algorithm.MLDSA65
 
 // Signatures says how an authority signs.
 type Signatures string
@@ -37,7 +38,8 @@ const (
 	ClassicalSignatures Signatures = "classical"
 )
 
-// DefaultSignatures of new authorities whose keys have this protection. Vault encrypts second keys, which its policy must permit.
+// DefaultSignatures returns the default for a new authority with this key protection. With Vault it is classical,
+// because Vault's policy would have to permit encrypting second keys.
 func DefaultSignatures(p keyring.Protection) Signatures {
 	if fips140.Enabled() || p == keyring.Vault {
 		return ClassicalSignatures
@@ -45,7 +47,7 @@ func DefaultSignatures(p keyring.Protection) Signatures {
 	return HybridSignatures
 }
 
-// Signatures of what this issuer signs.
+// Signatures returns the kind of signatures that the issuer makes.
 func (i *Issuer) Signatures() Signatures {
 	if key, err := certificate.AlternativeKey(i.Certificate); key == nil && err == nil {
 		return ClassicalSignatures
@@ -53,7 +55,7 @@ func (i *Issuer) Signatures() Signatures {
 	return HybridSignatures
 }
 
-// Signatures of the authority are those of its newest root.
+// Signatures returns the kind of signatures that the authority's newest root makes.
 func (a *Authority) Signatures() Signatures {
 	if root := newestRoot(a); root != nil {
 		return root.Signatures()
@@ -61,19 +63,20 @@ func (a *Authority) Signatures() Signatures {
 	return ClassicalSignatures
 }
 
-// secondKey is the name of the second key beside the key of an issuer.
-func secondKey(key string) string { return key + "/second" }
+// secondKeyName returns the name of the second key that belongs to an issuer's key.
+func secondKeyName(key string) string { return key + "/second" }
 
-// Second returns the post-quantum key of an issuer; nil for a classical one.
+// Second returns the post-quantum key of an issuer, or nil for a classical issuer.
 func (s *Authorities) Second(ctx context.Context, i *Issuer) (keyring.Signer, error) {
 	if i.Signatures() == ClassicalSignatures {
 		return nil, nil
 	}
-	return s.keys.Signer(ctx, secondKey(i.Key))
+	return s.keys.Signer(ctx, secondKeyName(i.Key))
 }
 
-// signing are the keys of an issuer, for signing one certificate. An HSM or Vault has its use recorded before it answers.
-func (s *Authorities) signing(ctx context.Context, i *Issuer, tmpl *x509.Certificate, actor string) (certificate.Signing, error) {
+// signingKeys returns an issuer's keys for signing one certificate. The use of a key in an HSM or Vault is recorded
+// before its signature is returned.
+func (s *Authorities) signingKeys(ctx context.Context, i *Issuer, tmpl *x509.Certificate, actor string) (certificate.Signing, error) {
 	key, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
 		return certificate.Signing{}, err
@@ -84,13 +87,14 @@ func (s *Authorities) signing(ctx context.Context, i *Issuer, tmpl *x509.Certifi
 	return certificate.Signing{Key: keyring.Recorded(ctx, keyring.SignerFor(key, p)), Alternative: keyring.SignerFor(other, p)}, err
 }
 
-// newSecondKey makes the second key of a new issuer. It gives the extension that names it. alg may be empty.
-func (s *Authorities) newSecondKey(ctx context.Context, first string, k newKey, alg algorithm.Key) (pkix.Extension, error) {
-	if err := s.needHybrid(ctx); err != nil {
+// newSecondKey generates the second key of a new issuer and returns the extension that names it. An empty alg selects
+// the default.
+func (s *Authorities) newSecondKey(ctx context.Context, first string, k keySpec, alg algorithm.Key) (pkix.Extension, error) {
+	if err := s.requireHybrid(ctx); err != nil {
 		return pkix.Extension{}, err
 	}
-	k.algorithm = cmp.Or(alg, second)
-	info, err := s.createKey(ctx, secondKey(first), k)
+	k.algorithm = cmp.Or(alg, defaultSecondKey)
+	info, err := s.createKey(ctx, secondKeyName(first), k)
 	if err != nil && k.protection != "" {
 		err = fault.Wrap(err, fault.From(err).Code, "second-key", "the post-quantum key was not made").
 			Do("see the error, or create the authority with `--signatures classical`")
@@ -101,34 +105,33 @@ func (s *Authorities) newSecondKey(ctx context.Context, first string, k newKey, 
 	return certificate.AlternativeKeyExtension(info.Public)
 }
 
-// CheckSecondKey refuses a choice of a new root's second key that cannot work.
-//
+// CheckSecondKey refuses a second key for a new root that cannot work.
 // A node sends its leaf and the issuing CA, but not the root. With ML-DSA-87 in the root, that chain fits into
 // keystore.MaxSentChain if the issuing CA keeps ML-DSA-65 and the classical keys are not RSA.
 func (s *Authorities) CheckSecondKey(ctx context.Context, o CreateOptions) error {
 	if o.SecondKey == "" {
 		return nil
 	}
-	if o.SecondKey != second && o.SecondKey != algorithm.MLDSA87 {
+	if o.SecondKey != defaultSecondKey && o.SecondKey != algorithm.MLDSA87 {
 		return fault.New(fault.Invalid, "bad-second-key", "%.40q cannot be a second key", o.SecondKey).
-			Do("use %s or %s", second, algorithm.MLDSA87)
+			Do("use %s or %s", defaultSecondKey, algorithm.MLDSA87)
 	}
 	if o.Signatures == ClassicalSignatures {
 		return fault.New(fault.Invalid, "bad-second-key", "a classical authority has no second key").Do("leave one of the two out")
 	}
-	if o.SecondKey == second {
+	if o.SecondKey == defaultSecondKey {
 		return nil
 	}
-	if alg, _ := s.algorithm(o.Algorithm); alg == algorithm.RSA4096 {
+	if alg, _ := s.parseAlgorithm(o.Algorithm); alg == algorithm.RSA4096 {
 		return fault.New(fault.Refused, "chain-too-large", "with %s and %s, a node's chain would exceed %d bytes", alg, o.SecondKey,
-			keystore.MaxSentChain).Do("use P-384 or P-521, or keep %s", second)
+			keystore.MaxSentChain).Do("use P-384 or P-521, or keep %s", defaultSecondKey)
 	}
-	return s.need(ctx, schemaSecondKeyChoice, state.NotUpgraded("a root can use %s when the upgrade is finalized", o.SecondKey))
+	return s.requireSchema(ctx, schemaSecondKeyChoice, state.NotUpgraded("a root can use %s when the upgrade is finalized", o.SecondKey))
 }
 
-// signatures of a new authority: those that were asked for, else the default. While a controller of an older release
-// runs that is classical.
-func (s *Authorities) signatures(ctx context.Context, o CreateOptions) (Signatures, error) {
+// chooseSignatures returns the signatures for a new authority: as requested, or else the default. The default is
+// classical until the upgrade is finalized.
+func (s *Authorities) chooseSignatures(ctx context.Context, o CreateOptions) (Signatures, error) {
 	if o.SecondKey != "" {
 		return HybridSignatures, nil
 	}
@@ -150,15 +153,15 @@ func (s *Authorities) inForce(ctx context.Context, number int) (known bool, err 
 	return known, err
 }
 
-// needHybrid refuses until controllers of an older release cannot come back.
-func (s *Authorities) needHybrid(ctx context.Context) error {
-	return s.need(ctx, Hybrid,
+// requireHybrid returns an error until the upgrade is finalized, so that no controller of an older release can return.
+func (s *Authorities) requireHybrid(ctx context.Context) error {
+	return s.requireSchema(ctx, Hybrid,
 		state.NotUpgraded("hybrid authorities can be created when the upgrade is finalized").
 			Do(state.NotFinalized+"; or create the authority with `--signatures classical`"))
 }
 
-// need returns the refusal while a change of the schema is not in force.
-func (s *Authorities) need(ctx context.Context, number int, refusal error) error {
+// requireSchema returns refusal unless the schema number is in force.
+func (s *Authorities) requireSchema(ctx context.Context, number int, refusal error) error {
 	known, err := s.inForce(ctx, number)
 	if err == nil && !known {
 		err = refusal
@@ -166,15 +169,15 @@ func (s *Authorities) need(ctx context.Context, number int, refusal error) error
 	return err
 }
 
-// checkSecond verifies the second signature of a new CA certificate or list, where its issuer has a second key.
-func checkSecond(signed []byte, above *x509.Certificate) error {
+// verifySecondSignature verifies the second signature of a CA certificate or list, if its issuer has a second key.
+func verifySecondSignature(signed []byte, above *x509.Certificate) error {
 	if key, err := certificate.AlternativeKey(above); err != nil || key == nil {
 		return err
 	}
 	return certificate.CheckAlternative(signed, above)
 }
 
-// checkSecondKey refuses to install an issuing CA whose certificate names a second key that is not here.
+// checkSecondKey refuses to install an issuing CA whose certificate names a second key that is not in the keyring.
 func (s *Authorities) checkSecondKey(ctx context.Context, p *installation) error {
 	named, err := certificate.AlternativeKey(p.chain[0])
 	if err != nil || named == nil {
@@ -184,7 +187,7 @@ func (s *Authorities) checkSecondKey(ctx context.Context, p *installation) error
 	if p.renews != nil {
 		first = p.renews.Key
 	}
-	key, err := s.keys.Signer(ctx, secondKey(first))
+	key, err := s.keys.Signer(ctx, secondKeyName(first))
 	if err != nil && !fault.Is(err, fault.NotFound) {
 		return err
 	}

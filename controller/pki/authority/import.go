@@ -19,33 +19,33 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// importedKey begins the last part of the name of a key that came with its CA.
+// importedKey is the prefix of the last segment in the name of an imported key.
 const importedKey = "imported-"
 
-// Imported reports whether the issuer signed elsewhere before.
+// Imported reports whether the issuer's key was imported, so that it may have signed outside CSM.
 func (i *Issuer) Imported() bool { return strings.HasPrefix(resource.Last(i.Key), importedKey) }
 
-// Import is a CA that signed elsewhere until now.
+// Import describes an existing CA to take over.
 type Import struct {
-	// Key is a key in memory, or one in an HSM that FindKey gave.
+	// Key is a key in memory, or a key in an HSM that FindKey returned.
 	Key crypto.Signer
-	// Chain has the certificate of the CA and all above it, in any order.
+	// Chain holds the CA's certificate and those above it, in any order.
 	Chain []*x509.Certificate
-	// Region for which it is to sign. Under a root an issuing CA is made for this region; empty: none is made yet.
+	// Region is the region that the CA signs for. For a root, an issuing CA is created in this region, unless it is empty.
 	Region string
-	// Revoked is the revocation list of the CA, which its next lists continue. Nil: they begin empty.
+	// Revoked is the CA's last revocation list, which its next lists continue. If it is nil, they start empty.
 	Revoked *x509.RevocationList
 	Actor   string
 	Reason  string
 }
 
-// String keeps the key out of prints.
+// String hides the key when an Import is printed.
 func (Import) String() string { return "a CA with its key" }
 
-// GoString as String.
+// GoString is like String.
 func (i Import) GoString() string { return i.String() }
 
-// CheckImport says what Import would refuse, and changes nothing.
+// CheckImport is a dry run of Import.
 func (s *Authorities) CheckImport(ctx context.Context, name string, in Import) error {
 	_, err := s.planImport(ctx, name, in)
 	return err
@@ -70,8 +70,8 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 			return nil, err
 		}
 	}
-	if in.Revoked != nil { // before the CA signs its first list here
-		if err := s.inherit(ctx, p, in); err != nil {
+	if in.Revoked != nil { // this must precede the CA's first list in CSM
+		if err := s.inheritRevocations(ctx, p, in); err != nil {
 			return nil, err
 		}
 	}
@@ -87,14 +87,14 @@ func (s *Authorities) Import(ctx context.Context, name string, in Import) (*Issu
 	if err != nil {
 		return nil, err
 	}
-	if in.Region == "" || a.issuing(in.Region) > 0 {
-		return a.issuer(p.issuer), nil
+	if in.Region == "" || a.countIssuing(in.Region) > 0 {
+		return a.findIssuer(p.issuer), nil
 	}
 	return s.CreateIssuer(ctx, name, in.Region, in.Actor)
 }
 
-// inherit takes over the number and the entries of the CA's last list.
-func (s *Authorities) inherit(ctx context.Context, p *installation, in Import) error {
+// inheritRevocations takes over the number and the entries of the CA's last list.
+func (s *Authorities) inheritRevocations(ctx context.Context, p *installation, in Import) error {
 	entry := state.Proposal{Actor: in.Actor, Tenant: resource.Segment(p.authority, "tenants"), Reason: "revocations of an imported CA"}
 	if needsFloor(in.Revoked) {
 		entry.Command = &clusterv1.RaiseCRLNumber{Issuer: p.issuer, Number: in.Revoked.Number.Bytes()}
@@ -106,7 +106,7 @@ func (s *Authorities) inherit(ctx context.Context, p *installation, in Import) e
 }
 
 func (s *Authorities) importRoot(ctx context.Context, p *installation, actor string) error {
-	rec := s.record(p.issuer, p.key.Name, p.chain[0], Root, p.issuer)
+	rec := s.newIssuerRecord(p.issuer, p.key.Name, p.chain[0], Root, p.issuer)
 	rec.BaseUrls, rec.CrlShards = s.baseURLs(ctx), uint32(s.options.CRLShards)
 	tenant := resource.Segment(p.authority, "tenants")
 	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Reason: p.reason,
@@ -133,7 +133,7 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 		return nil, fault.New(fault.Invalid, "key-mismatch", "the key belongs to none of the certificates").
 			Do("give the private key of the CA and its own certificate")
 	}
-	chain = withoutInnerRoots(chain[own:]) // what is below was signed by the CA
+	chain = withoutInnerRoots(chain[own:]) // drop certificates that the CA itself signed
 	if err := s.checkImported(chain, in.Key.Public()); err != nil {
 		return nil, err
 	}
@@ -152,9 +152,9 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 		if in.Region == "" {
 			return nil, fault.New(fault.Invalid, "no-region", "an issuing CA signs for a region").Do("name it with --region")
 		}
-		p.issuer = resource.Issuer(name, fmt.Sprintf("%s-%d", in.Region, 1+a.issuing(in.Region)))
+		p.issuer = resource.Issuer(name, fmt.Sprintf("%s-%d", in.Region, 1+a.countIssuing(in.Region)))
 	}
-	if err := a.takes(p); err != nil || p.present || len(chain) == 1 {
+	if err := a.checkAcceptsImport(p); err != nil || p.present || len(chain) == 1 {
 		return p, err
 	}
 	return p, s.checkNewKey(ctx, p)
@@ -163,7 +163,7 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 // checkNewKey refuses an issuing CA whose key another issuing CA has. Apply would refuse it too, but only after its key and its
 // revocations were stored.
 func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
-	other, err := s.ByPublicID(ctx, s.record(p.issuer, "", p.chain[0], Issuing, "").PublicId)
+	other, err := s.ByPublicID(ctx, s.newIssuerRecord(p.issuer, "", p.chain[0], Issuing, "").PublicId)
 	switch {
 	case fault.Is(err, fault.NotFound):
 		return nil
@@ -176,8 +176,9 @@ func (s *Authorities) checkNewKey(ctx context.Context, p *installation) error {
 	return fault.New(fault.Conflict, "issuer-exists", "another authority has an issuing CA with this key").Do("use that authority")
 }
 
-// takes checks that an authority, new or existing, can hold an imported CA. For an existing one it completes the plan.
-func (a *Authority) takes(p *installation) error {
+// checkAcceptsImport checks that an authority, new or existing, can hold an imported CA. If it already has the CA, it
+// marks p as present.
+func (a *Authority) checkAcceptsImport(p *installation) error {
 	switch known := a.withCertificate(p.chain[0]); {
 	case known != nil && known.External():
 		return fault.New(fault.Conflict, "issuer-exists", "%s has this CA already, without its key", a.Name).
@@ -185,7 +186,7 @@ func (a *Authority) takes(p *installation) error {
 	case known != nil:
 		p.issuer, p.present = known.Name, true
 	case len(a.Issuers) > 0 && len(p.chain) == 1:
-		return exists(a.Name)
+		return errAuthorityExists(a.Name)
 	case len(a.Issuers) > 0 && a.withCertificate(p.chain[len(p.chain)-1]) == nil:
 		return fault.New(fault.Refused, "another-root", "%s is anchored in another root", a.Name).
 			Do("import the CA as an authority of its own")
@@ -197,7 +198,7 @@ func (a *Authority) takes(p *installation) error {
 	return nil
 }
 
-// checkRevoked refuses a list that is not the complete one of a CA.
+// checkRevoked refuses a list that ca did not sign, a delta list, and one that CSM cannot continue yet.
 func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, list *x509.RevocationList) error {
 	if list == nil {
 		return nil
@@ -223,7 +224,7 @@ func (s *Authorities) checkRevoked(ctx context.Context, ca *x509.Certificate, li
 	return s.checkListNumber(ctx, list)
 }
 
-// checkImported judges a CA by the rules for those that other companies sign, and a root that comes with its key by the same.
+// checkImported applies the rules for externally signed CAs to an imported CA, including an imported root.
 func (s *Authorities) checkImported(chain []*x509.Certificate, key crypto.PublicKey) error {
 	c, now := chain[0], s.clock.Now()
 	err := algorithm.CheckFloor(key)
@@ -241,7 +242,8 @@ func (s *Authorities) checkImported(chain []*x509.Certificate, key crypto.Public
 	return err
 }
 
-// checkImportedRoot adds to the judgement of an anchor what a root needs that signs here.
+// checkImportedRoot checks what a root needs to sign in CSM. anchor is the result of checking it as a trust anchor, and
+// takes precedence.
 func checkImportedRoot(c *x509.Certificate, anchor error) error {
 	const signs = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	const other = "trust the CA with `csm trust anchor-add`, and move the ring to a new authority: `csm rotation plan --to NEW`"
@@ -249,12 +251,12 @@ func checkImportedRoot(c *x509.Certificate, anchor error) error {
 	case anchor != nil:
 		return anchor
 	case c.Version < 3 || len(c.SubjectKeyId) == 0:
-		return badChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
+		return errBadChain("no-key-id", "%s has no subject key identifier, and no revocation list can be made without one",
 			certificate.Subject(c)).Do(other)
-	case c.KeyUsage != 0 && c.KeyUsage&signs != signs: // no keyUsage: anything
-		return badChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(c)).Do(other)
+	case c.KeyUsage != 0 && c.KeyUsage&signs != signs: // no keyUsage allows all
+		return errBadChain("not-a-ca", "%s may not sign certificates and revocation lists", certificate.Subject(c)).Do(other)
 	case c.MaxPathLen == 0 && c.MaxPathLenZero:
-		return badChain("path-length", "%s allows no CA below it, and a root of CSM signs issuing CAs only",
+		return errBadChain("path-length", "%s allows no CA below it, and a root of CSM signs issuing CAs only",
 			certificate.Subject(c)).Do(other)
 	}
 	return nil

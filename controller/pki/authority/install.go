@@ -20,22 +20,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// installation is what installing a chain changes, decided before anything is written.
+// installation is the plan for installing a chain. It is complete before anything is written.
 type installation struct {
 	authority string
 	// chain has the issuing CA first and the root last.
 	chain []*x509.Certificate
-	// issuer is the name that the issuing CA gets; present is set when its certificate is installed already.
+	// issuer is the name for the issuing CA. present is set if its certificate is already installed.
 	issuer, region string
 	present        bool
 	key            keyring.KeyInfo
-	// renews is the issuer whose key was certified once more.
+	// renews is the existing issuer with the same key, if the certificate is a renewal.
 	renews *Issuer
-	// reason for the audit; empty: it was signed elsewhere.
+	// reason goes into the audit log. If it is empty, the log says that the CA was signed elsewhere.
 	reason string
 }
 
-// CheckInstall says what Install would refuse, and changes nothing.
+// CheckInstall is a dry run of Install.
 func (s *Authorities) CheckInstall(ctx context.Context, name string, certs []*x509.Certificate) error {
 	_, err := s.planInstall(ctx, name, certs)
 	return err
@@ -52,11 +52,11 @@ func (s *Authorities) Install(ctx context.Context, name string, certs []*x509.Ce
 	return s.applyInstall(ctx, p, actor)
 }
 
-// applyInstall writes what was planned, and retires the issuers whose key was certified once more.
+// applyInstall carries out the plan, and retires earlier issuers with the same key.
 func (s *Authorities) applyInstall(ctx context.Context, p *installation, actor string) (_ *Issuer, err error) {
 	var res state.Result
 	if !p.present {
-		if res, err = s.install(ctx, p, actor); err != nil {
+		if res, err = s.writeChain(ctx, p, actor); err != nil {
 			return nil, err
 		}
 	}
@@ -64,11 +64,11 @@ func (s *Authorities) applyInstall(ctx context.Context, p *installation, actor s
 	if err != nil {
 		return nil, err
 	}
-	i, err := a.created(p.issuer, p.region, res)
+	i, err := a.findCreated(p.issuer, p.region, res)
 	if err != nil {
 		return nil, err
 	}
-	for _, old := range a.ofKey(p.chain[0]) {
+	for _, old := range a.issuersWithKey(p.chain[0]) {
 		if old.Name == i.Name {
 			break
 		}
@@ -107,29 +107,29 @@ func (s *Authorities) planInstall(ctx context.Context, name string, certs []*x50
 		p.issuer, p.present = i.Name, true
 		return p, nil
 	}
-	if err := s.matchingRequest(ctx, a, p); err != nil {
+	if err := s.matchRequest(ctx, a, p); err != nil {
 		return nil, err
 	}
 	if len(a.Issuers) > 0 && a.withCertificate(chain[len(chain)-1]) == nil {
-		return nil, anotherRoot(name)
+		return nil, errAnotherRoot(name)
 	}
 	return p, nil
 }
 
-func anotherRoot(authority string) error {
+func errAnotherRoot(authority string) error {
 	return fault.New(fault.Refused, "another-root", "%s is anchored in another root", authority).
 		Do("install it as an authority of its own; changing a cluster's root is a rotation")
 }
 
-// matchingRequest finds the request, or the issuer with an older certificate, that the lowest certificate of a chain answers.
-func (s *Authorities) matchingRequest(ctx context.Context, a *Authority, p *installation) error {
+// matchRequest finds the request that the chain's first certificate answers, or the issuer that it renews, and completes p.
+func (s *Authorities) matchRequest(ctx context.Context, a *Authority, p *installation) error {
 	c := p.chain[0]
 	want := ""
-	if same := a.ofKey(c); len(same) > 0 {
+	if same := a.issuersWithKey(c); len(same) > 0 {
 		p.renews = &same[0]
 		p.issuer, p.region, want = fmt.Sprintf("%s-r%d", same[0].Name, len(same)+1), same[0].Region, same[0].Certificate.Subject.CommonName
 	} else {
-		key, err := s.requested(ctx, p.authority, c)
+		key, err := s.findRequestedKey(ctx, p.authority, c)
 		if err != nil {
 			return err
 		}
@@ -137,8 +137,8 @@ func (s *Authorities) matchingRequest(ctx context.Context, a *Authority, p *inst
 		p.issuer, _, _ = strings.Cut(key.Name, "/keys/")
 		var n int
 		p.region, n = regionOf(p.issuer)
-		want = subject(p.authority, "", p.region, n).CommonName
-		if a.issuer(p.issuer) != nil {
+		want = issuingSubject(p.authority, "", p.region, n).CommonName
+		if a.findIssuer(p.issuer) != nil {
 			return fault.New(fault.Conflict, "issuer-exists",
 				"there is an issuer %s with another key: two requests were made for it", p.issuer).
 				Do("make a new request with `csm ca csr %s --region %s` and have that signed", resource.Last(p.authority), p.region)
@@ -154,8 +154,8 @@ func (s *Authorities) matchingRequest(ctx context.Context, a *Authority, p *inst
 	return nil
 }
 
-// install writes what was planned, the root first.
-func (s *Authorities) install(ctx context.Context, p *installation, actor string) (res state.Result, err error) {
+// writeChain stores the planned issuers, root first.
+func (s *Authorities) writeChain(ctx context.Context, p *installation, actor string) (res state.Result, err error) {
 	if p.renews != nil {
 		sum := certificate.Fingerprint(p.chain[0].Raw)
 		p.key.Name = p.issuer + "/keys/" + hex.EncodeToString(sum[:4])
@@ -164,7 +164,7 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 			return res, err
 		}
 		if (&Issuer{Certificate: p.chain[0]}).Signatures() == HybridSignatures {
-			if _, err := s.keys.CopyKey(ctx, secondKey(p.renews.Key), secondKey(p.key.Name), actor); err != nil &&
+			if _, err := s.keys.CopyKey(ctx, secondKeyName(p.renews.Key), secondKeyName(p.key.Name), actor); err != nil &&
 				!fault.HasReason(err, "key-exists") {
 				return res, err
 			}
@@ -174,9 +174,9 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 	if err != nil {
 		return res, err
 	}
-	rec := s.record(p.issuer, p.key.Name, p.chain[0], Issuing, parent)
+	rec := s.newIssuerRecord(p.issuer, p.key.Name, p.chain[0], Issuing, parent)
 	rec.Region, rec.BaseUrls, rec.CrlShards = p.region, s.baseURLs(ctx), uint32(s.options.CRLShards)
-	if p.renews != nil { // its URLs must differ from those of the certificate before
+	if p.renews != nil { // its URLs must differ from those of the previous certificate
 		id := sha256.Sum256(p.chain[0].Raw)
 		rec.PublicId = hex.EncodeToString(id[:10])
 	}
@@ -185,7 +185,7 @@ func (s *Authorities) install(ctx context.Context, p *installation, actor string
 		Command: &clusterv1.CreateIssuer{Authority: p.authority, Issuer: rec}})
 }
 
-// regionOf takes the name of an issuing CA apart: …/issuers/eu-west-1 is the first of eu-west.
+// regionOf splits the name of an issuing CA: …/issuers/eu-west-1 is number 1 in eu-west.
 func regionOf(issuer string) (region string, n int) {
 	id := resource.Last(issuer)
 	i := strings.LastIndexByte(id, '-')
@@ -196,7 +196,7 @@ func regionOf(issuer string) (region string, n int) {
 	return id[:i], n
 }
 
-// withCertificate is the issuer with this very certificate.
+// withCertificate returns the issuer with exactly this certificate, or nil.
 func (a *Authority) withCertificate(c *x509.Certificate) *Issuer {
 	for k := range a.Issuers {
 		if a.Issuers[k].Certificate.Equal(c) {
@@ -206,8 +206,8 @@ func (a *Authority) withCertificate(c *x509.Certificate) *Issuer {
 	return nil
 }
 
-// ofKey are the issuing CAs with the key of a certificate, in the order in which they were installed: eu-west-1, eu-west-1-r2, …
-func (a *Authority) ofKey(c *x509.Certificate) (out []Issuer) {
+// issuersWithKey returns the issuing CAs that have the key of c, in order of installation: eu-west-1, eu-west-1-r2, …
+func (a *Authority) issuersWithKey(c *x509.Certificate) (out []Issuer) {
 	for _, i := range a.Issuers {
 		if i.Kind == Issuing && certificate.SameKey(i.Certificate.PublicKey, c.PublicKey) {
 			out = append(out, i)
@@ -219,8 +219,8 @@ func (a *Authority) ofKey(c *x509.Certificate) (out []Issuer) {
 	return out
 }
 
-// knownRoot returns this authority's root with the same name and key. After an external root is renewed, nodes still
-// trust the previous certificate until a rotation.
+// knownRoot returns this authority's root with the same name and key as c, or else c. After an external root is
+// renewed, nodes still trust the previous certificate until a rotation.
 func (a *Authority) knownRoot(c *x509.Certificate) *x509.Certificate {
 	for _, i := range a.Issuers {
 		if i.Kind == Root && string(i.Certificate.RawSubject) == string(c.RawSubject) &&
@@ -231,8 +231,8 @@ func (a *Authority) knownRoot(c *x509.Certificate) *x509.Certificate {
 	return c
 }
 
-// requested finds the key of a Request by the public key that was certified.
-func (s *Authorities) requested(ctx context.Context, name string, c *x509.Certificate) (keyring.KeyInfo, error) {
+// findRequestedKey returns the key that Request generated for the public key of c.
+func (s *Authorities) findRequestedKey(ctx context.Context, name string, c *x509.Certificate) (keyring.KeyInfo, error) {
 	var k keyring.KeyInfo
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
 		rows, err := q.QueryContext(ctx, `SELECT name, kind, algorithm, public FROM keys WHERE name LIKE ? ORDER BY name`,
@@ -260,7 +260,7 @@ func (s *Authorities) requested(ctx context.Context, name string, c *x509.Certif
 	return k, err
 }
 
-// installAbove records the CAs above an issuing CA, root first, those that are not there yet; it gives the name of the lowest.
+// installAbove records the missing CAs above an issuing CA, root first. It returns the name of the lowest CA.
 func (s *Authorities) installAbove(ctx context.Context, name string, key keyring.KeyInfo, above []*x509.Certificate,
 	actor string) (parent string, err error) {
 	tenant := resource.Segment(name, "tenants")
@@ -280,10 +280,10 @@ func (s *Authorities) installAbove(ctx context.Context, name string, key keyring
 		p := state.Proposal{Actor: actor, Tenant: tenant, Reason: "CA of another company"}
 		if i == len(above)-1 {
 			p.Command = &clusterv1.CreateAuthority{Name: name, Tenant: tenant, Algorithm: string(key.Algorithm),
-				Root:          s.record(issuer, externalKey+issuer, c, Root, issuer),
+				Root:          s.newIssuerRecord(issuer, externalKey+issuer, c, Root, issuer),
 				KeyProtection: string(key.Protection())}
 		} else {
-			p.Command = &clusterv1.CreateIssuer{Authority: name, Issuer: s.record(issuer, externalKey+issuer, c, Intermediate, parent)}
+			p.Command = &clusterv1.CreateIssuer{Authority: name, Issuer: s.newIssuerRecord(issuer, externalKey+issuer, c, Intermediate, parent)}
 		}
 		if err := s.propose(ctx, p); err != nil {
 			return "", err
@@ -298,7 +298,7 @@ func externalName(authority string, c *x509.Certificate) string {
 	return resource.Issuer(authority, "external-"+hex.EncodeToString(sum[:6]))
 }
 
-func (s *Authorities) record(name, key string, c *x509.Certificate, kind Kind, parent string) *clusterv1.IssuerRecord {
+func (s *Authorities) newIssuerRecord(name, key string, c *x509.Certificate, kind Kind, parent string) *clusterv1.IssuerRecord {
 	id := sha256.Sum256(append([]byte(name+"\x00"), c.RawSubjectPublicKeyInfo...))
 	if kind == Issuing {
 		id = sha256.Sum256(c.RawSubjectPublicKeyInfo)

@@ -9,17 +9,17 @@ import (
 
 // InState reads an authority inside an open transaction, for handlers in Apply.
 func InState(ctx context.Context, q state.Querier, name string) (*Authority, error) {
-	list, err := read(ctx, q, `name = ?`, name)
+	list, err := readAuthorities(ctx, q, `name = ?`, name)
 	if err != nil {
 		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, noAuthority(name)
+		return nil, errNoAuthority(name)
 	}
 	return &list[0], nil
 }
 
-// Roots are the anchors (DER) of an authority that are valid at a time, by name.
+// Roots returns the authority's unexpired roots in DER, sorted by name.
 func (a *Authority) Roots(now time.Time) (out [][]byte) {
 	for _, i := range a.Issuers {
 		if i.Kind == Root && i.Certificate.NotAfter.After(now) {
@@ -30,4 +30,6 @@ func (a *Authority) Roots(now time.Time) (out [][]byte) {
 }
 
 // Signing returns the issuer that would sign for a region at a time, or nil.
-func (a *Authority) Signing(region string, now time.Time) *Issuer { return choose(a, region, now, nil) }
+func (a *Authority) Signing(region string, now time.Time) *Issuer {
+	return chooseIssuer(a, region, now, nil)
+}

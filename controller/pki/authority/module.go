@@ -103,7 +103,7 @@ func createAuthority(a *state.Apply, c *clusterv1.CreateAuthority) (*clusterv1.E
 	if n, err := res.RowsAffected(); err != nil {
 		return nil, err
 	} else if n == 0 {
-		return nil, exists(c.Name)
+		return nil, errAuthorityExists(c.Name)
 	}
 	if c.KeyProtection != "" {
 		if err := keyring.Protect(a, c.Name, keyring.Protection(c.KeyProtection)); err != nil {
@@ -116,12 +116,12 @@ func createAuthority(a *state.Apply, c *clusterv1.CreateAuthority) (*clusterv1.E
 
 func createIssuer(a *state.Apply, c *clusterv1.CreateIssuer) (*clusterv1.Empty, error) {
 	if c.Authority == SystemName {
-		return nil, byRotation()
+		return nil, errOnlyByRotation()
 	}
 	var tenant, alg, st string
 	err := a.QueryRow(`SELECT tenant, algorithm, state FROM authorities WHERE name = ?`, c.Authority).Scan(&tenant, &alg, &st)
 	if errors.Is(err, sql.ErrNoRows) {
-		return nil, noAuthority(c.Authority)
+		return nil, errNoAuthority(c.Authority)
 	}
 	if err != nil {
 		return nil, err
@@ -138,7 +138,7 @@ func createIssuer(a *state.Apply, c *clusterv1.CreateIssuer) (*clusterv1.Empty, 
 	return &clusterv1.Empty{}, insertIssuer(a, c.Authority, tenant, alg, c.Issuer, Active)
 }
 
-// insertIssuer writes the issuer, and its certificate into the ledger.
+// insertIssuer stores the issuer, and records its certificate in the ledger.
 func insertIssuer(a *state.Apply, authority, tenant, alg string, i *clusterv1.IssuerRecord, st State) error {
 	if i == nil || i.CrlShards == 0 || i.CrlShards&(i.CrlShards-1) != 0 {
 		return fault.New(fault.Invalid, "bad-issuer", "an issuer needs a certificate and a number of list shards that is a power of two")
@@ -157,7 +157,7 @@ func insertIssuer(a *state.Apply, authority, tenant, alg string, i *clusterv1.Is
 		return err
 	}
 	if !strings.HasPrefix(i.Key, externalKey) && (&Issuer{Certificate: cert}).Signatures() == HybridSignatures {
-		if err := keyring.CheckProtection(a, authority, secondKey(i.Key)); err != nil {
+		if err := keyring.CheckProtection(a, authority, secondKeyName(i.Key)); err != nil {
 			return err
 		}
 	}
@@ -182,10 +182,10 @@ func insertIssuer(a *state.Apply, authority, tenant, alg string, i *clusterv1.Is
 	return nil
 }
 
-// recordIssuer writes the certificate into the ledger. Several authorities may stand under one root, and a CA of ours may have signed the
-// certificate: it is recorded once.
+// recordIssuer records the certificate in the ledger unless it is already there. That happens if several authorities
+// share a root, or one of our CAs signed it.
 func recordIssuer(a *state.Apply, tenant, alg string, i *clusterv1.IssuerRecord, cert *x509.Certificate) error {
-	if held, err := recorded(a, i, strings.HasPrefix(i.Key, externalKey)); err != nil || held {
+	if held, err := isInLedger(a, i, strings.HasPrefix(i.Key, externalKey)); err != nil || held {
 		return err
 	}
 	template := "issuer"
@@ -205,12 +205,11 @@ func setIssuerState(a *state.Apply, c *clusterv1.SetIssuerState) (*clusterv1.Emp
 		return nil, fault.New(fault.Invalid, "bad-state", "%.40q is not a state of issuers", c.State).Do("use active or retired")
 	}
 	if resource.Parent(c.Issuer) == SystemName {
-		return nil, byRotation()
+		return nil, errOnlyByRotation()
 	}
 	return &clusterv1.Empty{}, setState(a, c.Issuer, State(c.State))
 }
 
-// setState moves an issuer.
 func setState(a *state.Apply, issuer string, to State) error {
 	res, err := a.Exec(`UPDATE issuers SET state = ?, revision = ? WHERE name = ?`, string(to), int64(a.Index), issuer)
 	if err != nil {
@@ -225,12 +224,13 @@ func setState(a *state.Apply, issuer string, to State) error {
 	return nil
 }
 
-// Issuers is what the ledger asks in Apply about the issuer of a certificate: ledger.Module(authority.Issuers{}, …).
+// Issuers implements ledger.Issuers, which checks a certificate's issuer in Apply.
 type Issuers struct{}
 
 var _ ledger.Issuers = Issuers{}
 
-// CheckIssuer refuses a certificate whose issuer is not active, or has another certificate than the one that the signer used.
+// CheckIssuer refuses a certificate whose issuer is not active, or whose issuer's certificate differs from the one that
+// the signer used.
 func (Issuers) CheckIssuer(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	st, err := state.Recall(a, "issuer "+c.Issuer+" "+string(c.IssuerSha256), func() (State, error) {
 		var st State
@@ -292,7 +292,7 @@ func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any
 		return nil, err
 	}
 	for k := range out {
-		if out[k].Places, err = places(ctx, q, &out[k]); err != nil {
+		if out[k].Places, err = readKeyPlaces(ctx, q, &out[k]); err != nil {
 			return nil, err
 		}
 		if out[k].VaultParent, err = vaultParentOf(ctx, q, out[k].Name); err != nil {
@@ -302,8 +302,8 @@ func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any
 	return out, nil
 }
 
-func places(ctx context.Context, q state.Querier, i *Issuer) (out []keyring.KeyPlace, _ error) {
-	for _, key := range []string{i.Key, secondKey(i.Key)} {
+func readKeyPlaces(ctx context.Context, q state.Querier, i *Issuer) (out []keyring.KeyPlace, _ error) {
+	for _, key := range []string{i.Key, secondKeyName(i.Key)} {
 		p, err := keyring.PlaceOf(ctx, q, key)
 		if errors.Is(err, sql.ErrNoRows) {
 			break
@@ -316,7 +316,7 @@ func places(ctx context.Context, q state.Querier, i *Issuer) (out []keyring.KeyP
 	return out, nil
 }
 
-func read(ctx context.Context, q state.Querier, where string, args ...any) ([]Authority, error) {
+func readAuthorities(ctx context.Context, q state.Querier, where string, args ...any) ([]Authority, error) {
 	rows, err := q.QueryContext(ctx, `SELECT name, tenant, zone, display_name, algorithm, trust_domain, state, create_time, revision
 		FROM authorities a WHERE `+where+` ORDER BY name`, args...)
 	if err != nil {

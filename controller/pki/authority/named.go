@@ -9,7 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// From schema NamedResponders on, issuers can name the OCSP responder in certificates.
+// NamedResponders is the schema number from which issuers can name the OCSP responder in certificates.
 const NamedResponders = 320
 
 const namedResponders = `
@@ -31,9 +31,9 @@ func nameResponder(a *state.Apply, c *clusterv1.NameResponder) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// announce makes a new issuer name the OCSP responder, if this controller is configured for that. If the issuer's
-// creation fails, the leftover row refers to an unused key.
-func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
+// proposeResponder makes a new issuer name the OCSP responder, if this controller is configured for that. If the
+// issuer's creation fails, the leftover row refers to an unused key.
+func (s *Authorities) proposeResponder(ctx context.Context, p state.Proposal) error {
 	var i *clusterv1.IssuerRecord
 	switch c := p.Command.(type) {
 	case *clusterv1.CreateAuthority:
@@ -46,13 +46,13 @@ func (s *Authorities) announce(ctx context.Context, p state.Proposal) error {
 	if !s.options.NameResponder || len(i.GetBaseUrls()) == 0 {
 		return nil
 	}
-	err := s.need(ctx, NamedResponders,
+	err := s.requireSchema(ctx, NamedResponders,
 		state.NotUpgraded("certificates can name the OCSP responder when the upgrade is finalized").
 			Do(state.NotFinalized+"; or take pki_ocsp out of controller.yaml"))
 	if err != nil {
 		return err
 	}
-	// Not under the idempotency key of the request: its repeat makes another key, with another public id.
+	// Do not use the request's idempotency key: a repeated request generates another key, with another public ID.
 	_, err = s.log.Propose(ctx,
 		state.Proposal{ID: rand.Text(), Actor: p.Actor, Tenant: p.Tenant, Reason: "its certificates name the OCSP responder",
 			Command: &clusterv1.NameResponder{PublicId: i.PublicId}})

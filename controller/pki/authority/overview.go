@@ -9,10 +9,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// All returns every authority, the system's too.
+// All returns every authority, including the system authority.
 func (s *Authorities) All(ctx context.Context) ([]Authority, error) {
 	return state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) ([]Authority, error) {
-		return read(ctx, q, `1 = 1`)
+		return readAuthorities(ctx, q, `1 = 1`)
 	})
 }
 
@@ -40,10 +40,10 @@ func (s *Authorities) Requiring(ctx context.Context, p keyring.Protection) (name
 	return names, err
 }
 
-// Active are the active issuers of every authority, the system's too, whose keys the system holds.
+// Active returns the active issuers whose keys CSM holds, including those of the system authority.
 func (s *Authorities) Active(ctx context.Context) (out []Issuer, err error) {
 	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		all, err := read(ctx, q, `1 = 1`)
+		all, err := readAuthorities(ctx, q, `1 = 1`)
 		for _, a := range all {
 			for _, i := range a.Issuers {
 				if i.State == Active && !i.External() && !i.Shredded() {

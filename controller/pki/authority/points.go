@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// CertificateURLs are where the issuer's own certificate is served.
+// CertificateURLs returns the URLs of the issuer's own certificate.
 func (i *Issuer) CertificateURLs() []string {
 	var out []string
 	for _, u := range i.BaseURLs {
@@ -17,7 +17,7 @@ func (i *Issuer) CertificateURLs() []string {
 	return out
 }
 
-// CRLURLs are where the shard of the issuer's revocation list is served.
+// CRLURLs returns the URLs of one shard of the issuer's revocation list.
 func (i *Issuer) CRLURLs(shard int) []string {
 	var out []string
 	for _, u := range i.BaseURLs {
@@ -26,7 +26,7 @@ func (i *Issuer) CRLURLs(shard int) []string {
 	return out
 }
 
-// DeltaURLs are where the delta list of the shard is served.
+// DeltaURLs returns the URLs of a shard's delta list.
 func (i *Issuer) DeltaURLs(shard int) []string {
 	var out []string
 	for _, u := range i.BaseURLs {
@@ -35,7 +35,7 @@ func (i *Issuer) DeltaURLs(shard int) []string {
 	return out
 }
 
-// ResponderURLs are where OCSP requests about the issuer's certificates are answered. Certificates name them only if Responder is set.
+// ResponderURLs returns the URLs of the issuer's OCSP responder. Certificates name them only if Responder is set.
 func (i *Issuer) ResponderURLs() []string {
 	var out []string
 	for _, u := range i.BaseURLs {
@@ -44,30 +44,30 @@ func (i *Issuer) ResponderURLs() []string {
 	return out
 }
 
-// unsharded reports whether each list of this issuer holds all its revocations, without shards. That is needed in three
+// isUnsharded reports whether each list of this issuer holds all its revocations, without shards. That is needed in three
 // cases. OpenSSL's -crl_check_all (nginx, HAProxy) looks for a root in the root's own list, and rejects a sharded one
 // as "of a different scope". An imported CA's earlier certificates name another list, or none. And without URLs, a list
 // cannot name its shard.
-func (i *Issuer) unsharded() bool { return i.Kind == Root || i.Imported() || len(i.BaseURLs) == 0 }
+func (i *Issuer) isUnsharded() bool { return i.Kind == Root || i.Imported() || len(i.BaseURLs) == 0 }
 
-// Lists is how many different lists an issuer has; none for the CA of another company.
+// Lists returns the number of distinct revocation lists of an issuer. An external CA has none.
 func (i *Issuer) Lists() int {
 	switch {
 	case i.External():
 		return 0
-	case i.unsharded():
+	case i.isUnsharded():
 		return 1
 	}
 	return i.Shards
 }
 
-// Shard is the revocation list that a serial belongs to.
+// Shard returns the shard of the revocation list that covers a serial number.
 func (i *Issuer) Shard(serial *big.Int) int {
 	return int(new(big.Int).Mod(serial, big.NewInt(int64(i.Shards))).Int64())
 }
 
-// PointLeaf writes the URLs of the revocation list, of the issuer's certificate and, where the issuer names it, of the
-// OCSP responder into the template of a certificate that the issuer signs (RFC 5280, 4.2.1.13 and 4.2.2.1).
+// PointLeaf adds the issuer's URLs to the template of a certificate that it signs (RFC 5280, 4.2.1.13 and 4.2.2.1).
+// They lead to the revocation list, the issuer's certificate and, if Responder is set, the OCSP responder.
 func (i *Issuer) PointLeaf(tmpl *x509.Certificate) {
 	tmpl.CRLDistributionPoints = i.CRLURLs(i.Shard(tmpl.SerialNumber))
 	tmpl.IssuingCertificateURL = i.CertificateURLs()
@@ -80,7 +80,7 @@ func (i *Issuer) PointLeaf(tmpl *x509.Certificate) {
 func (i *Issuer) Point(tmpl *x509.Certificate) {
 	i.PointLeaf(tmpl)
 	if len(tmpl.CRLDistributionPoints) > 1 {
-		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, onePoint(oidCRLPoints, tmpl.CRLDistributionPoints))
+		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, singlePointExtension(oidCRLPoints, tmpl.CRLDistributionPoints))
 	}
 }
 
@@ -89,9 +89,9 @@ var (
 	oidFreshestCRL = asn1.ObjectIdentifier{2, 5, 29, 46}
 )
 
-// onePoint is an extension of type CRLDistributionPoints with one distribution point that has all URLs. crypto/x509
-// writes a point for each, and of those Java 17 tries only the first when that host is away.
-func onePoint(id asn1.ObjectIdentifier, urls []string) pkix.Extension {
+// singlePointExtension returns a CRLDistributionPoints extension with one point that has all URLs. crypto/x509 writes
+// one point per URL, and Java 17 does not try the others when the first host is unreachable.
+func singlePointExtension(id asn1.ObjectIdentifier, urls []string) pkix.Extension {
 	var names []byte
 	for _, u := range urls {
 		names = append(names, mustMarshal(asn1.RawValue{Class: asn1.ClassContextSpecific, Tag: 6, Bytes: []byte(u)})...)
@@ -108,8 +108,8 @@ func onePoint(id asn1.ObjectIdentifier, urls []string) pkix.Extension {
 // OIDDeltaIndicator marks a delta list (RFC 5280, 5.2.4).
 var OIDDeltaIndicator = asn1.ObjectIdentifier{2, 5, 29, 27}
 
-// ListExtensions say what a list is for, and how it goes together with others: a complete list names its delta list
-// (RFC 5280, 5.2.6), and a delta list the complete one that it continues (5.2.4).
+// ListExtensions returns the extensions that give a list's scope and link it to other lists. A complete list names its
+// delta list (RFC 5280, 5.2.6). A delta list names base, the number of the complete list that it continues (5.2.4).
 func (i *Issuer) ListExtensions(shard int, base *big.Int) (out []pkix.Extension, err error) {
 	if base != nil {
 		number, err := asn1.Marshal(base)
@@ -121,7 +121,7 @@ func (i *Issuer) ListExtensions(shard int, base *big.Int) (out []pkix.Extension,
 	if len(i.BaseURLs) == 0 {
 		return out, nil
 	}
-	if !i.unsharded() {
+	if !i.isUnsharded() {
 		point, err := distributionPoint(i.CRLURLs(shard))
 		if err != nil {
 			return nil, err
@@ -129,13 +129,13 @@ func (i *Issuer) ListExtensions(shard int, base *big.Int) (out []pkix.Extension,
 		out = append(out, point)
 	}
 	if base == nil {
-		out = append(out, onePoint(oidFreshestCRL, i.DeltaURLs(shard)))
+		out = append(out, singlePointExtension(oidFreshestCRL, i.DeltaURLs(shard)))
 	}
 	return out, nil
 }
 
-// distributionPoint is the critical issuing distribution point (RFC 5280, 5.2.5) with the URLs of this shard: it says that
-// the list holds only the certificates that point at it.
+// distributionPoint returns the critical issuing distribution point (RFC 5280, 5.2.5) for a shard's URLs. It limits the
+// list to the certificates that point at it.
 func distributionPoint(urls []string) (pkix.Extension, error) {
 	names := make([]asn1.RawValue, 0, len(urls))
 	for _, u := range urls {
@@ -167,7 +167,7 @@ func mustMarshal(v asn1.RawValue) []byte {
 	return b
 }
 
-// The endings of the paths of complete lists and delta lists.
+// The path suffixes of complete lists and delta lists.
 const (
 	CRLSuffix      = ".crl"
 	DeltaCRLSuffix = "-delta.crl"

@@ -11,11 +11,11 @@ import (
 // IssuerAt is IssuerFor at a future time. If Upkeep will have replaced the issuer by then, it returns the current issuer
 // and the expiry of its successor. It also fails if this controller cannot use the issuer's keys now.
 func (s *Authorities) IssuerAt(ctx context.Context, authority, region string, at time.Time) (*Issuer, time.Time, error) {
-	a, err := s.forSigning(ctx, authority)
+	a, err := s.getCached(ctx, authority)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	i, end := s.issuerAt(ctx, a, region, at, func(i *Issuer) bool { return s.reached(ctx, i) })
+	i, end := s.issuerAt(ctx, a, region, at, func(i *Issuer) bool { return s.keysReachable(ctx, i) })
 	if i != nil {
 		return i, end, nil
 	}
@@ -31,9 +31,9 @@ func (s *Authorities) IssuerAt(ctx context.Context, authority, region string, at
 func (s *Authorities) issuerAt(ctx context.Context, a *Authority, region string, at time.Time, usable func(*Issuer) bool) (
 	*Issuer, time.Time) {
 	if !s.options.KeepIssuers {
-		for _, i := range a.upkeep(at).replace {
+		for _, i := range a.planUpkeep(at).replace {
 			root := newestRoot(a)
-			if i != choose(a, region, s.clock.Now(), usable) || !s.reached(ctx, root) {
+			if i != chooseIssuer(a, region, s.clock.Now(), usable) || !s.keysReachable(ctx, root) {
 				continue
 			}
 			if end := at.Add(IssuerValidity); end.Before(root.Certificate.NotAfter) {
@@ -42,7 +42,7 @@ func (s *Authorities) issuerAt(ctx context.Context, a *Authority, region string,
 			return i, root.Certificate.NotAfter
 		}
 	}
-	if i := choose(a, region, at, usable); i != nil {
+	if i := chooseIssuer(a, region, at, usable); i != nil {
 		return i, i.Certificate.NotAfter
 	}
 	return nil, time.Time{}

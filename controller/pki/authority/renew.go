@@ -12,22 +12,22 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CheckRenew says what Renew and Rekey would refuse.
+// CheckRenew is a dry run of Renew and Rekey.
 func (s *Authorities) CheckRenew(ctx context.Context, issuer string) error {
-	_, _, _, err := s.renewable(ctx, issuer)
+	_, _, _, err := s.findRenewable(ctx, issuer)
 	return err
 }
 
-// renewable finds an issuing CA that the root of its authority can sign again, and that root.
-func (s *Authorities) renewable(ctx context.Context, name string) (*Authority, *Issuer, *Issuer, error) {
+// findRenewable returns an issuing CA with its authority and root. It fails unless that root can sign the CA again.
+func (s *Authorities) findRenewable(ctx context.Context, name string) (*Authority, *Issuer, *Issuer, error) {
 	if resource.Parent(name) == SystemName {
-		return nil, nil, nil, byRotation()
+		return nil, nil, nil, errOnlyByRotation()
 	}
 	a, err := s.Get(ctx, resource.Parent(name))
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	i, ca := a.issuer(name), resource.Last(a.Name)
+	i, ca := a.findIssuer(name), resource.Last(a.Name)
 	switch {
 	case i == nil:
 		return nil, nil, nil, fault.New(fault.NotFound, "no-issuer", "there is no issuer %.200q", name).Do("`csm ca get %s` lists them", ca)
@@ -54,10 +54,10 @@ func (s *Authorities) renewable(ctx context.Context, name string) (*Authority, *
 	return a, i, root, nil
 }
 
-// Renew has the root sign the key of an issuing CA once more. The new certificate is an issuer of its own, which takes
-// the place of the one before.
+// Renew has the root sign the key of an issuing CA again. The new certificate becomes a new issuer, which replaces the
+// previous one.
 func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (*Issuer, error) {
-	a, i, root, err := s.renewable(ctx, issuer)
+	a, i, root, err := s.findRenewable(ctx, issuer)
 	if err != nil {
 		return nil, err
 	}
@@ -73,14 +73,14 @@ func (s *Authorities) Renew(ctx context.Context, issuer, actor, reason string) (
 	return s.applyInstall(ctx, p, actor)
 }
 
-// signAgain makes a certificate for the name and keys of an issuing CA, as long as a new one's.
+// signAgain signs a new certificate for the name and keys of an issuing CA, with the full lifetime of a new issuer.
 func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor string) (*x509.Certificate, error) {
 	validity := min(IssuerValidity, root.Certificate.NotAfter.Sub(s.clock.Now()))
 	tmpl, err := s.caTemplate(i.Certificate.Subject, i.Certificate.PublicKey, validity)
 	if err != nil {
 		return nil, err
 	}
-	tmpl.RawSubject, tmpl.SubjectKeyId = i.Certificate.RawSubject, i.Certificate.SubjectKeyId // earlier certificates and lists name both
+	tmpl.RawSubject, tmpl.SubjectKeyId = i.Certificate.RawSubject, i.Certificate.SubjectKeyId // earlier certificates and lists refer to both
 	tmpl.MaxPathLen, tmpl.MaxPathLenZero = i.Certificate.MaxPathLen, i.Certificate.MaxPathLenZero
 	second, err := certificate.AlternativeKey(i.Certificate)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor stri
 		tmpl.ExtraExtensions = []pkix.Extension{named}
 	}
 	root.Point(tmpl)
-	signing, err := s.signing(ctx, root, tmpl, actor)
+	signing, err := s.signingKeys(ctx, root, tmpl, actor)
 	if err != nil {
 		return nil, err
 	}
@@ -105,9 +105,9 @@ func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor stri
 	return certificate.Parse(der)
 }
 
-// Rekey makes an issuing CA with a new key for the region of this one, which is retired.
+// Rekey replaces an issuing CA by one with a new key in the same region, and retires it.
 func (s *Authorities) Rekey(ctx context.Context, issuer, actor, reason string) (*Issuer, error) {
-	a, old, root, err := s.renewable(ctx, issuer)
+	a, old, root, err := s.findRenewable(ctx, issuer)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (s *Authorities) Rekey(ctx context.Context, issuer, actor, reason string) (
 	return young, s.SetState(ctx, old.Name, Retired, actor, "it was given a new key: "+resource.Last(young.Name))
 }
 
-// Successor is the issuing CA that Renew or Rekey made for this one, at a time of the state clock.
+// Successor returns the issuing CA that Renew or Rekey created for issuer. made is the state's time of that command.
 func (s *Authorities) Successor(ctx context.Context, issuer string, made time.Time) (*Issuer, error) {
 	a, err := s.Get(ctx, resource.Parent(issuer))
 	if err != nil {
@@ -128,5 +128,5 @@ func (s *Authorities) Successor(ctx context.Context, issuer string, made time.Ti
 	if err != nil {
 		return nil, err
 	}
-	return a.created("", old.Region, state.Result{Repeated: true, Time: made})
+	return a.findCreated("", old.Region, state.Result{Repeated: true, Time: made})
 }

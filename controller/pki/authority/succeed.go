@@ -17,10 +17,10 @@ import (
 // chain at their next renewal.
 
 const (
-	// longestLeaf is what public rules and the templates allow at most. No leaf outlives its issuer, so an issuer that
-	// has less left cuts leaves short.
+	// longestLeaf is the longest leaf lifetime that public rules and the templates allow. No leaf outlives its issuer, so
+	// an issuer with less time left shortens leaves.
 	longestLeaf = 398 * 24 * time.Hour
-	// renewalMargin is time to repair what keeps the successor from being made, before a leaf gets shorter.
+	// renewalMargin is the time to fix a failure to create the successor before leaves get shorter.
 	renewalMargin = 30 * 24 * time.Hour
 )
 
@@ -46,18 +46,18 @@ func (a *Authority) Signs(i *Issuer) bool {
 
 // UnderOwnRoot reports whether the root that signed an issuing CA is in the keyring.
 func (a *Authority) UnderOwnRoot(i *Issuer) bool {
-	parent := a.issuer(i.Parent)
+	parent := a.findIssuer(i.Parent)
 	return i.Kind == Issuing && !i.External() && parent != nil && parent.Kind == Root && !parent.External()
 }
 
-// upkeep lists the work that is due for an authority's issuing CAs.
-type upkeep struct {
-	// Those in replace need a successor. Those in retire have one, and their last certificate has expired.
+// upkeepPlan lists the work that is due for an authority's issuing CAs.
+type upkeepPlan struct {
+	// Issuers in replace need a successor. Those in retire have one, and are retired once their last certificate has expired.
 	replace, retire []*Issuer
 }
 
-// upkeep decides by the state alone: pure.
-func (a *Authority) upkeep(now time.Time) (u upkeep) {
+// planUpkeep returns the work that is due. It is pure.
+func (a *Authority) planUpkeep(now time.Time) (u upkeepPlan) {
 	root := newestRoot(a)
 	if root == nil || root.External() || root.Shredded() || a.State != Active || a.Name == SystemName {
 		return u
@@ -90,19 +90,19 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 	}
 	var all []Authority
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		all, err = read(ctx, q, `a.tenant <> ''`)
+		all, err = readAuthorities(ctx, q, `a.tenant <> ''`)
 		return err
 	})
 	for k := range all {
 		if !duty.Covers(ctx, all[k].Name) {
 			continue
 		}
-		u := all[k].upkeep(s.clock.Now())
+		u := all[k].planUpkeep(s.clock.Now())
 		for _, i := range u.replace {
-			err = errors.Join(err, s.succeed(ctx, &all[k], i))
+			err = errors.Join(err, s.createSuccessor(ctx, &all[k], i))
 		}
 		for _, i := range u.retire {
-			err = errors.Join(err, s.retireServed(ctx, i))
+			err = errors.Join(err, s.retireIfUnused(ctx, i))
 		}
 	}
 	return err
@@ -111,9 +111,9 @@ func (s *Authorities) Upkeep(ctx context.Context) error {
 // systemActor is the actor of commands that CSM proposes by itself.
 const systemActor = "system"
 
-func (s *Authorities) succeed(ctx context.Context, a *Authority, old *Issuer) error {
+func (s *Authorities) createSuccessor(ctx context.Context, a *Authority, old *Issuer) error {
 	root := newestRoot(a)
-	if !s.reached(ctx, root) { // else each try would leave a key behind that nothing refers to
+	if !s.keysReachable(ctx, root) { // otherwise each attempt would leave an unused key behind
 		return fault.New(fault.Unavailable, "root-unreachable", "%s needs a successor, and the key of %s is out of reach",
 			old.Name, root.Name).Do("`csm hsm list` and `csm key kek list` show what is missing")
 	}
@@ -126,7 +126,7 @@ func (s *Authorities) succeed(ctx context.Context, a *Authority, old *Issuer) er
 	return err
 }
 
-func (s *Authorities) retireServed(ctx context.Context, i *Issuer) error {
+func (s *Authorities) retireIfUnused(ctx context.Context, i *Issuer) error {
 	var needed bool
 	err := s.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
 		needed, err = lookup.HasLiving(ctx, q, i.Name, s.clock.Now())

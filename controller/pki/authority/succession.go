@@ -16,7 +16,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// systemSubject names the n-th root of a system: two roots never share a name, which relying parties tell CAs by.
+// systemSubject returns the subject of a system's n-th root. Two roots never share a name, because relying parties
+// identify CAs by it.
 func systemSubject(systemID string, n int) pkix.Name {
 	cn := "CSM system CA " + systemID
 	if n > 1 {
@@ -25,8 +26,9 @@ func systemSubject(systemID string, n int) pkix.Name {
 	return pkix.Name{CommonName: cn, Organization: []string{"Cassandra Security Manager"}}
 }
 
-// systemRoot is what a root of the system authority may do: sign identities, and its successor's name and key once.
-func systemRoot(tmpl *x509.Certificate, trustDomain string) {
+// configureSystemRoot adds the trust domain to the template of a system root. Path length 1 lets it cross-certify its
+// successor.
+func configureSystemRoot(tmpl *x509.Certificate, trustDomain string) {
 	tmpl.MaxPathLen = 1
 	tmpl.URIs = []*url.URL{{Scheme: "spiffe", Host: trustDomain}}
 }
@@ -50,8 +52,8 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 		return nil, fault.New(fault.Unavailable, "no-root", "the system authority has no active root")
 	}
 	n := 1 + len(a.Issuers)
-	rec, pub, err := s.newKey(ctx,
-		newKey{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)), algorithm: a.Algorithm, actor: actor})
+	rec, pub, err := s.generateKey(ctx,
+		keySpec{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)), algorithm: a.Algorithm, actor: actor})
 	if err != nil {
 		return nil, err
 	}
@@ -60,12 +62,12 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 	if err != nil {
 		return nil, err
 	}
-	systemRoot(tmpl, a.TrustDomain)
+	configureSystemRoot(tmpl, a.TrustDomain)
 	next, err := s.keys.Signer(ctx, rec.Key)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.sign(rec, tmpl, tmpl, certificate.Signing{Key: next}, pub); err != nil {
+	if err := s.signCA(rec, tmpl, tmpl, certificate.Signing{Key: next}, pub); err != nil {
 		return nil, err
 	}
 	now, err := certificate.Parse(rec.Certificate)
@@ -77,14 +79,14 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 		return nil, err
 	}
 	out := &Succession{Root: rec}
-	if out.NewWithOld, err = s.cross(now, old.Certificate, before); err == nil {
-		out.OldWithNew, err = s.cross(old.Certificate, now, next)
+	if out.NewWithOld, err = s.crossSign(now, old.Certificate, before); err == nil {
+		out.OldWithNew, err = s.crossSign(old.Certificate, now, next)
 	}
 	return out, err
 }
 
-// cross signs the name and the key of one root by another one, until the first of the two ends.
-func (s *Authorities) cross(subject, issuer *x509.Certificate, signer crypto.Signer) ([]byte, error) {
+// crossSign certifies the name and key of one root with another. The result is valid only while both roots are.
+func (s *Authorities) crossSign(subject, issuer *x509.Certificate, signer crypto.Signer) ([]byte, error) {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
 		return nil, err
@@ -109,7 +111,7 @@ func (s *Authorities) cross(subject, issuer *x509.Certificate, signer crypto.Sig
 	return der, CheckCross(der, subject, issuer)
 }
 
-// CheckCross reports whether a certificate leads from one root to another: the name and key of subject, signed by issuer.
+// CheckCross returns an error unless der certifies the name and key of subject and is signed by issuer.
 func CheckCross(der []byte, subject, issuer *x509.Certificate) error {
 	bad := func(why string) error {
 		return fault.New(fault.Invalid, "bad-cross-certificate", "the cross-certificate of %s by %s is none: %s",
@@ -132,14 +134,15 @@ func CheckCross(der []byte, subject, issuer *x509.Certificate) error {
 	return nil
 }
 
-// byRotation refuses what only a rotation may do.
-func byRotation() error {
+// errOnlyByRotation refuses a change that only a rotation may make.
+func errOnlyByRotation() error {
 	return fault.New(fault.Refused, "system-root",
 		"which roots of the system authority are trusted, and which one signs, changes by a rotation only").
 		Do("see `csm rotation plan --system`")
 }
 
-// AddSystemRoot records a root of the system authority that is trusted and does not sign yet. For package systemca, in Apply.
+// AddSystemRoot records a root of the system authority that is trusted but does not sign yet. Package systemca calls it
+// in Apply.
 func AddSystemRoot(a *state.Apply, i *clusterv1.IssuerRecord) error {
 	sys, err := InState(a.Context(), a.Querier(), SystemName)
 	if err != nil {
@@ -164,7 +167,8 @@ func checkRoot(i *clusterv1.IssuerRecord) error {
 	return nil
 }
 
-// SetSystemRoot reports whether a root of the system authority signs, is trusted, or neither. For package systemca, in Apply.
+// SetSystemRoot sets whether a root of the system authority signs, is only trusted, or neither. Package systemca calls
+// it in Apply.
 func SetSystemRoot(a *state.Apply, issuer string, to State) error {
 	a.Touch(state.Updated, SystemName)
 	return setState(a, issuer, to)

@@ -24,7 +24,7 @@ func updateAuthority(a *state.Apply, c *clusterv1.UpdateAuthority) (*clusterv1.E
 	n, err := state.Affected(a.Exec(`UPDATE authorities SET display_name = coalesce(?, display_name), revision = ? WHERE name = ?`,
 		c.DisplayName, a.Index, c.Name))
 	if err == nil && n == 0 {
-		err = noAuthority(c.Name)
+		err = errNoAuthority(c.Name)
 	}
 	a.Touch(state.Updated, c.Name)
 	return &clusterv1.Empty{}, err

@@ -15,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema VaultParents on, the state records which PKI engine of Vault signed an issuing CA.
+// VaultParents is the schema number from which the state records which of Vault's PKI engines signed an issuing CA.
 const VaultParents = 860
 
 const vaultParents = `
@@ -47,7 +47,7 @@ func vaultParentOf(ctx context.Context, q state.Querier, issuer string) (parent 
 	return parent, err
 }
 
-// SetVaultParent records who signed an issuing CA, for its renewal. It is refused until the upgrade is finalized.
+// SetVaultParent records which PKI engine signed an issuing CA, for its renewal. It is refused until the upgrade is finalized.
 func (s *Authorities) SetVaultParent(ctx context.Context, issuer, parent, actor string) error {
 	defer s.Forget(resource.Parent(issuer))
 	return s.propose(ctx, state.Proposal{Actor: actor, Tenant: resource.Segment(issuer, "tenants"), Reason: "signed by " + parent,
@@ -65,7 +65,7 @@ func (s *Authorities) InstallWithReason(ctx context.Context, name string, certs 
 	return s.applyInstall(ctx, p, actor)
 }
 
-// Anchor is the certificate of the authority's newest active root; nil without one.
+// Anchor returns the certificate of the authority's newest active root, or nil.
 func (a *Authority) Anchor() *x509.Certificate {
 	if root := newestRoot(a); root != nil {
 		return root.Certificate
@@ -73,7 +73,7 @@ func (a *Authority) Anchor() *x509.Certificate {
 	return nil
 }
 
-// VaultParent is that of the newest issuing CA that has one; empty if Vault signed none.
+// VaultParent returns the VaultParent of the newest issuing CA that has one, or "" if Vault signed none.
 func (a *Authority) VaultParent() (parent string) {
 	var newest time.Time
 	for _, i := range a.Issuers {
@@ -84,7 +84,7 @@ func (a *Authority) VaultParent() (parent string) {
 	return parent
 }
 
-// CheckRenewByParent says why a CA elsewhere cannot renew or replace an issuer.
+// CheckRenewByParent returns an error if an external CA cannot renew or replace an issuer.
 func (s *Authorities) CheckRenewByParent(ctx context.Context, i *Issuer) error {
 	switch {
 	case i.Kind != Issuing || i.External():
@@ -98,7 +98,7 @@ func (s *Authorities) CheckRenewByParent(ctx context.Context, i *Issuer) error {
 	return err
 }
 
-// RenewalRequest is a certificate request (PKCS#10, DER) for the name and key that an issuing CA already has.
+// RenewalRequest returns a certificate request (PKCS#10, DER) for an issuing CA's existing name and key.
 func (s *Authorities) RenewalRequest(ctx context.Context, i *Issuer, actor string) ([]byte, error) {
 	signer, err := s.keys.Signer(ctx, i.Key)
 	if err != nil {
@@ -114,7 +114,7 @@ func (s *Authorities) DueInVault(ctx context.Context) (due []*Issuer, err error)
 		return nil, nil
 	}
 	err = s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		all, err := read(ctx, q, `a.tenant <> ''`)
+		all, err := readAuthorities(ctx, q, `a.tenant <> ''`)
 		for k := range all {
 			due = append(due, all[k].dueInVault(s.clock.Now())...)
 		}
