@@ -12,7 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// What the extensions of a request ask for; crypto/x509 reads those of certificates only.
+// This file parses the extensions of a request, which crypto/x509 parses only for certificates.
 
 // usageIDs reads the extended key usages of a request (RFC 5280, 4.2.1.12).
 func usageIDs(value []byte) (out []asn1.ObjectIdentifier) {
@@ -37,8 +37,8 @@ func usagesAsked(value []byte) string {
 	return strings.Join(out, ", ")
 }
 
-// asksToServe reports whether a request asks for the certificate of a server.
-func asksToServe(r *x509.CertificateRequest) bool {
+// asksForServerAuth reports whether a request asks for the serverAuth usage.
+func asksForServerAuth(r *x509.CertificateRequest) bool {
 	for _, e := range r.Extensions {
 		if e.Id.Equal(oidExtKeyUsage) {
 			return slices.ContainsFunc(usageIDs(e.Value), oidUsages[x509.ExtKeyUsageServerAuth].Equal)
@@ -47,10 +47,10 @@ func asksToServe(r *x509.CertificateRequest) bool {
 	return false
 }
 
-// keyUsage of a leaf: a key of ML-KEM encrypts and does nothing else (RFC 9935, 5). The RSA key of a server may also
-// decrypt the secret of old TLS versions. A client's may not (RFC 5280, 4.2.1.12).
+// keyUsage returns the key usage for a leaf. An ML-KEM key only encrypts (RFC 9935, 5). A server's RSA key may also
+// decrypt the secret of old TLS versions, but a client's may not (RFC 5280, 4.2.1.12).
 func keyUsage(public crypto.PublicKey, t Template) x509.KeyUsage {
-	if receives(public) {
+	if isKEMKey(public) {
 		return x509.KeyUsageKeyEncipherment
 	}
 	if _, isRSA := public.(*rsa.PublicKey); isRSA && slices.Contains(t.Usages, x509.ExtKeyUsageServerAuth) {
@@ -59,7 +59,7 @@ func keyUsage(public crypto.PublicKey, t Template) x509.KeyUsage {
 	return x509.KeyUsageDigitalSignature
 }
 
-func receives(public crypto.PublicKey) bool {
+func isKEMKey(public crypto.PublicKey) bool {
 	k, ok := public.(*algorithm.PublicKey)
 	return ok && !k.Algorithm().Signs()
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// sayWhenCapOpens adds to a refusal by the hourly cap when a retry can succeed. Apply cannot say it: the outcome that it stores has
-// no place for a time span, and must stay the same in every release.
-func sayWhenCapOpens(err error, now time.Time) error {
+// addCapRetryAfter adds the retry time to a refusal by the hourly cap. Apply cannot do that: the outcome that it stores
+// has no field for a duration, and must stay the same in every release.
+func addCapRetryAfter(err error, now time.Time) error {
 	if !fault.HasReason(err, "hourly-cap") {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// Change is a difference between what a request asks for and what its certificate says. What a request leaves open is none.
+// Change is a difference between a request and its certificate. A value that the request left open is not a change.
 type Change struct {
 	Field  string `json:"field" enum:"subject,names,usages,keyUsage,extension,validity"`
 	Asked  string `json:"asked"`
@@ -24,8 +24,9 @@ type Change struct {
 	Reason string `json:"reason"`
 }
 
-// changes compares a request of a person with the certificate that it gets, but for the validity, which the issuer decides.
-func (o order) changes() []Change {
+// listChanges compares a user's request with the certificate that it gets. It leaves out the validity, which depends on
+// the issuer.
+func (o order) listChanges() []Change {
 	out := subjectChanges(o.parsedRequest.request.Subject.Names, o.subject)
 	for i, c := range out {
 		if o.onlyCommonName && !strings.HasPrefix(c.Asked, "CN=") {
@@ -38,7 +39,7 @@ func (o order) changes() []Change {
 	for _, e := range o.parsedRequest.request.Extensions {
 		switch {
 		case e.Id.Equal(oidSubjectAltName):
-			for _, n := range otherNames(e.Value) {
+			for _, n := range unsupportedNames(e.Value) {
 				out = append(out, Change{"names", n, "", "certificates carry DNS names, addresses and URIs"})
 			}
 		case e.Id.Equal(oidExtKeyUsage):
@@ -54,7 +55,7 @@ func (o order) changes() []Change {
 			if ca, _ := asksForCA(e.Value); ca {
 				out = append(out, Change{"extension", "CA:TRUE", "CA:FALSE", "CA certificates are made with `csm ca`"})
 			}
-		case e.Id.Equal(oidSubjectKeyID): // identifies the key, and is computed here
+		case e.Id.Equal(oidSubjectKeyID): // always computed from the key
 		default:
 			out = append(out, Change{"extension", extensionName(e.Id), "", "not supported"})
 		}
@@ -62,15 +63,15 @@ func (o order) changes() []Change {
 	return out
 }
 
-// shortened is the change of a validity that was cut at the end of the issuer.
-func shortened(asked, issued time.Duration) []Change {
+// validityChange returns the change for a validity that was cut at the issuer's expiry, or nil.
+func validityChange(asked, issued time.Duration) []Change {
 	if asked <= issued {
 		return nil
 	}
-	return []Change{{"validity", hours(asked), hours(issued), "cut at the end of the issuing CA"}}
+	return []Change{{"validity", formatValidity(asked), formatValidity(issued), "cut at the end of the issuing CA"}}
 }
 
-func hours(d time.Duration) string {
+func formatValidity(d time.Duration) string {
 	if d%day == 0 || d > 3*day {
 		return fmt.Sprintf("%dd", d/day)
 	}
@@ -104,7 +105,7 @@ func subjectChanges(asked []pkix.AttributeTypeAndValue, subject pkix.Name) (out 
 	return out
 }
 
-// attributeNames are those that people write and that pkix does not know.
+// attributeNames holds the names of common attributes that pkix does not know.
 var attributeNames = map[string]string{"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 	"1.2.840.113549.1.9.1": "emailAddress",
 	"2.5.4.4":              "SN", "2.5.4.12": "title", "2.5.4.42": "GN"}
@@ -116,8 +117,8 @@ func attributeText(a pkix.AttributeTypeAndValue) string {
 	return pkix.RDNSequence{{a}}.String()
 }
 
-// otherNames are the alternative names of a request that crypto/x509 passes over (RFC 5280, 4.2.1.6).
-func otherNames(san []byte) (out []string) {
+// unsupportedNames describes the alternative names of a request that crypto/x509 ignores (RFC 5280, 4.2.1.6).
+func unsupportedNames(san []byte) (out []string) {
 	names, one := cryptobyte.String(san), cryptobyte.String(nil)
 	if !names.ReadASN1(&names, cbasn1.SEQUENCE) {
 		return nil

@@ -17,17 +17,17 @@ type Draft struct {
 	Tenant     string
 	Kind       rules.Kind
 	Name, Text string
-	// After is the newest version that the author knows, 0 for none.
+	// After is the newest version that the author knows, or 0 if there is none.
 	After uint32
-	// Force sets it although nodes could not renew their certificates, or it names something that does not exist.
+	// Force sets the draft even if it stops nodes from renewing, or names something that does not exist.
 	Force bool
 	Actor string
 }
 
 const (
-	// MaxReplayed is the most recorded certificates that one test looks at.
+	// MaxReplayed is the maximum number of recorded certificates in one test.
 	MaxReplayed = 1000
-	// replayFor bounds the time of a test.
+	// replayFor limits the duration of a test.
 	replayFor = 10 * time.Second
 )
 
@@ -38,7 +38,7 @@ func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
 	var lookup error
 	if !d.Force {
 		exists = func(kind, name string) bool {
-			found, err := s.exists(ctx, d.Tenant, kind, name)
+			found, err := s.resourceExists(ctx, d.Tenant, kind, name)
 			lookup = cmp.Or(lookup, err)
 			return found
 		}
@@ -48,15 +48,15 @@ func (s *Issuance) SetRules(ctx context.Context, d Draft) (uint32, error) {
 		return 0, err
 	}
 	if !d.Force {
-		if err := s.nodesRenew(ctx, b); err != nil {
+		if err := s.checkNodesCanRenew(ctx, b); err != nil {
 			return 0, err
 		}
 	}
 	return s.options.Rules.Set(ctx, d.Tenant, d.Kind, d.Name, d.Text, d.After, d.Actor)
 }
 
-// exists looks for a resource that a template or policy names.
-func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool, error) {
+// resourceExists reports whether a resource that a template or policy names exists.
+func (s *Issuance) resourceExists(ctx context.Context, tenant, kind, name string) (bool, error) {
 	switch kind {
 	case policy.ClusterKind:
 		return s.options.Facts.HasCluster(ctx, resource.Cluster(tenant, name))
@@ -72,12 +72,13 @@ func (s *Issuance) exists(ctx context.Context, tenant, kind, name string) (bool,
 	if _, err := templateOf(name); err == nil {
 		return true, nil
 	}
-	b, err := s.book(ctx, tenant)
+	b, err := s.loadBook(ctx, tenant)
 	return err == nil && b.Template(name) != nil, err
 }
 
-// nodesRenew compares a draft with the current rules, and ignores refusals that the current rules cause too.
-func (s *Issuance) nodesRenew(ctx context.Context, draft *rules.Book) error {
+// checkNodesCanRenew refuses a draft that would stop a node from renewing. It ignores refusals that the current rules
+// cause too.
+func (s *Issuance) checkNodesCanRenew(ctx context.Context, draft *rules.Book) error {
 	now, err := s.options.Rules.For(ctx, draft.Tenant)
 	if err != nil {
 		return err
@@ -106,7 +107,7 @@ func (s *Issuance) nodesRenew(ctx context.Context, draft *rules.Book) error {
 		Do("except nodes (when: node.name == \"\"), or repeat it with --force")
 }
 
-// ReplayAll asks a book about the newest certificates of its tenant that are valid. Certificates of probes are left out.
+// ReplayAll calls Replay for the newest valid certificates of the book's tenant. It skips probe certificates.
 func (s *Issuance) ReplayAll(ctx context.Context, b *rules.Book, f ledger.Filter, limit int) ([]Replayed, error) {
 	ctx, cancel := context.WithTimeout(ctx, replayFor)
 	defer cancel()

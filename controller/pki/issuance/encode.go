@@ -13,7 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Extensions of a leaf (RFC 5280, 4.2.1 and 4.2.2) and what stands in them.
+// The object identifiers of a leaf's extensions and their values (RFC 5280, 4.2.1 and 4.2.2).
 var (
 	oidSubjectKeyID   = asn1.ObjectIdentifier{2, 5, 29, 14}
 	oidKeyUsage       = asn1.ObjectIdentifier{2, 5, 29, 15}
@@ -29,9 +29,9 @@ var (
 		x509.ExtKeyUsageServerAuth: {1, 3, 6, 1, 5, 5, 7, 3, 1}, x509.ExtKeyUsageClientAuth: {1, 3, 6, 1, 5, 5, 7, 3, 2}}
 )
 
-// toBeSigned encodes a leaf byte for byte as x509.CreateCertificate does (a test compares them), without reflection and its
-// garbage, which cost as much as a signature. spki is the public key as the request has it.
-func toBeSigned(t, issuer *x509.Certificate, identifier, spki []byte) ([]byte, error) {
+// encodeTBS encodes a leaf byte for byte as x509.CreateCertificate does; a test compares them. It avoids reflection and
+// its garbage, which cost as much as a signature. spki is the public key as encoded in the request.
+func encodeTBS(t, issuer *x509.Certificate, identifier, spki []byte) ([]byte, error) {
 	for _, list := range [][]string{t.DNSNames, t.OCSPServer, t.IssuingCertificateURL, t.CRLDistributionPoints} {
 		for _, s := range list {
 			if slices.ContainsFunc([]byte(s), func(c byte) bool { return c >= 0x80 }) {
@@ -103,7 +103,7 @@ func addExtensions(b *cryptobyte.Builder, t *x509.Certificate, authorityKeyID []
 		addExtension(b, oidCRLPoints, false, func(b *cryptobyte.Builder) { addPoints(b, t.CRLDistributionPoints) })
 	}
 	for _, e := range t.ExtraExtensions {
-		if !e.Id.Equal(oidCRLPoints) { // authority.Issuer.Point has it in both places
+		if !e.Id.Equal(oidCRLPoints) { // authority.Issuer.Point sets it both here and in CRLDistributionPoints
 			addExtension(b, e.Id, e.Critical, func(b *cryptobyte.Builder) { b.AddBytes(e.Value) })
 		}
 	}
@@ -129,12 +129,12 @@ func addExtension(b *cryptobyte.Builder, oid asn1.ObjectIdentifier, critical boo
 	})
 }
 
-// addImplicit writes bytes under an implicit tag, as the choices of GeneralName stand (RFC 5280, 4.2.1.6).
+// addImplicit writes bytes under an implicit tag, as the choices of GeneralName need (RFC 5280, 4.2.1.6).
 func addImplicit(b *cryptobyte.Builder, tag uint8, value []byte) {
 	b.AddASN1(cbasn1.Tag(tag).ContextSpecific(), func(b *cryptobyte.Builder) { b.AddBytes(value) })
 }
 
-// addKeyUsage writes bit 0 as the highest of the first byte, and no trailing zero bits (X.690, 11.2.2).
+// addKeyUsage writes a BIT STRING with bit 0 as the highest bit of the first byte, and no trailing zero bits (X.690, 11.2.2).
 func addKeyUsage(b *cryptobyte.Builder, u x509.KeyUsage) {
 	value := []byte{bits.Reverse8(uint8(u)), bits.Reverse8(uint8(u >> 8))}
 	if value[1] == 0 {
@@ -178,8 +178,8 @@ func addPoints(b *cryptobyte.Builder, urls []string) {
 	})
 }
 
-// assemble puts a signature under what was signed (RFC 5280, 4.1).
-func assemble(tbs, identifier, signature []byte) ([]byte, error) {
+// assembleCertificate combines the TBSCertificate and its signature (RFC 5280, 4.1).
+func assembleCertificate(tbs, identifier, signature []byte) ([]byte, error) {
 	b := cryptobyte.NewBuilder(make([]byte, 0, len(tbs)+len(identifier)+len(signature)+16))
 	b.AddASN1(cbasn1.SEQUENCE, func(b *cryptobyte.Builder) {
 		b.AddBytes(tbs)

@@ -51,7 +51,7 @@ func TestLeavesAreEncodedAsCryptoX509Does(t *testing.T) {
 	high := new(big.Int).Lsh(big.NewInt(0xff), 120) // its first bit is set: DER adds a byte
 	now := time.Date(2026, 3, 1, 12, 30, 0, 0, time.FixedZone("here", 3600))
 	plain := x509.Certificate{SerialNumber: long, Subject: pkix.Name{CommonName: "n1.example", Organization: []string{"default"}},
-		NotBefore: now, NotAfter: now.AddDate(0, 3, 0), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both,
+		NotBefore: now, NotAfter: now.AddDate(0, 3, 0), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: serverAndClient,
 		BasicConstraintsValid: true,
 		SubjectKeyId:          bytes.Repeat([]byte{3}, 20), DNSNames: []string{"n1.example"}}
 	variants := map[string]func(*x509.Certificate){
@@ -110,14 +110,14 @@ func TestLeavesAreEncodedAsCryptoX509Does(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s, %s: %v", alg, name, err)
 			}
-			got, err := toBeSigned(&tmpl, issuer, schemeOf(sig).Identifier, spki)
+			got, err := encodeTBS(&tmpl, issuer, schemeOf(sig).Identifier, spki)
 			if err != nil {
 				t.Fatalf("%s, %s: %v", alg, name, err)
 			}
 			if !bytes.Equal(got, parsed.RawTBSCertificate) {
 				t.Errorf("%s, %s:\n%x\nwant\n%x", alg, name, got, parsed.RawTBSCertificate)
 			}
-			if whole, err := assemble(got, schemeOf(sig).Identifier, parsed.Signature); err != nil || !bytes.Equal(whole, want) {
+			if whole, err := assembleCertificate(got, schemeOf(sig).Identifier, parsed.Signature); err != nil || !bytes.Equal(whole, want) {
 				t.Errorf("%s, %s: the whole certificate differs (%v)", alg, name, err)
 			}
 			if schemeOf(sig).Hash == 0 || !schemeOf(sig).Hash.Available() {
@@ -130,7 +130,7 @@ func TestLeavesAreEncodedAsCryptoX509Does(t *testing.T) {
 func TestNamesThatAreNotASCIIAreNotEncoded(t *testing.T) {
 	issuer, _ := issuerOf(t, algorithm.P384)
 	tmpl := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{"bücher.example"}}
-	if der, err := toBeSigned(tmpl, issuer, schemeOf(x509.ECDSAWithSHA384).Identifier, issuer.RawSubjectPublicKeyInfo); err == nil {
+	if der, err := encodeTBS(tmpl, issuer, schemeOf(x509.ECDSAWithSHA384).Identifier, issuer.RawSubjectPublicKeyInfo); err == nil {
 		t.Fatalf("encoded as %x", der)
 	}
 }
@@ -165,16 +165,16 @@ func BenchmarkRehearsal(b *testing.B) {
 		ExtKeyUsage:           clientOnly,
 		BasicConstraintsValid: true, SubjectKeyId: bytes.Repeat([]byte{3}, 20), DNSNames: names.DNS,
 		SignatureAlgorithm: x509.ECDSAWithSHA384}
-	e := expected{template: appTemplate, names: names, spki: issuer.RawSubjectPublicKeyInfo, now: now, issuer: issuer,
+	e := leafSpec{template: appTemplate, names: names, spki: issuer.RawSubjectPublicKeyInfo, now: now, issuer: issuer,
 		signature: tmpl.SignatureAlgorithm}
 	how, l := schemeOf(tmpl.SignatureAlgorithm), newLinter()
 	b.ReportAllocs()
 	for b.Loop() {
-		tbs, err := toBeSigned(tmpl, issuer, how.Identifier, e.spki)
+		tbs, err := encodeTBS(tmpl, issuer, how.Identifier, e.spki)
 		if err != nil {
 			b.Fatal(err)
 		}
-		der, err := assemble(tbs, how.Identifier, dummySignature())
+		der, err := assembleCertificate(tbs, how.Identifier, dummySignature())
 		if err != nil {
 			b.Fatal(err)
 		}

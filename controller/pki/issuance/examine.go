@@ -22,14 +22,14 @@ type parsedRequest struct {
 	algorithm algorithm.Key
 	names     certificate.Names
 	subject   string
-	// possession takes the place of the signature of a request.
+	// possession, if set, proves the key in place of the request's signature.
 	possession func() error
 }
 
 // parseRequest reads a request from its CSR, or from the bare key of an ML-KEM receiver.
 func (s *Issuance) parseRequest(r *Request) (*parsedRequest, error) {
 	if r.Key == nil {
-		return s.examine(r.CSR, r.Names.Wildcards)
+		return s.parseCSR(r.CSR, r.Names.Wildcards)
 	}
 	key, err := challenge.Receiver(r.Key)
 	if err != nil {
@@ -39,8 +39,8 @@ func (s *Issuance) parseRequest(r *Request) (*parsedRequest, error) {
 		possession: r.Possession}, nil
 }
 
-// examine reads a request from outside: size, form, key floor, names in normal form.
-func (s *Issuance) examine(csr []byte, wildcards bool) (*parsedRequest, error) {
+// parseCSR parses an untrusted request, checks its size, form and key strength, and normalises its names.
+func (s *Issuance) parseCSR(csr []byte, wildcards bool) (*parsedRequest, error) {
 	r, err := certificate.ReadRequest(csr)
 	if err != nil {
 		return nil, err
@@ -64,8 +64,8 @@ func (s *Issuance) examine(csr []byte, wildcards bool) (*parsedRequest, error) {
 		subject: r.Subject.CommonName}, nil
 }
 
-// prove refuses a request whose key the requester does not hold. Retries reuse the result.
-func (w *parsedRequest) prove() error {
+// provePossession refuses a request whose key the requester does not hold. Retries reuse a successful result.
+func (w *parsedRequest) provePossession() error {
 	if w.proved {
 		return nil
 	}
@@ -78,19 +78,20 @@ func (w *parsedRequest) prove() error {
 	return err
 }
 
-// grant decides the names of the certificate: exactly the allowed ones, and a request may not ask for any other.
-func grant(parseRequest, allowed certificate.Names, fromCSR bool) (certificate.Names, error) {
+// grantNames returns the names for the certificate: exactly the allowed ones. It refuses a request for any other. With
+// fromCSR and no allowed names, it returns the requested names.
+func grantNames(requested, allowed certificate.Names, fromCSR bool) (certificate.Names, error) {
 	if fromCSR && allowed.Empty() {
-		return parseRequest, nil
+		return requested, nil
 	}
 	allowed, err := allowed.Normalise()
 	if err != nil {
 		return certificate.Names{}, err
 	}
-	if !allowed.Contains(parseRequest) {
+	if !allowed.Contains(requested) {
 		return certificate.Names{}, fault.New(fault.Refused, "name-not-allowed",
 			"the request contains %.300s, which is not a name of this node or application",
-			allowed.Missing(parseRequest)).Do("ask for no names, or set the node's names with `csm node`")
+			allowed.Missing(requested)).Do("ask for no names, or set the node's names with `csm node`")
 	}
 	return allowed, nil
 }
@@ -124,9 +125,9 @@ func (r *Request) check(t Template) error {
 	return nil
 }
 
-// complete takes from the request what its caller left open. A host name that is too long for a common name is left to
-// the DNS names: keytool and others write it in both places.
-func (r *Request) complete(w *parsedRequest) {
+// fillFromCSR takes the subject and template from the CSR if the caller left them empty. It drops a common name that is
+// too long if it is also a DNS name, because keytool and others write the host name in both places.
+func (r *Request) fillFromCSR(w *parsedRequest) {
 	if r.Subject == "" {
 		r.Subject = w.subject
 		if len(r.Subject) > maxCommonName && w.names.Contains(certificate.Names{DNS: []string{r.Subject}}) {
@@ -135,13 +136,13 @@ func (r *Request) complete(w *parsedRequest) {
 	}
 	if r.Template == "" {
 		r.Template = appTemplate.Name
-		if asksToServe(w.request) {
+		if asksForServerAuth(w.request) {
 			r.Template = serverTemplate.Name
 		}
 	}
 }
 
-// commonName of a certificate that was not given one: the node's id, else the shortest name that fits.
+// commonName returns the requested common name, or else the node's ID, or else the first name that fits.
 func (r *Request) commonName(n certificate.Names) string {
 	if r.Subject != "" {
 		return r.Subject
@@ -170,7 +171,7 @@ func checkHost(t Template, n certificate.Names, cn string) error {
 	return nil
 }
 
-// usages as a set.
+// sameUsages reports whether a and b list the same usages in the same order.
 func sameUsages(a, b []x509.ExtKeyUsage) bool {
 	if len(a) != len(b) {
 		return false

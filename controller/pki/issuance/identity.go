@@ -51,14 +51,14 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 	if again, err := identity.Parse(id.String()); err != nil || again != id {
 		return nil, fault.New(fault.Invalid, "bad-identity", "%.200s is not a well-formed identity", id.String())
 	}
-	w, err := s.examine(csr, false)
+	w, err := s.parseCSR(csr, false)
 	if err != nil {
 		return nil, err
 	}
 	if err := algorithm.CheckTLS(w.public); err != nil {
 		return nil, err
 	}
-	names, err := grant(w.names, certificate.Names{URIs: []string{id.String()}}, false)
+	names, err := grantNames(w.names, certificate.Names{URIs: []string{id.String()}}, false)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 		subject: pkix.Name{CommonName: cn, OrganizationalUnit: []string{string(id.Kind)},
 			Organization: []string{"Cassandra Security Manager"}},
 		record: &clusterv1.RecordCertificate{RequestId: requestID, Scope: id.String(), Identity: id.String(), Incarnation: incarnation}}
-	issued, err := s.produce(ctx, o)
+	issued, err := s.fulfilOrder(ctx, o)
 	if err != nil || !issued.Repeated {
 		return issued, err
 	}
@@ -88,5 +88,5 @@ func (s *Issuance) issueIdentity(ctx context.Context, id identity.ID, csr []byte
 	// The lost answer came from a root that no longer signs and may soon be untrusted, so treat this as a new request.
 	sum := sha256.Sum256([]byte(requestID + " " + signing.Name))
 	o.record.RequestId = hex.EncodeToString(sum[:20])
-	return s.produce(ctx, o)
+	return s.fulfilOrder(ctx, o)
 }

@@ -1,10 +1,9 @@
 // Package issuance signs every leaf certificate: request -> template -> names -> lint with a throwaway key -> sign ->
 // verify -> record -> hand out. It holds the built-in templates and the rules for signing. It keeps no state, because
 // the ledger holds the record.
-//
-// It refuses names that its caller did not allow, weak keys, requests without proof of possession, and lifetimes beyond
-// the issuer's. A certificate is handed out only after Apply has recorded it. The callers and the guards in Apply
-// decide who may ask, and which names belong to a node.
+// It refuses names that its caller did not allow, weak keys and requests without proof of possession. No leaf outlives
+// its issuer, and none is handed out before Apply has recorded it. The callers and the guards in Apply decide who may
+// ask, and which names belong to a node.
 package issuance
 
 import (
@@ -30,42 +29,42 @@ import (
 
 // Request asks for a leaf of a tenant's authority.
 type Request struct {
-	// RequestID makes a repeat safe: the same id with the same key, for the same node, returns the recorded certificate. At most
-	// 64 bytes; empty for an application whose caller cannot repeat.
+	// RequestID makes a retry safe: the same ID with the same key, for the same node, returns the recorded certificate. It
+	// has at most 64 bytes. It may be empty for an application whose caller cannot retry.
 	RequestID string
 	// Actor is the requester's SPIFFE ID or name.
 	Actor  string
 	Reason string
 	Tenant string
-	// Authority is a full resource name; Region prefers one of its issuers.
+	// Authority is a full resource name. Region says which of its issuers to prefer.
 	Authority, Region string
-	// Template is "node", "application", "server", "probe", or one of the tenant's own. Empty, with FromCSR, it is
-	// "server" when the request asks for the usage of a server, else "application".
+	// Template is "node", "application", "server", "probe", or one of the tenant's own. With FromCSR it may be empty. It is
+	// then "server" if the CSR asks for serverAuth, and "application" otherwise.
 	Template string
-	// CSR is a PKCS#10 request, DER, at most 16 KiB. Its key counts; each of its names must be one of Names.
+	// CSR is a PKCS#10 request in DER, at most 16 KiB. It supplies the key. Each of its names must be in Names.
 	CSR []byte
 	// Key is a SubjectPublicKeyInfo that replaces CSR for an ML-KEM key, which cannot sign. Possession checks that the
 	// requester holds it.
 	Key        []byte
 	Possession func() error
-	// Names are what the certificate carries: exactly these. Set Names.Wildcards only after a dns-01 challenge.
+	// Names holds exactly the names for the certificate. Set Names.Wildcards only after a dns-01 challenge.
 	Names certificate.Names
 	// Reserved is an identity in this system's trust domain that the certificate may carry, although it is neither a node's
-	// nor an application's. It never comes from a request of a user.
+	// nor an application's. It must never come from user input.
 	Reserved string
 	// FromCSR takes the names from the CSR if Names is empty, the common name if Subject is empty, and the rest of the
 	// subject. Set it only for a caller who may ask for any name.
 	FromCSR bool
-	// Subject is the common name, at most 64 bytes; the node's id, else the first name, when empty.
+	// Subject is the common name, at most 64 characters. The default is the node's ID, or else the first name.
 	Subject string
-	// Node (full name), Incarnation, Store and Claim of a node's certificate: Apply looks at them again.
+	// These fields are set for a node's certificate, and Apply checks them again. Node is a full name.
 	Node        string
 	Incarnation uint64
 	Store       string
 	Claim       string
-	// Task that a certificate of template "probe" is for: Apply looks at it again.
+	// Task is the task of a certificate with template "probe". Apply checks it again.
 	Task string
-	// Validity is the template's when zero. Below 24 h is refused; it is cut at the issuer's end.
+	// Validity defaults to the template's. It must be within the template's limits, and is cut at the issuer's expiry.
 	Validity time.Duration
 	Zone     string
 	// Due is when the replaced certificate expires, which sets the priority in the signer's queue. Zero means now:
@@ -93,39 +92,39 @@ type Granted struct {
 type Issued struct {
 	// Name is the full resource name.
 	Name string
-	// Serial in lower-case hex, whole bytes (as openssl prints it).
+	// Serial is in lower-case hex, padded to whole bytes as OpenSSL prints it.
 	Serial string
 	// Chain is DER, leaf first, without the root.
 	Chain    [][]byte
 	Issuer   string
 	NotAfter time.Time
-	// RenewAt was drawn once and is recorded.
+	// RenewAt is the renewal time, which is chosen at random once and recorded.
 	RenewAt time.Time
-	// Repeated: the same request had been answered before.
+	// Repeated is true if the same request was answered before.
 	Repeated bool
 	// Record is the ledger's entry, which saves the caller a read. It is nil if Repeated.
 	Record *ledger.Certificate
-	// Changes are what differs from the request, for a Request with FromCSR.
+	// Changes lists the differences from the CSR. It is set only with FromCSR.
 	Changes []Change
-	// Classical says that the template left out the post-quantum signature of a hybrid issuer.
+	// Classical is true if the template left out the post-quantum signature of a hybrid issuer.
 	Classical bool
-	// Warnings name peers that refuse the certificate, for a Request with FromCSR.
+	// Warnings describes peers that will refuse the certificate. It is set only with FromCSR.
 	Warnings []string
 	// life is the validity from the moment of signing.
 	life time.Duration
 }
 
-// Leaf is the certificate itself, DER.
+// Leaf returns the certificate itself, in DER.
 func (i *Issued) Leaf() []byte { return i.Chain[0] }
 
-// Authorities is what issuance needs of package authority.
+// Authorities is the part of package authority that Issuance uses.
 type Authorities interface {
 	Get(ctx context.Context, name string) (*authority.Authority, error)
 	List(ctx context.Context, tenant string) ([]authority.Authority, error)
 	IssuerFor(ctx context.Context, authority, region string) (*authority.Issuer, error)
 	Issuer(ctx context.Context, name string) (*authority.Issuer, error)
 	Signer(ctx context.Context, i *authority.Issuer) (keyring.Signer, error)
-	// Second is nil for an issuer that signs with one key.
+	// Second returns nil for an issuer that signs with one key.
 	Second(ctx context.Context, i *authority.Issuer) (keyring.Signer, error)
 	Chain(ctx context.Context, i *authority.Issuer) ([]*x509.Certificate, error)
 	SystemBundle(ctx context.Context) ([]*x509.Certificate, error)
@@ -133,22 +132,24 @@ type Authorities interface {
 	Forget(authority string)
 }
 
-// Options of one controller.
+// Options holds one controller's settings.
 type Options struct {
-	// HourlyCap replaces the templates' caps on certificates per node (or identity, or subject) and hour; negative: none.
+	// HourlyCap, if positive, overrides the templates' limits on certificates per hour for each node, identity or subject.
+	// A negative value removes the limits.
 	HourlyCap int
-	// AllowBenchmark lets P-256 pass. Benchmarks only.
+	// AllowBenchmark allows P-256 keys, for benchmarks only.
 	AllowBenchmark bool
-	// Observe is told of each request: the template, the fault's reason ("" for success) and how long it took.
+	// Observe is called for each request with its template, its fault's reason ("" for success) and its duration.
 	Observe func(template, reason string, took time.Duration)
 	// Turns is the signer's queue, or nil if there is none.
 	Turns *signqueue.Queue
-	// Rules are the templates and policies of tenants, and Facts what policies can name; nil: the built-in templates alone.
+	// Rules holds the tenants' templates and policies. If it is nil, only the built-in templates apply. Facts supplies what
+	// policies can read.
 	Rules *rules.Rulebooks
 	Facts Facts
 }
 
-// Issuance is the door.
+// Issuance signs, records and revokes leaf certificates.
 type Issuance struct {
 	authorities Authorities
 	log         state.Log
@@ -158,10 +159,10 @@ type Issuance struct {
 	linter      *linter
 	// verified caches the *certificate.Limits of each verified issuer chain, by the issuer's fingerprint.
 	verified sync.Map
-	// refusals is the log of what templates and policies refuse.
+	// refusals logs the requests that templates and policies refuse.
 	refusals *slog.Logger
-	// room limits concurrent checks of requests, so that a burst cannot starve the goroutine that applies the log.
-	room chan struct{}
+	// cpuSlots limits concurrent checks of requests, so that a burst cannot starve the goroutine that applies the log.
+	cpuSlots chan struct{}
 }
 
 // New returns an Issuance. rand provides serial numbers and renewal times.
@@ -170,8 +171,8 @@ func New(authorities Authorities, log state.Log, clock clockwork.Clock, rand io.
 		algorithm.AllowBenchmark()
 	}
 	return &Issuance{authorities: authorities, log: log, clock: clock, rand: rand, options: o, linter: newLinter(),
-		refusals: slog.New(slog.DiscardHandler), room: make(chan struct{}, 2*runtime.GOMAXPROCS(0))}
+		refusals: slog.New(slog.DiscardHandler), cpuSlots: make(chan struct{}, 2*runtime.GOMAXPROCS(0))}
 }
 
-// Report has refusals of templates and policies logged. It is called before the first request.
+// Report sets the logger for refusals by templates and policies. Call it before the first request.
 func (s *Issuance) Report(to *slog.Logger) { s.refusals = to }

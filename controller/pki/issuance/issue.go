@@ -23,12 +23,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Issue signs and records a leaf. On Unavailable and Unknown faults ask again with the same RequestID.
+// Issue signs and records a leaf. After an Unavailable or Unknown fault, retry with the same RequestID.
 func (s *Issuance) Issue(ctx context.Context, r Request) (*Issued, error) {
 	began := s.clock.Now()
 	out, err := s.issue(ctx, &r)
 	s.observe(cmp.Or(r.Template, appTemplate.Name), err, began)
-	return out, sayWhenCapOpens(err, began)
+	return out, addCapRetryAfter(err, began)
 }
 
 func (s *Issuance) observe(template string, err error, began time.Time) {
@@ -48,7 +48,7 @@ func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
 	var err error
 	for attempt := 0; attempt == 0 || s.rulesChanged(ctx, o, err, attempt); attempt++ {
 		err = s.limitCPU(ctx, func() (err error) {
-			o, err = s.order(ctx, r)
+			o, err = s.newOrder(ctx, r)
 			return err
 		})
 		if err != nil {
@@ -57,10 +57,10 @@ func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
 		if r.Examined != nil {
 			r.Examined()
 		}
-		out, err = s.produce(ctx, o)
+		out, err = s.fulfilOrder(ctx, o)
 	}
 	if err == nil && r.FromCSR {
-		out.Changes, out.Warnings = append(o.changes(), shortened(o.validity, out.life)...), o.warnings()
+		out.Changes, out.Warnings = append(o.listChanges(), validityChange(o.validity, out.life)...), o.peerWarnings()
 	}
 	return out, err
 }
@@ -68,15 +68,15 @@ func (s *Issuance) issue(ctx context.Context, r *Request) (*Issued, error) {
 // limitCPU runs CPU-heavy work, a few calls at a time.
 func (s *Issuance) limitCPU(ctx context.Context, do func() error) error {
 	select {
-	case s.room <- struct{}{}:
+	case s.cpuSlots <- struct{}{}:
 	case <-ctx.Done():
 		return fault.From(ctx.Err())
 	}
-	defer func() { <-s.room }()
+	defer func() { <-s.cpuSlots }()
 	return do()
 }
 
-// Preview is what a request would be given.
+// Preview describes the certificate that a request would get.
 type Preview struct {
 	Names    certificate.Names
 	Subject  string
@@ -86,13 +86,13 @@ type Preview struct {
 	Warnings []string
 }
 
-// Validate says what Issue would refuse before it signs, and signs nothing.
+// Validate is a dry run of Issue. It signs nothing.
 func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
-	o, err := s.order(ctx, &r)
+	o, err := s.newOrder(ctx, &r)
 	if err != nil {
 		return nil, err
 	}
-	if err := o.parsedRequest.prove(); err != nil {
+	if err := o.parsedRequest.provePossession(); err != nil {
 		return nil, err
 	}
 	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
@@ -103,30 +103,30 @@ func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
 		return nil, err
 	}
 	now := s.clock.Now()
-	end, err := o.template.lifetime(o.validity, now, i.Certificate.NotAfter)
+	end, err := o.template.notAfter(o.validity, now, i.Certificate.NotAfter)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.recordable(ctx, o, i); err != nil {
+	if err := s.checkRecordable(ctx, o, i); err != nil {
 		return nil, err
 	}
 	out := &Preview{Names: o.names, Subject: o.subject.CommonName, Issuer: i.Name, Template: o.template.Name}
 	if r.FromCSR {
-		out.Changes, out.Warnings = append(o.changes(), shortened(o.validity, end.Sub(now))...), o.warnings()
+		out.Changes, out.Warnings = append(o.listChanges(), validityChange(o.validity, end.Sub(now))...), o.peerWarnings()
 	}
 	return out, nil
 }
 
-// order checks all that needs no issuer, but the proof of possession. It completes what the request decides.
-func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
+// newOrder runs all checks that need no issuer, except the proof of possession. With FromCSR it also fills in r's defaults.
+func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 	w, err := s.parseRequest(r)
 	if err != nil {
 		return order{}, err
 	}
 	if r.FromCSR {
-		r.complete(w)
+		r.fillFromCSR(w)
 	}
-	book, err := s.book(ctx, r.Tenant)
+	book, err := s.loadBook(ctx, r.Tenant)
 	if err != nil {
 		return order{}, err
 	}
@@ -134,7 +134,7 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 	if err != nil {
 		return order{}, err
 	}
-	t, own, err := templates(book, r.Template, r.Authority, ruledIn, r.Node)
+	t, own, err := chooseTemplates(book, r.Template, r.Authority, ruledIn, r.Node)
 	if err != nil {
 		return order{}, err
 	}
@@ -146,7 +146,7 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 			return order{}, err
 		}
 	}
-	names, err := grant(w.names, r.Names, r.FromCSR)
+	names, err := grantNames(w.names, r.Names, r.FromCSR)
 	if err != nil {
 		return order{}, err
 	}
@@ -163,11 +163,11 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 			subject = subjectOf(w.request.Subject.Names, cn, r.Tenant)
 		}
 	}
-	if t.Name == probeTemplate.Name { // counted apart: proving neighbours must not use up a node's own certificates
+	if t.Name == probeTemplate.Name { // count probes separately, so that they do not use up the node's own hourly cap
 		scope += "/probes"
 	}
 	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
-		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, past: past{at: r.rehearsedAt}, ruledIn: ruledIn,
+		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
 	if r.FromCSR {
@@ -175,27 +175,27 @@ func (s *Issuance) order(ctx context.Context, r *Request) (order, error) {
 			return order{}, err
 		}
 	}
-	if err = s.rule(ctx, book, own, &o); err == nil {
+	if err = s.applyRules(ctx, book, own, &o); err == nil {
 		err = s.checkIdentities(ctx, &o, r.Reserved)
 	}
 	if err == nil && r.Permit != nil {
 		err = r.Permit(Granted{Names: o.names, CommonName: o.subject.CommonName, Authority: o.authority, Template: o.template.Name})
 	}
-	if r.Key != nil { // no usage of TLS goes with a key that only encrypts (RFC 5280, 4.2.1.12)
+	if r.Key != nil { // no TLS usage fits a key that only encrypts (RFC 5280, 4.2.1.12)
 		o.template.Usages = nil
 	}
 	return o, err
 }
 
-// recordable checks the hourly cap and compromised keys against the state, without signing.
-func (s *Issuance) recordable(ctx context.Context, o order, i *authority.Issuer) error {
+// checkRecordable checks the hourly cap and compromised keys against the state, without signing.
+func (s *Issuance) checkRecordable(ctx context.Context, o order, i *authority.Issuer) error {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
 		return fault.Wrap(err, fault.Internal, "randomness", "no random bytes for a serial number")
 	}
 	c := o.record
 	spki, parent := sha256.Sum256(o.parsedRequest.spki), certificate.Fingerprint(i.Certificate.Raw)
-	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256, c.HourlyCap = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:], s.cap(o.template)
+	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256, c.HourlyCap = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:], s.hourlyCap(o.template)
 	_, err = s.log.Propose(state.OnlyTry(ctx), state.Proposal{Command: c, Actor: o.actor, Tenant: c.Tenant, Zone: c.Zone})
 	if errors.Is(err, state.ErrTried) {
 		return nil
@@ -203,7 +203,7 @@ func (s *Issuance) recordable(ctx context.Context, o order, i *authority.Issuer)
 	return err
 }
 
-// order is a request that was found lawful.
+// order is a checked request with everything needed to sign it.
 type order struct {
 	template          Template
 	parsedRequest     *parsedRequest
@@ -217,23 +217,23 @@ type order struct {
 	record            *clusterv1.RecordCertificate
 	// ruledIn is the region that templates and policies saw, or empty if they name none.
 	ruledIn string
-	// above are the bytes of the CAs that are sent with the leaf.
+	// above is the size in bytes of the CA certificates that are sent with the leaf.
 	above int
-	// extensions are those of the tenant's template.
+	// extensions holds the extensions that the tenant's template adds.
 	extensions []pkix.Extension
-	// past is set if the order replays an issued certificate. A rehearsal sets only its time.
-	past
-	// unreached are issuers whose key was out of reach for this order.
+	// replayPoint is set if the order replays an issued certificate. A rehearsal sets only its time.
+	replayPoint
+	// unreached holds the issuers whose key was unreachable for this order.
 	unreached map[string]bool
 }
 
-// produce signs, records and returns the certificate. It retries if the issuer was retired meanwhile or the serial is
-// taken. If an issuer's key is unreachable, it uses another issuer, or waits a few seconds if there is none.
-func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
+// fulfilOrder signs, records and returns the certificate. It retries if the issuer was retired meanwhile or the serial
+// is taken. If an issuer's key is unreachable, it uses another issuer, or waits a few seconds if there is none.
+func (s *Issuance) fulfilOrder(ctx context.Context, o order) (*Issued, error) {
 	o.unreached = map[string]bool{}
 	for attempt := 0; ; attempt++ {
 		before := len(o.unreached)
-		out, err := s.attempt(ctx, o)
+		out, err := s.tryOrder(ctx, o)
 		if err == nil {
 			return out, nil
 		}
@@ -245,7 +245,7 @@ func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
 		if !again {
 			return nil, err
 		}
-		if attempt == 2 { // the request is in order: this controller has not applied the change yet
+		if attempt == 2 { // the request is valid, but this controller has not applied the change yet
 			f := fault.From(err)
 			return nil, fault.New(fault.Unavailable, f.Reason, "%s", f.Message).Do("ask again, or ask another controller")
 		}
@@ -253,7 +253,7 @@ func (s *Issuance) produce(ctx context.Context, o order) (*Issued, error) {
 	}
 }
 
-func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
+func (s *Issuance) tryOrder(ctx context.Context, o order) (*Issued, error) {
 	issuer, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
 	if err != nil {
 		return nil, err
@@ -269,7 +269,7 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 		o.above += len(c.Raw)
 	}
 	queued := time.Now()
-	done, err := s.options.Turns.Take(ctx, o.turn())
+	done, err := s.options.Turns.Take(ctx, o.queueRequest())
 	tracing.Waited(ctx, "wait for the signer", queued)
 	if err != nil {
 		return nil, err
@@ -277,17 +277,17 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	defer done()
 	// Check possession only after the queue. In a storm most requests are told to retry, and each check costs as much
 	// as a signature.
-	if err := s.limitCPU(ctx, o.parsedRequest.prove); err != nil {
+	if err := s.limitCPU(ctx, o.parsedRequest.provePossession); err != nil {
 		return nil, err
 	}
 	now := s.clock.Now().UTC().Truncate(time.Second)
-	end, err := o.template.lifetime(o.validity, now, issuer.Certificate.NotAfter)
+	end, err := o.template.notAfter(o.validity, now, issuer.Certificate.NotAfter)
 	if err != nil {
 		return nil, err
 	}
 	signing, span := tracing.Start(ctx, "sign")
 	span.Set("csm.issuer", issuer.Name)
-	der, err := s.make(signing, o, issuer, now, end)
+	der, err := s.buildLeaf(signing, o, issuer, now, end)
 	span.End(err)
 	if fault.HasReason(err, "signer") {
 		o.unreached[issuer.Name] = true
@@ -295,7 +295,7 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	if err != nil {
 		return nil, err
 	}
-	done() // recording it is not the signer's work
+	done() // recording does not need the signer
 	if err := s.awaitRecord(ctx, issuer); err != nil {
 		return nil, err
 	}
@@ -309,7 +309,7 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 	c.Serial, c.Subject, c.Names = der.serial, o.subject.String(), recordNames(o.names, o.subject.CommonName)
 	c.Template, c.TemplateVersion, c.Algorithm = o.template.Name, o.template.Version, string(o.parsedRequest.algorithm)
 	c.NotBeforeMs, c.NotAfterMs, c.RenewAtMs, c.SignedAtMs = now.Add(-authority.Backdate).UnixMilli(), end.UnixMilli(), renew.UnixMilli(), now.UnixMilli()
-	c.HourlyCap = s.cap(o.template)
+	c.HourlyCap = s.hourlyCap(o.template)
 	res, err := s.log.Propose(ctx,
 		state.Proposal{Command: c, Actor: o.actor, Reason: o.reason, Tenant: c.Tenant, Zone: c.Zone, Whole: true})
 	if err != nil {
@@ -320,7 +320,7 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 		return nil, fmt.Errorf("issuance: a record was answered with %T", res.Reply)
 	}
 	if rec.Repeated {
-		return s.repeated(ctx, rec)
+		return s.repeatedResult(ctx, rec)
 	}
 	out := ledger.Recorded(c, o.actor, res)
 	if rec.Name != out.Name {
@@ -332,8 +332,8 @@ func (s *Issuance) attempt(ctx context.Context, o order) (*Issued, error) {
 		NotAfter: out.NotAfter, RenewAt: out.RenewAt, Record: out, Classical: o.template.Classical, life: end.Sub(now)}, nil
 }
 
-// turn returns the request's entry in the signer's queue. A request without an ID cannot keep its place.
-func (o order) turn() signqueue.Request {
+// queueRequest returns the order's entry in the signer's queue. A request without an ID cannot keep its place.
+func (o order) queueRequest() signqueue.Request {
 	r := signqueue.Request{Due: o.due}
 	if o.record.RequestId != "" {
 		r.ID = o.record.Scope + " " + o.record.RequestId
@@ -341,7 +341,7 @@ func (o order) turn() signqueue.Request {
 	return r
 }
 
-func (s *Issuance) cap(t Template) uint32 {
+func (s *Issuance) hourlyCap(t Template) uint32 {
 	switch {
 	case s.options.HourlyCap < 0:
 		return 0
@@ -351,7 +351,8 @@ func (s *Issuance) cap(t Template) uint32 {
 	return t.HourlyCap
 }
 
-// chainAbove is what follows the leaf, verified up to a root. A leaf that these CAs do not permit is refused: it would verify nowhere.
+// chainAbove returns the CAs that follow the leaf, verified up to a root. It refuses a leaf that their constraints do
+// not permit, because no peer would accept it.
 func (s *Issuance) chainAbove(ctx context.Context, i *authority.Issuer, o order) ([]*x509.Certificate, error) {
 	chain, err := s.authorities.Chain(ctx, i)
 	if err != nil {
@@ -370,37 +371,37 @@ func (s *Issuance) chainAbove(ctx context.Context, i *authority.Issuer, o order)
 	return chain, limits.Check(o.names, o.subject.CommonName, o.template.Usages...)
 }
 
-type made struct{ raw, serial []byte }
+type signedLeaf struct{ raw, serial []byte }
 
-// make builds, rehearses, lints and signs.
-func (s *Issuance) make(ctx context.Context, o order, i *authority.Issuer, now, end time.Time) (made, error) {
+// buildLeaf builds the certificate, and has signLeaf lint and sign it.
+func (s *Issuance) buildLeaf(ctx context.Context, o order, i *authority.Issuer, now, end time.Time) (signedLeaf, error) {
 	if !o.parsedRequest.proved {
-		return made{}, fault.New(fault.Internal, "unproved", "nothing is signed for a request that its own key has not signed")
+		return signedLeaf{}, fault.New(fault.Internal, "unproved", "nothing is signed for a request that its own key has not signed")
 	}
 	sig, err := algorithm.Signature(i.Certificate.PublicKey)
 	if err != nil {
-		return made{}, err
+		return signedLeaf{}, err
 	}
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
-		return made{}, err
+		return signedLeaf{}, err
 	}
 	ski, err := authority.KeyID(o.parsedRequest.spki)
 	if err != nil {
-		return made{}, err
+		return signedLeaf{}, err
 	}
 	tmpl := &x509.Certificate{SerialNumber: serial, Subject: o.subject, NotBefore: now.Add(-authority.Backdate), NotAfter: end,
 		KeyUsage: keyUsage(o.parsedRequest.public, o.template), ExtKeyUsage: o.template.Usages, BasicConstraintsValid: true,
 		SubjectKeyId:       ski,
 		SignatureAlgorithm: sig, DNSNames: o.names.DNS, ExtraExtensions: o.extensions}
 	if tmpl.IPAddresses, tmpl.URIs, err = o.names.X509(); err != nil {
-		return made{}, err
+		return signedLeaf{}, err
 	}
 	i.PointLeaf(tmpl)
-	der, err := s.sign(ctx, o.unreached[i.Name], tmpl, i,
-		expected{template: o.template, names: o.names, spki: o.parsedRequest.spki, now: now,
+	der, err := s.signLeaf(ctx, o.unreached[i.Name], tmpl, i,
+		leafSpec{template: o.template, names: o.names, spki: o.parsedRequest.spki, now: now,
 			issuer: i.Certificate, signature: sig, added: o.extensions, pointed: len(i.BaseURLs) > 0, above: o.above, actor: o.actor})
-	return made{der, serial.Bytes()}, err
+	return signedLeaf{der, serial.Bytes()}, err
 }
 
 func recordNames(n certificate.Names, cn string) []*clusterv1.CertificateName {
@@ -419,8 +420,8 @@ func recordNames(n certificate.Names, cn string) []*clusterv1.CertificateName {
 	return out
 }
 
-// repeated answers with the certificate of the first time, whose issuer may be another one by now.
-func (s *Issuance) repeated(ctx context.Context, rec *clusterv1.RecordedCertificate) (*Issued, error) {
+// repeatedResult returns the certificate that the first attempt recorded, whose issuer may no longer be the current one.
+func (s *Issuance) repeatedResult(ctx context.Context, rec *clusterv1.RecordedCertificate) (*Issued, error) {
 	i, err := s.authorities.Issuer(ctx, rec.Issuer)
 	if err != nil {
 		return nil, err

@@ -9,11 +9,12 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// regionChanged is the reason for deciding an order again, because an issuer of another region has to sign it.
+// regionChanged is the fault reason if an issuer of another region has to sign, so that the rules must run again.
 const regionChanged = "region-changed"
 
-// ruleRegion returns the region that templates and policies see, if they name any. It is that of the issuer that will
-// sign. The region in the request is only a preference, so a caller could evade the rules with one that has no issuer.
+// ruleRegion returns the region that templates and policies see, if any of them depends on it. It is the region of the
+// issuer that will sign. The region in the request is only a preference, so a caller could evade the rules with one
+// that has no issuer.
 func (s *Issuance) ruleRegion(ctx context.Context, b *rules.Book, r *Request) (string, error) {
 	if !b.ByRegion() {
 		return "", nil
@@ -25,7 +26,7 @@ func (s *Issuance) ruleRegion(ctx context.Context, b *rules.Book, r *Request) (s
 	return i.Region, nil
 }
 
-// checkRegion refuses an issuer of another region than the rules saw.
+// checkRegion refuses an issuer whose region differs from the one that the rules saw.
 func (o order) checkRegion(i *authority.Issuer) error {
 	if o.ruledIn == "" || o.ruledIn == i.Region {
 		return nil

@@ -11,12 +11,12 @@ import (
 // which ends at issuerEnd. It returns when the certificate would expire. It signs, records and logs nothing.
 func (s *Issuance) Rehearse(ctx context.Context, r Request, at time.Time, i *authority.Issuer, issuerEnd time.Time) (time.Time, error) {
 	r.rehearsedAt = at
-	o, err := s.order(ctx, &r)
+	o, err := s.newOrder(ctx, &r)
 	if err != nil {
 		return time.Time{}, err
 	}
 	if _, err := s.chainAbove(ctx, i, o); err != nil {
 		return time.Time{}, err
 	}
-	return o.template.lifetime(o.validity, at, issuerEnd)
+	return o.template.notAfter(o.validity, at, issuerEnd)
 }

@@ -7,11 +7,13 @@ import (
 	"time"
 )
 
-// RepairFloor is what should be left of a node's certificate when its renewal begins: time to repair what hinders it.
+// RepairFloor is the lifetime that a node's certificate should have left when its renewal begins. It leaves time to fix
+// a failing renewal.
 const RepairFloor = 21 * day
 
-// RenewWindow is 60 to 70 % of a lifetime. Lifetimes of at least twice the repair floor are renewed before the floor: the
-// window then moves forward as a whole, so that renewals stay spread over a tenth of the lifetime.
+// RenewWindow returns the ages between which a certificate is renewed, normally 60 to 70 % of its lifetime. For
+// lifetimes of at least twice RepairFloor, the window ends no later than RepairFloor before expiry. It then shifts as a
+// whole, so that renewals stay spread over a tenth of the lifetime.
 func RenewWindow(life time.Duration) (from, to time.Duration) {
 	to = life * 7 / 10
 	if life >= 2*RepairFloor {
@@ -20,8 +22,8 @@ func RenewWindow(life time.Duration) (from, to time.Duration) {
 	return to - life/10, to
 }
 
-// drawRenewal draws the renewal time, once; the result is recorded. Drawing it again and again would bunch renewals up at
-// the beginning of the window.
+// drawRenewal chooses a random renewal time, which is recorded. Choosing again at each check would bunch renewals at
+// the start of the window.
 func drawRenewal(random io.Reader, now, end time.Time) (time.Time, error) {
 	from, to := RenewWindow(end.Sub(now))
 	n, err := rand.Int(random, big.NewInt(int64(to-from)/int64(time.Second)+1))

@@ -15,20 +15,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// past holds the time, index and key of a replayed certificate.
-type past struct {
+// replayPoint holds the time, index and key of a replayed certificate.
+type replayPoint struct {
 	at     time.Time
 	before uint64
 	key    []byte
 }
 
-// Replayed is what the rules say to a recorded certificate.
+// Replayed is the verdict of a set of rules on a recorded certificate.
 type Replayed struct {
 	Certificate *ledger.Certificate
-	// Template and TemplateVersion that a request would be given now.
+	// Template and TemplateVersion identify the template that the request would get now.
 	Template        string
 	TemplateVersion uint32
-	// Refused says that it would not be issued, and Verdict why.
+	// Refused is true if the certificate would not be issued, and Verdict says why.
 	Refused bool
 	Verdict policy.Verdict
 }
@@ -61,18 +61,18 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 		}
 		region = issuer.Region
 	}
-	t, own, err := templates(b, base, c.Issuer, region, c.Node)
-	if err != nil { // an old template of which nothing is left
+	t, own, err := chooseTemplates(b, base, c.Issuer, region, c.Node)
+	if err != nil { // the template no longer exists
 		t, own = appTemplate, nil
 	}
 	o := order{template: t, parsedRequest: &parsedRequest{algorithm: algorithm.Key(c.Algorithm)}, names: names,
 		subject: leaf.Subject, authority: resource.Parent(c.Issuer), ruledIn: region,
 		validity: c.NotAfter.Sub(c.CreateTime).Round(time.Minute), actor: c.Actor,
-		past:   past{at: c.CreateTime, before: c.Recorded, key: key},
-		record: &clusterv1.RecordCertificate{Tenant: c.Tenant, Node: c.Node, Store: c.Store}}
+		replayPoint: replayPoint{at: c.CreateTime, before: c.Recorded, key: key},
+		record:      &clusterv1.RecordCertificate{Tenant: c.Tenant, Node: c.Node, Store: c.Store}}
 	out.Verdict, out.Refused, err = s.decide(ctx, b, own, &o)
 	if err == nil && !out.Refused && own != nil {
-		err = s.permitted(ctx, o)
+		err = s.checkCAConstraints(ctx, o)
 	}
 	out.Template, out.TemplateVersion = o.template.Name, o.template.Version
 	if f := fault.From(err); err != nil && (f.Code == fault.Refused || f.Code == fault.Invalid) {
@@ -81,10 +81,11 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 	return out, err
 }
 
-// permitted asks the CAs above: a name that a template adds may be outside of what they are limited to.
-func (s *Issuance) permitted(ctx context.Context, o order) error {
+// checkCAConstraints checks the order against the CAs above it, because a name that a template adds may violate their
+// constraints.
+func (s *Issuance) checkCAConstraints(ctx context.Context, o order) error {
 	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
-	if err != nil { // an authority that signs no more says nothing about the template
+	if err != nil { // an authority that no longer signs says nothing about the template
 		return nil
 	}
 	_, err = s.chainAbove(ctx, i, o)

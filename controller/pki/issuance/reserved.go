@@ -11,10 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// checkIdentities keeps a leaf of a tenant from carrying an identity of CSM that is not its own.
-//
-// Cassandra's mutual TLS authenticators accept a peer by its SPIFFE URI alone. The check sees the final names, so it covers
-// requests, flags and templates alike. It lists what is allowed, so no other spelling of a reserved identity passes.
+// checkIdentities stops a tenant's leaf from carrying a CSM identity other than its own.
+// Cassandra's mutual TLS authenticators accept a peer by its SPIFFE URI alone. The check sees the final names, so it
+// covers requests, flags and templates alike. It uses an allow list, so no other spelling of a reserved identity
+// passes.
 func (s *Issuance) checkIdentities(ctx context.Context, o *order, reserved string) error {
 	for _, name := range append(slices.Clip(o.names.URIs), o.subject.CommonName) {
 		if name == reserved || !inCSMTrustDomain(name) {
@@ -55,8 +55,8 @@ func nodeID(domain, node string) identity.ID {
 	return identity.NodeID(domain, resource.Segment(node, "tenants"), resource.Segment(node, "clusters"), resource.Last(node))
 }
 
-// addNodeIdentity completes a node's certificate that is issued from a hand-made request, as `csm offline issue` does.
-// Peers with MutualTlsInternodeAuthenticator would refuse it without.
+// addNodeIdentity adds the node's SPIFFE ID to a certificate from a hand-made request, as in `csm offline issue`. Peers
+// with MutualTlsInternodeAuthenticator refuse a certificate without it.
 func (s *Issuance) addNodeIdentity(ctx context.Context, o *order) error {
 	if o.record.Node == "" || slices.ContainsFunc(o.names.URIs, func(u string) bool { return strings.HasPrefix(u, "spiffe:") }) {
 		return nil

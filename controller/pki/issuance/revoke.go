@@ -13,18 +13,18 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Revocation is what a revocation did, and did not do.
+// Revocation is the result of Revoke.
 type Revocation struct {
 	Name   string
 	Time   time.Time
 	Reason ledger.Reason
-	// Already: it was revoked before, at Time. Reason is the graver one of then and now.
+	// Already is true if the certificate was revoked before, at Time. Reason is then the more serious of the two reasons.
 	Already bool
-	// Note says what a revocation does not do. Show it.
+	// Note explains the limits of a revocation. Callers should show it to the user.
 	Note string
 }
 
-// RevocationNote is the truth about revoking a certificate that Cassandra uses.
+// RevocationNote explains the limits of revoking a certificate that Cassandra uses.
 const RevocationNote = "The certificate is in the next revocation list, but a default Cassandra checks no revocation list: its nodes go on accepting this " +
 	"certificate until it expires. To lock its holder out now, close its database role or identity, or rotate trust away from its issuer. " +
 	"The identity of an agent or administrator is closed by revoking that agent or administrator."
@@ -56,7 +56,8 @@ func (s *Issuance) Revoke(ctx context.Context, name string, reason ledger.Reason
 
 // Revoked counts the certificates of a batch by what happened to them.
 type Revoked struct {
-	// Revoked now; Regraded were revoked before and got a graver reason; Unchanged were revoked before for a reason as grave.
+	// Revoked counts newly revoked certificates. The others were revoked before: Regraded got a more serious reason, and
+	// Unchanged did not.
 	Revoked, Regraded, Unchanged int
 }
 
@@ -65,8 +66,8 @@ func (r *Revoked) Add(o Revoked) {
 	r.Revoked, r.Regraded, r.Unchanged = r.Revoked+o.Revoked, r.Regraded+o.Regraded, r.Unchanged+o.Unchanged
 }
 
-// RevokeAll revokes certificates of one tenant by their full names, in batches of ledger.MaxRevocations. After an error some batches may
-// be done: doing it again is safe.
+// RevokeAll revokes certificates of one tenant by their full names, in batches of ledger.MaxRevocations. After an error
+// some batches may have been applied, and it is safe to retry.
 func (s *Issuance) RevokeAll(ctx context.Context, tenant string, names []string, reason ledger.Reason, actor string) (Revoked, error) {
 	var out Revoked
 	if err := reason.Check(); err != nil {

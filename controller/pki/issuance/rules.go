@@ -20,9 +20,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Facts are what policies may look at beyond the request. They are read only for a policy that names them.
+// Facts supplies what policies can read beyond the request. Each fact is loaded only if a policy uses it.
 type Facts struct {
-	// Ledger knows what was issued before.
+	// Ledger supplies earlier certificates.
 	Ledger *ledger.Replicated
 	// Node describes a node by its full name.
 	Node func(ctx context.Context, name string) (policy.Node, error)
@@ -30,7 +30,7 @@ type Facts struct {
 	HasCluster func(ctx context.Context, name string) (bool, error)
 }
 
-// Bases returns the built-in templates that a tenant's own may stand on.
+// Bases looks up a built-in template that a tenant's template may extend.
 func Bases(name string) (template.Base, bool) {
 	for _, t := range []Template{nodeTemplate, appTemplate, serverTemplate} {
 		if t.Name == name {
@@ -41,16 +41,16 @@ func Bases(name string) (template.Base, bool) {
 	return template.Base{}, false
 }
 
-// book returns a tenant's rules. It is empty where there are none, such as in offline signing.
-func (s *Issuance) book(ctx context.Context, tenant string) (*rules.Book, error) {
+// loadBook returns a tenant's rules. The book is empty if rules are not available, as in offline signing.
+func (s *Issuance) loadBook(ctx context.Context, tenant string) (*rules.Book, error) {
 	if s.options.Rules == nil || tenant == "" {
 		return &rules.Book{Tenant: tenant}, nil
 	}
 	return s.options.Rules.For(ctx, tenant)
 }
 
-// templates finds the built-in template of a request, and the tenant's own that stands on it, nil where there is none.
-func templates(b *rules.Book, name, authority, region, node string) (Template, *template.Template, error) {
+// chooseTemplates returns the built-in template for a request, and the tenant's template that extends it, or nil.
+func chooseTemplates(b *rules.Book, name, authority, region, node string) (Template, *template.Template, error) {
 	own := b.Template(name)
 	if own == nil {
 		own = template.Choose(b.Templates, name, resource.Segment(node, "clusters"), region, resource.Segment(authority, "authorities"))
@@ -62,13 +62,14 @@ func templates(b *rules.Book, name, authority, region, node string) (Template, *
 	return t, own, err
 }
 
-// rule completes an order by the tenant's template, and refuses it where the template or a policy does.
-func (s *Issuance) rule(ctx context.Context, b *rules.Book, own *template.Template, o *order) error {
+// applyRules applies the tenant's template to an order. If the template or a policy refuses it, it logs and returns the
+// refusal.
+func (s *Issuance) applyRules(ctx context.Context, b *rules.Book, own *template.Template, o *order) error {
 	v, violated, err := s.decide(ctx, b, own, o)
 	if err != nil || !violated {
 		return err
 	}
-	if !o.at.IsZero() { // a rehearsal refuses no real request
+	if !o.at.IsZero() { // do not log a rehearsal
 		return v.Err()
 	}
 	s.refusals.InfoContext(ctx, "certificate refused", "reason", v.Reason, "message", v.Message, "policy", v.Policy, "rule",
@@ -81,13 +82,13 @@ func (s *Issuance) rule(ctx context.Context, b *rules.Book, own *template.Templa
 func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Template,
 	o *order) (v policy.Verdict, violated bool, err error) {
 	o.record.Rules = b.Revision
-	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name { // a probe shows for minutes what a port trusts
+	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name { // a probe lives for minutes and only tests what a port trusts
 		return v, false, nil
 	}
 	var chain []policy.Check
 	base := o.template.Name
 	if own != nil {
-		if err := o.fill(own); err != nil {
+		if err := o.applyTemplate(own); err != nil {
 			return v, false, err
 		}
 		chain = append(chain, own.Check)
@@ -97,7 +98,7 @@ func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Temp
 	for _, p := range b.Policies {
 		chain = append(chain, func(in *policy.Input) (policy.Verdict, bool) { return p.Check(ctx, in) })
 	}
-	in, err := s.input(ctx, b, o, base)
+	in, err := s.policyInput(ctx, b, o, base)
 	if err != nil {
 		return v, false, err
 	}
@@ -108,8 +109,8 @@ func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Temp
 	return v, violated, nil
 }
 
-// fill puts what a template says into an order that was made for its base.
-func (o *order) fill(own *template.Template) (err error) {
+// applyTemplate applies a tenant's template to an order that was created for its base.
+func (o *order) applyTemplate(own *template.Template) (err error) {
 	v := template.VariablesOf(o.record.Tenant, o.authority, o.record.Node)
 	o.template.Name, o.template.Version = own.Name, own.Version
 	o.template.Usages, o.template.Validity, o.template.Max = own.Usages, own.Validity, own.Max
@@ -124,8 +125,8 @@ func (o *order) fill(own *template.Template) (err error) {
 	return checkHost(o.template, o.names, o.subject.CommonName)
 }
 
-// input is what the policies see of an order.
-func (s *Issuance) input(ctx context.Context, b *rules.Book, o *order, base string) (*policy.Input, error) {
+// policyInput returns what the policies see of an order.
+func (s *Issuance) policyInput(ctx context.Context, b *rules.Book, o *order, base string) (*policy.Input, error) {
 	c := o.record
 	in := &policy.Input{Tenant: c.Tenant, Authority: resource.Last(o.authority), Region: o.ruledIn,
 		Names:    policy.Names{DNS: o.names.DNS, IPs: o.names.IPStrings(), URIs: o.names.URIs},
@@ -142,11 +143,11 @@ func (s *Issuance) input(ctx context.Context, b *rules.Book, o *order, base stri
 	subject.FillFromRDNSequence(&list)
 	in.Subject = policy.Subject{CommonName: subject.CommonName, Organization: subject.Organization,
 		OrganizationalUnit: subject.OrganizationalUnit}
-	return in, s.look(ctx, b, o, in)
+	return in, s.loadFacts(ctx, b, o, in)
 }
 
-// look reads the facts that a policy names.
-func (s *Issuance) look(ctx context.Context, b *rules.Book, o *order, in *policy.Input) (err error) {
+// loadFacts adds the facts that the policies use to in.
+func (s *Issuance) loadFacts(ctx context.Context, b *rules.Book, o *order, in *policy.Input) (err error) {
 	c, facts := o.record, s.options.Facts
 	key := o.key
 	if key == nil {
@@ -176,7 +177,7 @@ func (s *Issuance) look(ctx context.Context, b *rules.Book, o *order, in *policy
 	return err
 }
 
-// callerOf tells an agent from a person.
+// callerOf converts an actor to the kind and name that policies see.
 func callerOf(actor string) policy.Caller {
 	id, err := identity.Parse(actor)
 	if err != nil {
@@ -185,8 +186,8 @@ func callerOf(actor string) policy.Caller {
 	return policy.Caller{Kind: string(id.Kind), Name: id.Path}
 }
 
-// rulesChanged reports whether Apply refused a certificate because the rules had changed, and waits until this
-// controller knows the new ones.
+// rulesChanged reports whether to decide again, because the rules or the signer's region changed. For new rules, it
+// first waits until this controller has them.
 func (s *Issuance) rulesChanged(ctx context.Context, o order, err error, attempt int) bool {
 	if fault.HasReason(err, regionChanged) {
 		return attempt <= 2
@@ -198,8 +199,8 @@ func (s *Issuance) rulesChanged(ctx context.Context, o order, err error, attempt
 	return ctx.Err() == nil
 }
 
-// carries reports whether a certificate has these extensions as they are.
-func carries(c *x509.Certificate, all []pkix.Extension) bool {
+// hasExtensions reports whether a certificate has all these extensions, unchanged.
+func hasExtensions(c *x509.Certificate, all []pkix.Extension) bool {
 	for _, e := range all {
 		if !slices.ContainsFunc(c.Extensions, func(x pkix.Extension) bool {
 			return x.Id.Equal(e.Id) && x.Critical == e.Critical && bytes.Equal(x.Value, e.Value)

@@ -55,7 +55,7 @@ func TestLifetimesStayWithinTemplateAndIssuer(t *testing.T) {
 		{0, day - time.Second, 0, "issuer-expiring"},
 		{0, -day, 0, "issuer-expiring"},
 	} {
-		end, err := nodeTemplate.lifetime(c.asked, now, now.Add(c.issuer))
+		end, err := nodeTemplate.notAfter(c.asked, now, now.Add(c.issuer))
 		if c.reason != "" {
 			if !fault.HasReason(err, c.reason) {
 				t.Errorf("%+v: %v", c, err)
@@ -118,7 +118,7 @@ func TestEachOwnRuleFires(t *testing.T) {
 	check := func(change func(*x509.Certificate)) error {
 		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"},
 			NotBefore: now.Add(-10 * time.Minute),
-			NotAfter:  now.Add(90 * day), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both,
+			NotAfter:  now.Add(90 * day), KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: serverAndClient,
 			BasicConstraintsValid: true, SubjectKeyId: []byte{9},
 			SignatureAlgorithm: x509.ECDSAWithSHA384, CRLDistributionPoints: []string{"http://x/crl"},
 			IssuingCertificateURL: []string{"http://x/ca"}}
@@ -127,7 +127,7 @@ func TestEachOwnRuleFires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return l.check(der, expected{template: nodeTemplate, names: allowed, spki: spki, now: now, issuer: parent,
+		return l.check(der, leafSpec{template: nodeTemplate, names: allowed, spki: spki, now: now, issuer: parent,
 			signature: x509.ECDSAWithSHA384, pointed: true})
 	}
 	if err := check(func(*x509.Certificate) {}); err != nil {
@@ -138,8 +138,8 @@ func TestEachOwnRuleFires(t *testing.T) {
 		"no basic constraints":   func(c *x509.Certificate) { c.BasicConstraintsValid = false },
 		"a short serial":         func(c *x509.Certificate) { c.SerialNumber = big.NewInt(7) },
 		"SHA-256":                func(c *x509.Certificate) { c.SignatureAlgorithm = x509.ECDSAWithSHA256 },
-		"one usage missing":      func(c *x509.Certificate) { c.ExtKeyUsage = both[:1] },
-		"a usage more":           func(c *x509.Certificate) { c.ExtKeyUsage = append(both[:2:2], x509.ExtKeyUsageCodeSigning) },
+		"one usage missing":      func(c *x509.Certificate) { c.ExtKeyUsage = serverAndClient[:1] },
+		"a usage more":           func(c *x509.Certificate) { c.ExtKeyUsage = append(serverAndClient[:2:2], x509.ExtKeyUsageCodeSigning) },
 		"no key usage":           func(c *x509.Certificate) { c.KeyUsage = 0 },
 		"a name more":            func(c *x509.Certificate) { c.DNSNames = append(c.DNSNames, "n2.example") },
 		"an address more":        func(c *x509.Certificate) { c.IPAddresses = []net.IP{net.IPv4(10, 0, 0, 1)} },
@@ -184,7 +184,7 @@ func FuzzExamine(f *testing.F) {
 	f.Add([]byte{0x30, 0x84, 0xff, 0xff, 0xff, 0xff})
 	s := &Issuance{}
 	f.Fuzz(func(t *testing.T, der []byte) {
-		w, err := s.examine(der, false)
+		w, err := s.parseCSR(der, false)
 		if err != nil {
 			if e := fault.From(err); e.Code == fault.Internal {
 				t.Fatalf("outside bytes made an internal error: %v", err)

@@ -13,14 +13,14 @@ import (
 )
 
 // shape is a hash of a leaf without the values that change at each renewal: serial number, CRL shard, validity, public
-// key and its identifier, and the second signature. It does include their encoding and length. Type expected checks
-// those values for every leaf.
+// key and its identifier, and the second signature. It does include their encoding and length. leafSpec checks those
+// values for every leaf.
 type shape [sha256.Size]byte
 
 // oidSecondSignature is altSignatureValue (X.509 of 2019, 9.8.4).
 var oidSecondSignature = asn1.ObjectIdentifier{2, 5, 29, 74}
 
-// shapeOf gives none to what is not built like our leaves.
+// shapeOf returns the shape of c. ok is false if c is not structured like our leaves.
 func shapeOf(c *x509.Certificate) (s shape, ok bool) {
 	if len(c.SubjectKeyId) == 0 {
 		return s, false
@@ -58,26 +58,26 @@ func shapeOf(c *x509.Certificate) (s shape, ok bool) {
 	return shape(h.Sum(nil)), true
 }
 
-// mostShapes is how many are remembered, in 2 MB: those of all nodes and applications of a large system.
-const mostShapes = 50_000
+// maxShapes limits the cache to about 2 MB, which is enough for all nodes and applications of a large system.
+const maxShapes = 50_000
 
-// shapes are those that the lints found no fault with.
-type shapes struct {
+// shapeCache holds the shapes that passed the lints.
+type shapeCache struct {
 	mu   sync.Mutex
 	good map[shape]struct{}
 }
 
-func (s *shapes) known(x shape) bool {
+func (s *shapeCache) contains(x shape) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	_, ok := s.good[x]
 	return ok
 }
 
-func (s *shapes) add(x shape) {
+func (s *shapeCache) add(x shape) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.good == nil || len(s.good) >= mostShapes {
+	if s.good == nil || len(s.good) >= maxShapes {
 		s.good = map[shape]struct{}{}
 	}
 	s.good[x] = struct{}{}

@@ -34,15 +34,15 @@ func TestARenewalHasTheShapeOfWhatItReplaces(t *testing.T) {
 		_, _ = rand.Read(id)
 		tmpl := &x509.Certificate{SerialNumber: serial, Subject: pkix.Name{CommonName: "n1"}, DNSNames: []string{"n1.example"},
 			NotBefore: begin, NotAfter: begin.Add(90 * day),
-			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: both, SubjectKeyId: id,
+			KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: serverAndClient, SubjectKeyId: id,
 			CRLDistributionPoints: []string{fmt.Sprintf("http://csm1.example/crl/%d", serial.Bit(0))}}
 		change(tmpl)
 		how := schemeOf(x509.ECDSAWithSHA384)
-		tbs, err := toBeSigned(tmpl, issuer, how.Identifier, spki)
+		tbs, err := encodeTBS(tmpl, issuer, how.Identifier, spki)
 		if err != nil {
 			t.Fatal(err)
 		}
-		der, err := assemble(tbs, how.Identifier, dummySignature())
+		der, err := assembleCertificate(tbs, how.Identifier, dummySignature())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,11 +91,11 @@ func TestARenewalHasTheShapeOfWhatItReplaces(t *testing.T) {
 }
 
 func TestShapesTakeABoundedRoom(t *testing.T) {
-	var s shapes
-	for i := range mostShapes + 1 {
+	var s shapeCache
+	for i := range maxShapes + 1 {
 		s.add(shape{byte(i), byte(i >> 8), byte(i >> 16)})
 	}
-	if len(s.good) > mostShapes || !s.known(shape{byte(mostShapes & 0xff), byte(mostShapes >> 8 & 0xff), byte(mostShapes >> 16)}) {
+	if len(s.good) > maxShapes || !s.contains(shape{byte(maxShapes & 0xff), byte(maxShapes >> 8 & 0xff), byte(maxShapes >> 16)}) {
 		t.Errorf("%d shapes are kept", len(s.good))
 	}
 }

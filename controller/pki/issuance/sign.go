@@ -33,29 +33,28 @@ var dummySignature = sync.OnceValue(func() []byte {
 	return sig
 })
 
-// sign encodes a certificate and adds a hybrid issuer's second signature. It lints those exact bytes under a dummy
+// signLeaf encodes a certificate and adds a hybrid issuer's second signature. It lints those exact bytes under a dummy
 // signature, and only then signs them with the issuer's key. It verifies the result against the issuer's certificate,
 // so that a broken token is noticed before anything is recorded.
-//
 // With wait, an unreachable HSM gets a few seconds to recover.
-func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, i *authority.Issuer, e expected) ([]byte, error) {
+func (s *Issuance) signLeaf(ctx context.Context, wait bool, tmpl *x509.Certificate, i *authority.Issuer, e leafSpec) ([]byte, error) {
 	purpose := keyring.CertificatePurpose(e.actor, tmpl)
 	how, ok := certificate.SchemeOf(tmpl.SignatureAlgorithm)
 	if !ok {
-		return nil, unmade(fmt.Errorf("nothing is signed by %s", tmpl.SignatureAlgorithm), i)
+		return nil, errSignFailed(fmt.Errorf("nothing is signed by %s", tmpl.SignatureAlgorithm), i)
 	}
-	tbs, err := toBeSigned(tmpl, i.Certificate, how.Identifier, e.spki)
+	tbs, err := encodeTBS(tmpl, i.Certificate, how.Identifier, e.spki)
 	if err != nil {
-		return nil, unmade(err, i)
+		return nil, errSignFailed(err, i)
 	}
 	if !e.template.Classical {
 		if tbs, err = s.signSecond(ctx, wait, tbs, i, purpose); err != nil {
 			return nil, err
 		}
 	}
-	rehearsed, err := assemble(tbs, how.Identifier, dummySignature())
+	rehearsed, err := assembleCertificate(tbs, how.Identifier, dummySignature())
 	if err != nil {
-		return nil, unmade(err, i)
+		return nil, errSignFailed(err, i)
 	}
 	if err := s.linter.check(rehearsed, e); err != nil {
 		return nil, err
@@ -65,7 +64,7 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 		return nil, err
 	}
 	if !certificate.SameKey(key.Public(), i.Certificate.PublicKey) {
-		return nil, otherKey(i)
+		return nil, errWrongKey(i)
 	}
 	key = keyring.SignerFor(key, purpose)
 	h := how.Hash.New()
@@ -83,23 +82,23 @@ func (s *Issuance) sign(ctx context.Context, wait bool, tmpl *x509.Certificate, 
 			Do("try again; with a token, check that it is there and open")
 	}
 	if !verified && !ownkey.Verify(i.Certificate.PublicKey, digest, signature, how.Hash) {
-		return nil, unmade(errors.New("the signature is not one of its key"), i)
+		return nil, errSignFailed(errors.New("the signature is not one of its key"), i)
 	}
-	der, err := assemble(tbs, how.Identifier, signature)
+	der, err := assembleCertificate(tbs, how.Identifier, signature)
 	if err != nil {
-		return nil, unmade(err, i)
+		return nil, errSignFailed(err, i)
 	}
 	return der, nil
 }
 
-// signSecond adds the post-quantum signature of a hybrid issuer, verified, to what another issuer signs as it is.
+// signSecond adds and verifies a hybrid issuer's post-quantum signature. For a classical issuer it returns tbs unchanged.
 func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *authority.Issuer, p keyring.Purpose) ([]byte, error) {
 	key, err := s.authorities.Second(ctx, i)
 	if err != nil || key == nil {
 		return tbs, err
 	}
 	if named, err := certificate.AlternativeKey(i.Certificate); err != nil || !certificate.SameKey(key.Public(), named) {
-		return nil, otherKey(i)
+		return nil, errWrongKey(i)
 	}
 	key = keyring.SignerFor(key, p)
 	signer := crypto.Signer(key)
@@ -113,7 +112,7 @@ func (s *Issuance) signSecond(ctx context.Context, wait bool, tbs []byte, i *aut
 	return tbs, nil
 }
 
-// awaitRecord returns when the record of what an HSM or Vault signed for this issuer is committed.
+// awaitRecord waits until the record of what an HSM or Vault signed for this issuer is committed.
 func (s *Issuance) awaitRecord(ctx context.Context, i *authority.Issuer) error {
 	key, err := s.authorities.Signer(ctx, i)
 	if err != nil {
@@ -122,12 +121,12 @@ func (s *Issuance) awaitRecord(ctx context.Context, i *authority.Issuer) error {
 	return keyring.AwaitRecord(ctx, key)
 }
 
-func otherKey(i *authority.Issuer) error {
+func errWrongKey(i *authority.Issuer) error {
 	return fault.New(fault.Internal, "sign", "the key of %s is not the one in its certificate; nothing was issued", i.Name).
 		Do("compare the key of this issuer with its certificate before it signs again")
 }
 
-func unmade(err error, i *authority.Issuer) error {
+func errSignFailed(err error, i *authority.Issuer) error {
 	if f := fault.From(err); f.Reason != "internal" {
 		return f
 	}
@@ -135,9 +134,9 @@ func unmade(err error, i *authority.Issuer) error {
 		Do("compare the key of this issuer with its certificate before it signs again")
 }
 
-// verifyIssuer checks the chain above the leaf, once for each issuer certificate: the leaf's own signature is verified when
-// it is made, so together the whole chain is verified without a second public-key operation per leaf.
-// It returns what the chain permits.
+// verifyIssuer verifies the chain above the leaf and returns its constraints. It caches the result per issuer
+// certificate. The leaf's own signature is verified at signing, so the whole chain is verified without a second
+// public-key operation per leaf.
 func (s *Issuance) verifyIssuer(i *authority.Issuer, chain []*x509.Certificate, root *x509.Certificate) (*certificate.Limits, error) {
 	sum := certificate.Fingerprint(i.Certificate.Raw)
 	if limits, done := s.verified.Load(sum); done {

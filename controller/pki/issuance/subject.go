@@ -14,18 +14,19 @@ var (
 	oidOrganization = asn1.ObjectIdentifier{2, 5, 4, 10}
 )
 
-// subjectLengths are the attributes that a request may put into the subject, with the most characters of each (RFC 5280, A.1).
+// subjectLengths lists the attributes that a request may put into the subject, with the maximum characters of each (RFC
+// 5280, A.1).
 var subjectLengths = []struct {
 	id   asn1.ObjectIdentifier
 	most int
 }{{oidCommonName, maxCommonName}, {oidCountry, 2}, {asn1.ObjectIdentifier{2, 5, 4, 7}, 128}, {asn1.ObjectIdentifier{2, 5, 4, 8}, 128},
 	{oidOrganization, 64}, {asn1.ObjectIdentifier{2, 5, 4, 11}, 64}}
 
-// maxSubject is the most attributes that a subject carries.
+// maxSubject limits the attributes in a subject.
 const maxSubject = 12
 
-// subjectOf keeps the attributes that a request asks for, in its order: servers map them to roles. The common name is decided
-// elsewhere. Without an organisation in the request it is the tenant.
+// subjectOf keeps the attributes that a request asks for, in their order, because servers map them to roles. commonName
+// replaces the requested one. The organisation defaults to the tenant.
 func subjectOf(asked []pkix.AttributeTypeAndValue, commonName, tenant string) pkix.Name {
 	out := pkix.Name{CommonName: commonName}
 	var kept []pkix.AttributeTypeAndValue
@@ -37,7 +38,7 @@ func subjectOf(asked []pkix.AttributeTypeAndValue, commonName, tenant string) pk
 			}
 			continue
 		}
-		if len(kept) < maxSubject && fits(a) {
+		if len(kept) < maxSubject && isValidAttribute(a) {
 			kept = append(kept, a)
 			organised = organised || a.Type.Equal(oidOrganization)
 		}
@@ -51,7 +52,7 @@ func subjectOf(asked []pkix.AttributeTypeAndValue, commonName, tenant string) pk
 	return out
 }
 
-func fits(a pkix.AttributeTypeAndValue) bool {
+func isValidAttribute(a pkix.AttributeTypeAndValue) bool {
 	text, ok := a.Value.(string)
 	if !ok || text == "" || !utf8.ValidString(text) ||
 		strings.ContainsFunc(text, func(c rune) bool { return c < ' ' || c == 0x7f || c == utf8.RuneError }) {

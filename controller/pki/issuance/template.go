@@ -15,31 +15,31 @@ type Template struct {
 	Name    string
 	Version uint32
 	Usages  []x509.ExtKeyUsage
-	// Validity when none is asked for; at most Max, at least Min.
+	// Validity is the default. A requested validity must be between Min and Max.
 	Validity, Max, Min time.Duration
-	// HourlyCap is how many of them one node, identity or subject may be issued within an hour.
+	// HourlyCap limits the certificates per hour for one node, identity or subject.
 	HourlyCap uint32
-	// NeedsNode: it is for a node that is known.
+	// NeedsNode is true if the request must name a node.
 	NeedsNode bool
-	// NeedsHost: at least one DNS name or address, or endpoint verification could never succeed.
+	// NeedsHost requires at least one DNS name or address, without which endpoint verification cannot succeed.
 	NeedsHost bool
-	// Classical: a hybrid issuer leaves its post-quantum signature out.
+	// Classical makes a hybrid issuer leave out its post-quantum signature.
 	Classical bool
 }
 
-var both = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+var serverAndClient = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 var clientOnly = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 
 // The built-in templates. A node uses one keystore as server and as client, so it gets both usages (Cassandra's
 // internode connections are mutual TLS).
 var (
-	nodeTemplate = Template{Name: "node", Version: 1, Usages: both, Validity: 90 * day, Max: 398 * day, Min: day,
+	nodeTemplate = Template{Name: "node", Version: 1, Usages: serverAndClient, Validity: 90 * day, Max: 398 * day, Min: day,
 		HourlyCap: 60, NeedsNode: true, NeedsHost: true}
 	appTemplate = Template{Name: "application", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 398 * day,
 		Min: day, HourlyCap: 60}
-	// An application that others connect to; it may connect to others with the same certificate.
-	serverTemplate = Template{Name: "server", Version: 1, Usages: both, Validity: 30 * day, Max: 398 * day, Min: day, HourlyCap: 60}
-	// A probe is what a prober offers to a neighbour's port: it shows that an authority is trusted there, and serves nothing.
+	// For an application that accepts connections. It may also use the certificate as a client.
+	serverTemplate = Template{Name: "server", Version: 1, Usages: serverAndClient, Validity: 30 * day, Max: 398 * day, Min: day, HourlyCap: 60}
+	// A prober offers a probe certificate to a neighbour's port, to show that the port trusts an authority. It cannot serve.
 	probeTemplate = Template{Name: "probe", Version: 1, Usages: clientOnly, Validity: 10 * time.Minute, Max: time.Hour,
 		Min: 5 * time.Minute, HourlyCap: 600, NeedsNode: true, NeedsHost: true}
 	idTemplate = Template{Name: "identity", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 30 * day, Min: day, HourlyCap: 60}
@@ -60,12 +60,13 @@ func templateOf(name string) (Template, error) {
 		Do("use application or server; those of nodes are asked for by their agents")
 }
 
-// identityTemplate: a controller serves and calls, an agent and an administrator only call.
+// identityTemplate returns the template for a system identity. A controller is both server and client; agents and
+// administrators are only clients.
 func identityTemplate(k identity.Kind) (Template, error) {
 	t := idTemplate
 	switch k {
 	case identity.Controller:
-		t.Usages = both
+		t.Usages = serverAndClient
 	case identity.Agent, identity.Admin:
 	default:
 		return Template{}, fault.New(fault.Invalid, "no-template", "%s is not a kind of system identity", k)
@@ -73,8 +74,9 @@ func identityTemplate(k identity.Kind) (Template, error) {
 	return t, nil
 }
 
-// lifetime decides the end of a leaf's validity: what is asked for, within the template's bounds, cut at the issuer's end.
-func (t Template) lifetime(asked time.Duration, now, issuerEnd time.Time) (time.Time, error) {
+// notAfter returns when a leaf expires. It refuses a validity outside the template's limits, and cuts it at the
+// issuer's expiry.
+func (t Template) notAfter(asked time.Duration, now, issuerEnd time.Time) (time.Time, error) {
 	if asked == 0 {
 		asked = t.Validity
 	}

@@ -24,34 +24,34 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Lifetime of a challenge.
+// Lifetime is how long a challenge can be answered.
 const Lifetime = 10 * time.Minute
 
-// Keyring seals and opens; *keyring.Keyring is one.
+// Keyring seals and opens the secrets. *keyring.Keyring implements it.
 type Keyring interface {
 	SealFor(ctx context.Context, name, aad string, plaintext keyring.Secret) ([]byte, error)
 	Open(ctx context.Context, aad string, blob []byte) (keyring.Secret, error)
 }
 
-// Challenges are those of one controller.
+// Challenges creates challenges and checks their answers.
 type Challenges struct {
 	ring  Keyring
 	clock clockwork.Clock
 }
 
-// New needs a keyring that the other controllers open too.
+// New returns a Challenges. The other controllers must be able to open what ring seals.
 func New(ring Keyring, clock clockwork.Clock) *Challenges { return &Challenges{ring, clock} }
 
 // Challenge is what the holder of a key must answer.
 type Challenge struct {
 	// Ciphertext carries the secret (FIPS 203).
 	Ciphertext []byte
-	// Token is what the answer authenticates. It comes back with the answer.
+	// Token is the message that the answer authenticates. The requester sends it back with the answer.
 	Token   []byte
 	Expires time.Time
 }
 
-// Pose makes a challenge for a key in a SubjectPublicKeyInfo.
+// Pose creates a challenge for the key in spki, a SubjectPublicKeyInfo.
 func (c *Challenges) Pose(ctx context.Context, tenant string, spki []byte) (*Challenge, error) {
 	key, err := Receiver(spki)
 	if err != nil {
@@ -91,7 +91,7 @@ func (c *Challenges) Check(ctx context.Context, tenant string, spki, token, answ
 	return nil
 }
 
-// Receiver reads a key that encrypts. One that can sign is refused: it proves itself by a certificate request.
+// Receiver parses an ML-KEM public key. It refuses a key that can sign, which must use a certificate request instead.
 func Receiver(spki []byte) (*algorithm.PublicKey, error) {
 	key, err := certificate.ParsePublicKey(spki)
 	if err != nil {

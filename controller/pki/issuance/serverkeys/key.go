@@ -10,15 +10,15 @@ import (
 const (
 	// KeepFor is how long a key waits to be taken.
 	KeepFor = 7 * 24 * time.Hour
-	// RepeatFor is how long the person who took a key may take it again, in case the answer was lost. Discard ends it.
+	// RepeatFor is how long the user who took a key may take it again, in case the answer was lost. Discard ends that period.
 	RepeatFor = 10 * time.Minute
-	// rememberFor is how long CSM can say what became of a key: longer than any certificate lives.
+	// rememberFor is how long the record of a deleted key is kept. It exceeds the lifetime of any certificate.
 	rememberFor = 400 * 24 * time.Hour
-	// MaxWaiting is the most keys of one tenant that wait to be taken.
+	// MaxWaiting is the maximum number of a tenant's keys that wait to be taken.
 	MaxWaiting = 500
 )
 
-// State of a key.
+// State is the state of a key.
 type State string
 
 // The states.
@@ -29,23 +29,23 @@ const (
 	Deleted State = "deleted"
 )
 
-// Key is what may be known of a key that a controller made.
+// Key holds the public facts about a key that a controller generated.
 type Key struct {
 	// Name is "tenants/{tenant}/certificateKeys/{SHA-256 of the public key}".
 	Name, Algorithm string
-	// Actor asked for it.
+	// Actor is the requester.
 	Actor                  string
 	CreateTime, ExpireTime time.Time
 	// TakenBy is empty until the key is taken.
 	TakenBy  string
 	TakeTime time.Time
-	// DeletedBy discarded it; empty when its time was over. DeleteTime is zero while CSM still has the key.
+	// DeletedBy is the actor that discarded the key, or empty if it expired. DeleteTime is zero while CSM still has the key.
 	DeletedBy  string
 	DeleteTime time.Time
 	Revision   uint64
 }
 
-// State at a time.
+// State returns the key's state at the given time.
 func (k Key) State(now time.Time) State {
 	switch {
 	case k.TakenBy != "":
@@ -58,8 +58,8 @@ func (k Key) State(now time.Time) State {
 	return Waiting
 }
 
-// refusal says why an actor may not take the key now; nil when nothing is against it.
-func (k Key) refusal(actor string, now time.Time) error {
+// checkTakable returns an error if actor may not take the key now.
+func (k Key) checkTakable(actor string, now time.Time) error {
 	const another = "issue another certificate with a new key, and revoke this one"
 	switch k.State(now) {
 	case Waiting:
@@ -69,14 +69,14 @@ func (k Key) refusal(actor string, now time.Time) error {
 			return nil
 		}
 		return fault.New(fault.Refused, "key-taken", "the private key was taken by %s on %s, and CSM gives it out once",
-			resource.Last(k.TakenBy), stamp(k.TakeTime)).
+			resource.Last(k.TakenBy), formatTime(k.TakeTime)).
 			Do("ask %s for it; if that was not meant, %s", resource.Last(k.TakenBy), another)
 	case Deleted:
 		return fault.New(fault.Refused, "key-deleted", "the private key was deleted by %s on %s", resource.Last(k.DeletedBy),
-			stamp(k.DeleteTime)).Do(another)
+			formatTime(k.DeleteTime)).Do(another)
 	}
-	return fault.New(fault.Refused, "key-expired", "the private key was not taken until %s, so it was deleted", stamp(k.ExpireTime)).
+	return fault.New(fault.Refused, "key-expired", "the private key was not taken until %s, so it was deleted", formatTime(k.ExpireTime)).
 		Do(another)
 }
 
-func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

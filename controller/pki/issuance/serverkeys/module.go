@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// From schema Offers on, controllers can generate keys for users.
+// Offers is the schema number from which controllers can generate keys for users.
 const Offers = 760
 
 // Offered is a resource that changes whenever a key is offered.
@@ -41,15 +41,15 @@ CREATE UNIQUE INDEX offered_keys_request ON offered_keys (actor, request) WHERE 
 CREATE INDEX offered_keys_present ON offered_keys (tenant, expire_time) WHERE sealed <> x'';
 `
 
-// Module is the table and its commands.
+// Module registers the table of offered keys and its commands.
 func Module() state.Module {
 	return state.Module{Name: "handout",
 		Migrations: []state.Migration{{Number: Offers, SQL: schema, Opens: "private keys that a controller makes and hands out once"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Offers, offer)
-			state.HandleSince(r, Offers, take)
-			state.HandleSince(r, Offers, discard)
-			state.HandleSince(r, Offers, expire)
+			state.HandleSince(r, Offers, offerKey)
+			state.HandleSince(r, Offers, takeKey)
+			state.HandleSince(r, Offers, discardKey)
+			state.HandleSince(r, Offers, expireKeys)
 		},
 		TenantData: []state.TenantData{{Tables: "offered_keys", Readable: "Who requested a private key, and its hash",
 			Protected: "Private keys that wait for download", Kept: "they expire"}},
@@ -58,13 +58,13 @@ func Module() state.Module {
 
 const selectKey = `SELECT key_sha256, tenant, algorithm, actor, create_time, expire_time, taken_by, take_time, deleted_by, delete_time, revision, sealed FROM offered_keys `
 
-// row is a key as it lies in the state.
-type row struct {
+// keyRow is a row of offered_keys.
+type keyRow struct {
 	Key
 	sum, sealed []byte
 }
 
-func scan(s state.Scanner) (r row, err error) {
+func scanKey(s state.Scanner) (r keyRow, err error) {
 	var tenant string
 	var created, expires, taken, deleted int64
 	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, &created, &expires, &r.TakenBy, &taken, &r.DeletedBy, &deleted,
@@ -74,8 +74,8 @@ func scan(s state.Scanner) (r row, err error) {
 	return r, err
 }
 
-func find(ctx context.Context, q state.Querier, tenant string, sum []byte) (row, error) {
-	r, err := scan(q.QueryRowContext(ctx, selectKey+`WHERE key_sha256 = ? AND tenant = ?`, sum, tenant))
+func findKey(ctx context.Context, q state.Querier, tenant string, sum []byte) (keyRow, error) {
+	r, err := scanKey(q.QueryRowContext(ctx, selectKey+`WHERE key_sha256 = ? AND tenant = ?`, sum, tenant))
 	if errors.Is(err, sql.ErrNoRows) {
 		return r, fault.New(fault.NotFound, "no-key", "CSM did not make the private key of this certificate, and does not have it").
 			Do("it is where the certificate request was made")
@@ -83,7 +83,7 @@ func find(ctx context.Context, q state.Querier, tenant string, sum []byte) (row,
 	return r, err
 }
 
-func offer(a *state.Apply, c *clusterv1.OfferKey) (*clusterv1.OfferedKey, error) {
+func offerKey(a *state.Apply, c *clusterv1.OfferKey) (*clusterv1.OfferedKey, error) {
 	if len(c.KeySha256) != sha256.Size || len(c.Sealed) == 0 || c.Tenant == "" {
 		return nil, fault.New(fault.Invalid, "bad-key", "a key needs its hash, a tenant and sealed bytes")
 	}
@@ -115,12 +115,12 @@ func offer(a *state.Apply, c *clusterv1.OfferKey) (*clusterv1.OfferedKey, error)
 	return &clusterv1.OfferedKey{KeySha256: c.KeySha256}, nil
 }
 
-func take(a *state.Apply, c *clusterv1.TakeKey) (*clusterv1.Empty, error) {
-	r, err := find(a.Context(), a.Querier(), c.Tenant, c.KeySha256)
+func takeKey(a *state.Apply, c *clusterv1.TakeKey) (*clusterv1.Empty, error) {
+	r, err := findKey(a.Context(), a.Querier(), c.Tenant, c.KeySha256)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.refusal(a.Envelope.Actor, a.Now); err != nil {
+	if err := r.checkTakable(a.Envelope.Actor, a.Now); err != nil {
 		return nil, err
 	}
 	if r.TakenBy == "" {
@@ -129,48 +129,48 @@ func take(a *state.Apply, c *clusterv1.TakeKey) (*clusterv1.Empty, error) {
 			return nil, err
 		}
 	}
-	touch(a, r, c.CertificateSha256)
+	touchKey(a, r, c.CertificateSha256)
 	return &clusterv1.Empty{}, nil
 }
 
-// touch names the key and its certificate in the audit entry.
-func touch(a *state.Apply, r row, certificate []byte) {
+// touchKey names the key and its certificate in the audit entry.
+func touchKey(a *state.Apply, r keyRow, certificate []byte) {
 	a.Touch(state.Updated, r.Name)
 	if len(certificate) == sha256.Size {
 		a.Touch(state.Updated, resource.Certificate(resource.Segment(r.Name, "tenants"), hex.EncodeToString(certificate)))
 	}
 }
 
-func discard(a *state.Apply, c *clusterv1.DiscardKey) (*clusterv1.Empty, error) {
-	r, err := find(a.Context(), a.Querier(), c.Tenant, c.KeySha256)
+func discardKey(a *state.Apply, c *clusterv1.DiscardKey) (*clusterv1.Empty, error) {
+	r, err := findKey(a.Context(), a.Querier(), c.Tenant, c.KeySha256)
 	if err != nil || !r.DeleteTime.IsZero() {
 		return &clusterv1.Empty{}, err
 	}
-	if r.TakenBy != "" && r.TakenBy != a.Envelope.Actor { // the answer may be on its way, or lost
-		return nil, r.refusal(a.Envelope.Actor, a.Now)
+	if r.TakenBy != "" && r.TakenBy != a.Envelope.Actor { // the taker's answer may be in flight, or lost
+		return nil, r.checkTakable(a.Envelope.Actor, a.Now)
 	}
-	touch(a, r, c.CertificateSha256)
-	return &clusterv1.Empty{}, remove(a, r, a.Envelope.Actor)
+	touchKey(a, r, c.CertificateSha256)
+	return &clusterv1.Empty{}, eraseKey(a, r, a.Envelope.Actor)
 }
 
-func remove(a *state.Apply, r row, actor string) error {
+func eraseKey(a *state.Apply, r keyRow, actor string) error {
 	_, err := a.Exec(`UPDATE offered_keys SET sealed = x'', deleted_by = ?, delete_time = ?, revision = ? WHERE key_sha256 = ?`,
 		actor, a.Now.UnixMilli(), int64(a.Index), r.sum)
 	return err
 }
 
-// overdue are keys whose time is over: ?1 is now, ?2 the end of a repeat's time.
+// overdue selects the keys that are due for deletion. ?1 is the current time, and ?2 is that time minus RepeatFor.
 const overdue = `WHERE sealed <> x'' AND (taken_by = '' AND expire_time <= ?1 OR taken_by <> '' AND take_time <= ?2)`
 
-func expire(a *state.Apply, _ *clusterv1.ExpireKeys) (*clusterv1.Empty, error) {
-	rows, err := state.Collect(a.Context(), a.Querier(), scan, selectKey+overdue+` ORDER BY key_sha256 LIMIT 500`,
+func expireKeys(a *state.Apply, _ *clusterv1.ExpireKeys) (*clusterv1.Empty, error) {
+	rows, err := state.Collect(a.Context(), a.Querier(), scanKey, selectKey+overdue+` ORDER BY key_sha256 LIMIT 500`,
 		a.Now.UnixMilli(), a.Now.Add(-RepeatFor).UnixMilli())
 	if err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
 		a.Touch(state.Updated, r.Name)
-		if err := remove(a, r, ""); err != nil {
+		if err := eraseKey(a, r, ""); err != nil {
 			return nil, err
 		}
 	}

@@ -28,13 +28,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Keyring seals and opens; *keyring.Keyring is one.
+// Keyring seals and opens the keys. *keyring.Keyring implements it.
 type Keyring interface {
 	SealFor(ctx context.Context, name, aad string, plaintext keyring.Secret) ([]byte, error)
 	Open(ctx context.Context, aad string, blob []byte) (keyring.Secret, error)
 }
 
-// Handout makes, keeps and hands out keys on one controller.
+// Handout generates, stores and hands out keys on one controller.
 type Handout struct {
 	read  state.Viewer
 	log   state.Log
@@ -43,18 +43,18 @@ type Handout struct {
 	stock *stock
 }
 
-// New makes a Handout.
+// New returns a Handout.
 func New(read state.Viewer, log state.Log, ring Keyring, clock clockwork.Clock) *Handout {
 	return &Handout{read: read, log: log, ring: ring, clock: clock, stock: newStock(clock)}
 }
 
-// sealedAs binds a sealed key to its name: a blob moved to another row does not open.
+// sealedAs binds a sealed key to its name, so that a blob moved to another row does not open.
 func sealedAs(name string) string { return "csm certificate key v1\x00" + name }
 
 // Offer generates a key and keeps it for download. It returns the key, so that the caller can request its certificate.
 // A repeat of the same request by the same actor gets the same key, unless request is empty.
 func (h *Handout) Offer(ctx context.Context, tenant string, alg algorithm.Key, request, actor string) (crypto.Signer, error) {
-	if key, err := h.again(ctx, request, actor); key != nil || err != nil {
+	if key, err := h.earlierKey(ctx, request, actor); key != nil || err != nil {
 		return key, err
 	}
 	key, err := h.stock.take(ctx, alg)
@@ -88,13 +88,13 @@ func (h *Handout) Offer(ctx context.Context, tenant string, alg algorithm.Key, r
 	return key, nil
 }
 
-// again returns the key that was made for an earlier try of a request; nil when there was none.
-func (h *Handout) again(ctx context.Context, request, actor string) (crypto.Signer, error) {
+// earlierKey returns the key that an earlier attempt of the same request generated, or nil.
+func (h *Handout) earlierKey(ctx context.Context, request, actor string) (crypto.Signer, error) {
 	if request == "" {
 		return nil, nil
 	}
-	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (row, error) {
-		return scan(q.QueryRowContext(ctx, selectKey+`WHERE actor = ? AND request = ?`, actor, request))
+	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (keyRow, error) {
+		return scanKey(q.QueryRowContext(ctx, selectKey+`WHERE actor = ? AND request = ?`, actor, request))
 	})
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
@@ -102,7 +102,7 @@ func (h *Handout) again(ctx context.Context, request, actor string) (crypto.Sign
 	if err != nil {
 		return nil, err
 	}
-	der, err := h.open(ctx, r, actor)
+	der, err := h.openKey(ctx, r, actor)
 	if err != nil {
 		return nil, err
 	}
@@ -110,23 +110,23 @@ func (h *Handout) again(ctx context.Context, request, actor string) (crypto.Sign
 	return certificate.ParseKey(der.Reveal())
 }
 
-func (h *Handout) open(ctx context.Context, r row, actor string) (keyring.Secret, error) {
-	if err := r.refusal(actor, h.clock.Now()); err != nil {
+func (h *Handout) openKey(ctx context.Context, r keyRow, actor string) (keyring.Secret, error) {
+	if err := r.checkTakable(actor, h.clock.Now()); err != nil {
 		return keyring.Secret{}, err
 	}
 	return h.ring.Open(ctx, sealedAs(r.Name), r.sealed)
 }
 
-// Order is about the key of a certificate.
+// Order identifies a certificate's key to take or discard.
 type Order struct {
 	Tenant string
 	// KeySHA256 and CertificateSHA256 are in hex.
 	KeySHA256, CertificateSHA256 string
-	// Actor that asks for it, and the reason that stands in the audit entry.
+	// Actor and Reason go into the audit entry.
 	Actor, Reason string
 }
 
-func (o Order) sums() (key, certificate []byte, err error) {
+func (o Order) decodeHashes() (key, certificate []byte, err error) {
 	key, err1 := hex.DecodeString(o.KeySHA256)
 	certificate, err2 := hex.DecodeString(o.CertificateSHA256)
 	if errors.Join(err1, err2) != nil {
@@ -135,21 +135,21 @@ func (o Order) sums() (key, certificate []byte, err error) {
 	return key, certificate, nil
 }
 
-// Take returns a key, PKCS#8, to an actor who may have it, and says until when the same actor may take it again. Reasons of its refusals:
-// "no-key", "key-taken", "key-expired", "key-deleted".
+// Take returns a key in PKCS#8, and the time until which the same actor may take it again. It refuses with reason
+// "no-key", "key-taken", "key-expired" or "key-deleted".
 func (h *Handout) Take(ctx context.Context, o Order) (der keyring.Secret, again time.Time, err error) {
-	sum, certificate, err := o.sums()
+	sum, certificate, err := o.decodeHashes()
 	if err != nil {
 		return der, again, err
 	}
-	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (row, error) { return find(ctx, q, o.Tenant, sum) })
+	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (keyRow, error) { return findKey(ctx, q, o.Tenant, sum) })
 	if err != nil {
 		return der, again, err
 	}
 	if again = r.TakeTime.Add(RepeatFor); r.TakenBy == "" {
-		again = h.clock.Now().Truncate(time.Millisecond).Add(RepeatFor) // as the state keeps it
+		again = h.clock.Now().Truncate(time.Millisecond).Add(RepeatFor) // the state stores milliseconds
 	}
-	if der, err = h.open(ctx, r, o.Actor); err != nil { // open it before it counts as taken, because another controller may succeed
+	if der, err = h.openKey(ctx, r, o.Actor); err != nil { // open it before it counts as taken, because another controller may succeed
 		return der, again, err
 	}
 	_, err = h.log.Propose(ctx, state.Proposal{Actor: o.Actor, Tenant: o.Tenant, Reason: o.Reason,
@@ -161,9 +161,9 @@ func (h *Handout) Take(ctx context.Context, o Order) (der keyring.Secret, again 
 	return der, again, nil
 }
 
-// Discard deletes a key that is stored by its taker or not needed. Repeating it changes nothing.
+// Discard deletes a key that its taker has stored, or that is not needed. It is idempotent.
 func (h *Handout) Discard(ctx context.Context, o Order) error {
-	sum, certificate, err := o.sums()
+	sum, certificate, err := o.decodeHashes()
 	if err != nil {
 		return err
 	}
@@ -172,27 +172,27 @@ func (h *Handout) Discard(ctx context.Context, o Order) error {
 	return err
 }
 
-// Get tells what became of a key.
+// Get returns the status of a key.
 func (h *Handout) Get(ctx context.Context, tenant, keySHA256 string) (Key, error) {
 	sum, err := hex.DecodeString(keySHA256)
 	if err != nil {
 		return Key{}, fault.New(fault.Invalid, "bad-name", "%.80q is no SHA-256 in hex", keySHA256)
 	}
-	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (row, error) { return find(ctx, q, tenant, sum) })
+	r, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (keyRow, error) { return findKey(ctx, q, tenant, sum) })
 	return r.Key, err
 }
 
-// Present lists the keys of a tenant, or of all when it is empty, that CSM still has.
+// Present lists a tenant's keys that CSM still has. An empty tenant selects all tenants.
 func (h *Handout) Present(ctx context.Context, tenant string) ([]Key, error) {
 	return state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) ([]Key, error) {
 		return state.Collect(ctx, q, func(s state.Scanner) (Key, error) {
-			r, err := scan(s)
+			r, err := scanKey(s)
 			return r.Key, err
 		}, selectKey+`WHERE sealed <> x'' AND (tenant = ?1 OR ?1 = '') ORDER BY key_sha256`, tenant)
 	})
 }
 
-// Expire deletes the keys whose time is over. The leader does it.
+// Expire deletes the keys that are overdue. The leader calls it.
 func (h *Handout) Expire(ctx context.Context) error {
 	now := h.clock.Now()
 	due, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (due bool, err error) {
@@ -207,10 +207,10 @@ func (h *Handout) Expire(ctx context.Context) error {
 	return err
 }
 
-// usedWithin is for how long after a request for an RSA key controllers keep some ready.
+// usedWithin is how long after a request for an RSA key the controllers keep such keys in stock.
 const usedWithin = 30 * 24 * time.Hour
 
-// Prepare fills the stock of keys that take long to make, where people ask for such keys at all.
+// Prepare fills the stock of RSA keys, which are slow to generate, if one was requested within usedWithin.
 func (h *Handout) Prepare(ctx context.Context) error {
 	used, err := state.Read(ctx, h.read, func(ctx context.Context, q state.Querier) (used bool, err error) {
 		err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM offered_keys WHERE algorithm = ? AND create_time > ?)`,

@@ -15,18 +15,18 @@ import (
 )
 
 const (
-	// prepared is how many RSA keys a controller keeps ready.
-	prepared = 32
+	// stockSize is the number of RSA keys that a controller keeps ready.
+	stockSize = 32
 	// maxQueue limits the callers that wait for a key.
 	maxQueue = 64
-	// rest is how much longer the pause after a prepared key is than the work on it: preparing takes a quarter of one
-	// core. On a busy machine the work is slow enough by itself, so a pause is never longer than maxRest.
-	rest, maxRest = 3, 3 * time.Second
+	// After each key, fill pauses for restFactor times as long as the key took, so it uses a quarter of one core. On a busy
+	// machine the work is slow enough by itself, so a pause is never longer than maxRest.
+	restFactor, maxRest = 3, 3 * time.Second
 )
 
-// stock has RSA keys ready, which take half a second on average and sometimes three. Keys on elliptic curves are made when they are needed.
-//
-// Prepared keys lie in memory only. They are not assigned yet, so losing them costs nothing but time, and there is no copy to protect.
+// stock keeps RSA keys ready, because one takes half a second on average and sometimes three. Elliptic curve keys are
+// generated on demand.
+// The keys are only in memory. They are not assigned yet, so losing them costs only time, and there is no copy to protect.
 type stock struct {
 	clock clockwork.Clock
 	make  func() (crypto.Signer, error)
@@ -37,7 +37,7 @@ type stock struct {
 }
 
 func newStock(clock clockwork.Clock) *stock {
-	return &stock{clock: clock, ready: make(chan crypto.Signer, prepared), cores: make(chan struct{}, runtime.GOMAXPROCS(0)),
+	return &stock{clock: clock, ready: make(chan crypto.Signer, stockSize), cores: make(chan struct{}, runtime.GOMAXPROCS(0)),
 		make: func() (crypto.Signer, error) { return algorithm.Generate(algorithm.RSA4096, rand.Reader) }}
 }
 
@@ -58,7 +58,7 @@ func (s *stock) take(ctx context.Context, alg algorithm.Key) (crypto.Signer, err
 			Do("ask again later, or for a key of kind %s, which takes no time", algorithm.Default).After(10 * time.Second)
 	}
 	failed := make(chan error, 1)
-	go s.serve(failed)
+	go s.generateForCaller(failed)
 	select {
 	case k := <-s.ready:
 		return k, nil
@@ -69,8 +69,8 @@ func (s *stock) take(ctx context.Context, alg algorithm.Key) (crypto.Signer, err
 	}
 }
 
-// serve generates one key, unless all callers have left.
-func (s *stock) serve(failed chan<- error) {
+// generateForCaller generates one key, unless all callers have left.
+func (s *stock) generateForCaller(failed chan<- error) {
 	s.cores <- struct{}{}
 	defer func() { <-s.cores }()
 	if s.queue.Load() == 0 {
@@ -88,13 +88,13 @@ func (s *stock) add() error {
 	}
 	select {
 	case s.ready <- k:
-	default: // full: the key is dropped
+	default: // the stock is full, so drop the key
 	}
 	return nil
 }
 
-// fill makes keys until the stock is full, at an easy pace. A thread of lower priority would be no help: the garbage collector stops the
-// whole process until such a thread has had its turn.
+// fill generates keys until the stock is full, with pauses. A low-priority thread would not help, because the garbage
+// collector stops the whole process until that thread has run.
 func (s *stock) fill(ctx context.Context) error {
 	for len(s.ready) < cap(s.ready) {
 		began := s.clock.Now()
@@ -102,7 +102,7 @@ func (s *stock) fill(ctx context.Context) error {
 			return err
 		}
 		select {
-		case <-s.clock.After(min(rest*s.clock.Since(began), maxRest)):
+		case <-s.clock.After(min(restFactor*s.clock.Since(began), maxRest)):
 		case <-ctx.Done():
 			return nil
 		}

@@ -105,7 +105,7 @@ func TestTheStockIsFilledOnce(t *testing.T) {
 	s := newStock(clockwork.NewFakeClock())
 	s.make = func() (crypto.Signer, error) { return algorithm.Generate(algorithm.P384, rand.Reader) }
 	for range 2 {
-		if err := s.fill(t.Context()); err != nil || len(s.ready) != prepared {
+		if err := s.fill(t.Context()); err != nil || len(s.ready) != stockSize {
 			t.Fatalf("%d keys, %v", len(s.ready), err)
 		}
 	}

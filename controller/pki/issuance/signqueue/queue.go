@@ -17,24 +17,24 @@ import (
 )
 
 const (
-	// patience is the longest that a call waits in the line: it holds a connection meanwhile.
-	patience = 10 * time.Second
-	// afterwards is what a call needs once it has had its turn: signing, verifying, recording.
-	afterwards = 2 * time.Second
-	// maxWaiting limits the waiting requests, and mostAway the places kept for requests that were told to retry.
+	// maxWait is the longest that a call waits in the queue, because it holds a connection meanwhile.
+	maxWait = 10 * time.Second
+	// workTime is the time that a call needs after its turn, to sign, verify and record.
+	workTime = 2 * time.Second
+	// maxWaiting limits the waiting requests, and maxReserved the places kept for requests that were told to retry.
 	maxWaiting, maxReserved = 10_000, 100_000
 	// grace is how long a place is kept after the time at which its request should retry.
 	grace = time.Minute
-	// catchUp is how much of the rate that a busy machine did not use may be made good at once.
+	// catchUp limits how much unused rate may be made up in a burst after a delay.
 	catchUp = 50 * time.Millisecond
 )
 
-// Options of a Queue.
+// Options configures a Queue.
 type Options struct {
-	// Rate is how many signatures the signer makes in a second; 0 or less: there is no line.
+	// Rate is the signer's limit in signatures per second. Zero or less disables the queue.
 	Rate  float64
 	Clock clockwork.Clock
-	// Observe is told how long a turn was waited for, or that a request was told to come back; it may be nil.
+	// Observe, if not nil, is called with the time that a request waited, or with turnedAway if it was told to retry.
 	Observe func(waited time.Duration, turnedAway bool)
 }
 
@@ -46,23 +46,23 @@ type Request struct {
 	Due time.Time
 }
 
-// Queue is the line before one signer. A nil Queue gives every turn at once. It is safe for concurrent use.
+// Queue orders the requests for one signer. A nil Queue grants every turn at once. It is safe for concurrent use.
 type Queue struct {
 	o        Options
 	every    time.Duration
-	atOnce   int // how many may be with the signer
+	atOnce   int // the limit on concurrent turns
 	mu       sync.Mutex
-	here     line
-	away     line
-	known    map[string]*place // of away
+	waiting  line
+	reserved line
+	known    map[string]*place // the places in reserved, by ID
 	seq      uint64
-	busy     int       // turns given and not ended
-	next     time.Time // when the next turn may be given
+	busy     int       // turns that are granted and not ended
+	next     time.Time // when the next turn may be granted
 	timer    clockwork.Timer
 	forgotAt time.Time
 }
 
-// New makes a line before a signer; nil when it has no known rate.
+// New returns a Queue, or nil if o.Rate is not positive.
 func New(o Options) *Queue {
 	if o.Rate <= 0 {
 		return nil
@@ -84,20 +84,20 @@ func (q *Queue) Take(ctx context.Context, r Request) (done func(), err error) {
 		return func() {}, nil
 	}
 	began := q.o.Clock.Now()
-	end := began.Add(patience)
+	end := began.Add(maxWait)
 	if d, ok := ctx.Deadline(); ok {
 		// The deadline uses the system clock, and the queue may use another.
-		end = began.Add(min(patience, time.Until(d)-afterwards))
+		end = began.Add(min(maxWait, time.Until(d)-workTime))
 	}
 	q.mu.Lock()
-	p := q.enter(r, began)
-	wait := q.waitFor(p, began)
-	if len(q.here) >= maxWaiting || wait > 0 && began.Add(wait).After(end) {
+	p := q.newPlace(r, began)
+	wait := q.estimateWait(p, began)
+	if len(q.waiting) >= maxWaiting || wait > 0 && began.Add(wait).After(end) {
 		defer q.mu.Unlock()
 		return nil, q.turnAway(p, wait, began)
 	}
-	q.here.add(p)
-	q.give()
+	q.waiting.add(p)
+	q.grantTurns()
 	q.mu.Unlock()
 	timer := q.o.Clock.NewTimer(end.Sub(began))
 	defer timer.Stop()
@@ -107,7 +107,7 @@ func (q *Queue) Take(ctx context.Context, r Request) (done func(), err error) {
 		err = q.leave(p, true)
 	case <-ctx.Done():
 		if err = q.leave(p, false); err == nil { // the turn was just granted, but the caller has left
-			q.end()
+			q.endTurn()
 			err = fault.From(ctx.Err())
 		}
 	}
@@ -115,7 +115,7 @@ func (q *Queue) Take(ctx context.Context, r Request) (done func(), err error) {
 		return nil, err
 	}
 	q.o.Observe(q.o.Clock.Since(began), false)
-	return sync.OnceFunc(q.end), nil
+	return sync.OnceFunc(q.endTurn), nil
 }
 
 // Len returns the number of waiting requests, and of places kept for retries.
@@ -125,20 +125,20 @@ func (q *Queue) Len() (here, away int) {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.forget(q.o.Clock.Now())
-	return len(q.here), len(q.away)
+	q.dropExpired(q.o.Clock.Now())
+	return len(q.waiting), len(q.reserved)
 }
 
-// enter makes the place of a request, the one that it was given before if it comes back.
-func (q *Queue) enter(r Request, now time.Time) *place {
-	q.forget(now)
+// newPlace returns the place for a request. A retry takes over the position that was kept for it.
+func (q *Queue) newPlace(r Request, now time.Time) *place {
+	q.dropExpired(now)
 	q.seq++
 	p := &place{id: r.ID, due: r.Due, seq: q.seq, turn: make(chan struct{})}
 	if p.due.IsZero() {
 		p.due = now
 	}
 	if old := q.known[r.ID]; old != nil && r.ID != "" {
-		q.drop(old)
+		q.dropReserved(old)
 		p.seq = old.seq
 		if r.Due.IsZero() {
 			p.due = old.due
@@ -147,12 +147,12 @@ func (q *Queue) enter(r Request, now time.Time) *place {
 	return p
 }
 
-// waitFor estimates the time for all earlier turns, including those kept for retries.
-func (q *Queue) waitFor(p *place, now time.Time) time.Duration {
-	return max(0, q.next.Sub(now)) + time.Duration(q.here.before(p)+q.away.before(p))*q.every
+// estimateWait estimates the time for all earlier turns, including those kept for retries.
+func (q *Queue) estimateWait(p *place, now time.Time) time.Duration {
+	return max(0, q.next.Sub(now)) + time.Duration(q.waiting.countAhead(p)+q.reserved.countAhead(p))*q.every
 }
 
-// leave takes a place out of the line. It is nil when the turn has been given meanwhile.
+// leave removes a place from the queue. It returns nil if the turn was granted meanwhile.
 func (q *Queue) leave(p *place, tell bool) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -161,50 +161,50 @@ func (q *Queue) leave(p *place, tell bool) error {
 		return nil
 	default:
 	}
-	q.here.remove(p)
+	q.waiting.remove(p)
 	if !tell {
 		return fault.New(fault.Unavailable, "timeout", "gave up waiting for the signer").Do("try again with the same request id")
 	}
 	now := q.o.Clock.Now()
-	return q.turnAway(p, q.waitFor(p, now), now)
+	return q.turnAway(p, q.estimateWait(p, now), now)
 }
 
 // turnAway keeps a place and returns a retry time shortly before its turn, so that the signer is never idle.
 func (q *Queue) turnAway(p *place, wait time.Duration, now time.Time) error {
-	back := max(time.Second, wait-patience/2).Round(time.Millisecond)
-	if p.id != "" && len(q.away) < maxReserved {
+	back := max(time.Second, wait-maxWait/2).Round(time.Millisecond)
+	if p.id != "" && len(q.reserved) < maxReserved {
 		p.until = now.Add(back + grace)
-		q.away.add(p)
+		q.reserved.add(p)
 		q.known[p.id] = p
 	}
 	q.o.Observe(0, true)
 	return fault.New(fault.Unavailable, "signer-busy",
 		"the signer makes %g signatures a second, and %d requests that end sooner are before this one", q.o.Rate,
-		q.here.before(p)+q.away.before(p)).
+		q.waiting.countAhead(p)+q.reserved.countAhead(p)).
 		Do("try again with the same request id in %s; its place in the queue is reserved", back.Round(time.Second)).After(back)
 }
 
-// give gives turns while there are some to give.
-func (q *Queue) give() {
-	for len(q.here) > 0 && q.busy < q.atOnce {
+// grantTurns grants as many turns as the rate and the limit on concurrent turns allow.
+func (q *Queue) grantTurns() {
+	for len(q.waiting) > 0 && q.busy < q.atOnce {
 		now := q.o.Clock.Now()
 		if q.next.After(now) {
-			q.wake(q.next.Sub(now))
+			q.grantLater(q.next.Sub(now))
 			return
 		}
 		if late := now.Add(-catchUp); q.next.Before(late) {
 			q.next = late
 		}
 		q.next = q.next.Add(q.every)
-		p := q.here[0]
-		q.here = q.here[1:]
+		p := q.waiting[0]
+		q.waiting = q.waiting[1:]
 		q.busy++
 		close(p.turn)
 	}
 }
 
-// wake gives turns again after a while.
-func (q *Queue) wake(after time.Duration) {
+// grantLater schedules a call of grantTurns, unless one is pending.
+func (q *Queue) grantLater(after time.Duration) {
 	if q.timer != nil {
 		return
 	}
@@ -212,36 +212,36 @@ func (q *Queue) wake(after time.Duration) {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.timer = nil
-		q.give()
+		q.grantTurns()
 	})
 }
 
-func (q *Queue) end() {
+func (q *Queue) endTurn() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.busy--
-	q.give()
+	q.grantTurns()
 }
 
-// forget periodically drops the places of requests that did not retry.
-func (q *Queue) forget(now time.Time) {
+// dropExpired drops the places of requests that did not retry. It runs at most once a second.
+func (q *Queue) dropExpired(now time.Time) {
 	if now.Sub(q.forgotAt) < time.Second {
 		return
 	}
 	q.forgotAt = now
-	kept := q.away[:0]
-	for _, p := range q.away {
+	kept := q.reserved[:0]
+	for _, p := range q.reserved {
 		if now.Before(p.until) {
 			kept = append(kept, p)
 		} else if q.known[p.id] == p {
 			delete(q.known, p.id)
 		}
 	}
-	clear(q.away[len(kept):])
-	q.away = kept
+	clear(q.reserved[len(kept):])
+	q.reserved = kept
 }
 
-func (q *Queue) drop(p *place) {
-	q.away.remove(p)
+func (q *Queue) dropReserved(p *place) {
+	q.reserved.remove(p)
 	delete(q.known, p.id)
 }

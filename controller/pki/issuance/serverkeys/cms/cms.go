@@ -1,8 +1,8 @@
-// Package cms encrypts a small secret for the holder of a private key, as CMS EnvelopedData (RFC 5652) that `openssl cms -decrypt` and
-// Bouncy Castle open. It refuses recipients whose keys are weaker than those that CSM makes, and expired certificates.
-//
-// The content is encrypted by AES-256-CBC, which every reader knows. Its key is encrypted by RSA-OAEP with SHA-256 (RFC 3560), or by a key
-// of ephemeral ECDH (RFC 5753).
+// Package cms encrypts a small secret for the holder of a private key, as CMS EnvelopedData (RFC 5652) that `openssl
+// cms -decrypt` and Bouncy Castle can open. It refuses expired certificates, and recipients whose keys are weaker than
+// those that CSM generates.
+// The content is encrypted with AES-256-CBC, which every reader supports. The content key is encrypted with RSA-OAEP
+// and SHA-256 (RFC 3560), or with a key from ephemeral ECDH (RFC 5753).
 package cms
 
 import (
@@ -43,7 +43,7 @@ var (
 	oidSHA256    = asn1.ObjectIdentifier{2, 16, 840, 1, 101, 3, 4, 2, 1}
 )
 
-// curves are the derivations of RFC 5753, 7.1.4, with a hash as strong as the curve.
+// curves maps a curve to the key derivation of RFC 5753, 7.1.4 whose hash is as strong as the curve.
 var curves = map[ecdh.Curve]struct {
 	scheme asn1.ObjectIdentifier
 	hash   func() hash.Hash
@@ -52,10 +52,10 @@ var curves = map[ecdh.Curve]struct {
 	ecdh.P521(): {asn1.ObjectIdentifier{1, 3, 132, 1, 11, 3}, sha512.New},
 }
 
-// Recipient is whose private key opens what is sealed.
+// Recipient is a public key to encrypt to.
 type Recipient struct {
 	key crypto.PublicKey
-	// spki and certificate (nil for a bare key) say which key is meant.
+	// spki and certificate identify the key. certificate is nil for a bare key.
 	spki        []byte
 	certificate *x509.Certificate
 }
@@ -80,15 +80,15 @@ func ParseRecipient(data []byte, now time.Time) (*Recipient, error) {
 	if spki != nil {
 		key, err := x509.ParsePKIXPublicKey(spki)
 		if err != nil {
-			return nil, badRecipient("the public key cannot be read")
+			return nil, errBadRecipient("the public key cannot be read")
 		}
 		r.key, r.spki = key, spki
 	} else {
 		certs, err := certificate.ReadCertificates(data)
 		if err != nil {
-			return nil, badRecipient(fault.From(err).Message)
+			return nil, errBadRecipient(fault.From(err).Message)
 		}
-		c := certs[0] // a chain begins with the one that it is about
+		c := certs[0] // a chain starts with its leaf
 		if now.After(c.NotAfter) {
 			return nil, fault.New(fault.Refused, "recipient-expired", "the certificate of the recipient %s expired on %s",
 				certificate.Subject(c), c.NotAfter.UTC().Format(time.DateOnly)).
@@ -104,12 +104,12 @@ func ParseRecipient(data []byte, now time.Time) (*Recipient, error) {
 	return r, nil
 }
 
-func badRecipient(why string) error {
+func errBadRecipient(why string) error {
 	return fault.New(fault.Invalid, "bad-recipient", "the recipient holds no public key: %s", why).
 		Do("give a certificate, or a public key in PEM (openssl pkey -in KEY -pubout)")
 }
 
-// Seal encrypts plain for the recipient and gives it as PEM, for `openssl cms -decrypt -inform PEM`.
+// Seal encrypts plain for the recipient and returns it as PEM, for `openssl cms -decrypt -inform PEM`.
 func (r *Recipient) Seal(plain []byte) ([]byte, error) {
 	secret := make([]byte, 32+aes.BlockSize)
 	_, _ = rand.Read(secret) // never fails (crypto/rand, Go 1.24)
@@ -123,18 +123,18 @@ func (r *Recipient) Seal(plain []byte) ([]byte, error) {
 	body := append(bytes.Clone(plain), bytes.Repeat([]byte{byte(pad)}, pad)...)
 	cipher.NewCBCEncrypter(block, iv).CryptBlocks(body, body)
 
-	version, info, err := r.info(key)
+	version, info, err := r.recipientInfo(key)
 	if err != nil {
 		return nil, err
 	}
 	var b cryptobyte.Builder
-	sequence(&b, func(b *cryptobyte.Builder) {
+	addSequence(&b, func(b *cryptobyte.Builder) {
 		b.AddASN1ObjectIdentifier(oidEnveloped)
-		b.AddASN1(context(0), func(b *cryptobyte.Builder) {
-			sequence(b, func(b *cryptobyte.Builder) {
+		b.AddASN1(contextTag(0), func(b *cryptobyte.Builder) {
+			addSequence(b, func(b *cryptobyte.Builder) {
 				b.AddASN1Int64(version)
 				b.AddASN1(cbasn1.SET, info)
-				sequence(b, func(b *cryptobyte.Builder) {
+				addSequence(b, func(b *cryptobyte.Builder) {
 					b.AddASN1ObjectIdentifier(oidData)
 					algorithmID(b, oidAES256CBC, func(b *cryptobyte.Builder) { b.AddASN1OctetString(iv) })
 					b.AddASN1(cbasn1.Tag(0).ContextSpecific(), func(b *cryptobyte.Builder) { b.AddBytes(body) })
@@ -149,10 +149,10 @@ func (r *Recipient) Seal(plain []byte) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CMS", Bytes: der}), nil
 }
 
-// info writes the RecipientInfo, and gives the version of the EnvelopedData that goes with it (RFC 5652, 6.1).
-func (r *Recipient) info(key []byte) (version int64, info cryptobyte.BuilderContinuation, err error) {
+// recipientInfo returns a writer of the RecipientInfo, and the matching version of EnvelopedData (RFC 5652, 6.1).
+func (r *Recipient) recipientInfo(key []byte) (version int64, info cryptobyte.BuilderContinuation, err error) {
 	if k, ok := r.key.(*rsa.PublicKey); ok {
-		info, err = r.transport(k, key)
+		info, err = r.keyTransInfo(k, key)
 		if r.certificate != nil {
 			return 0, info, err
 		}
@@ -160,18 +160,18 @@ func (r *Recipient) info(key []byte) (version int64, info cryptobyte.BuilderCont
 	}
 	k, ok := r.key.(*ecdsa.PublicKey)
 	if !ok {
-		return 0, nil, badRecipient("nothing can be encrypted for a key of kind " + algorithm.Name(r.key))
+		return 0, nil, errBadRecipient("nothing can be encrypted for a key of kind " + algorithm.Name(r.key))
 	}
 	public, err := k.ECDH()
 	if err != nil {
-		return 0, nil, badRecipient("its curve is not supported")
+		return 0, nil, errBadRecipient("its curve is not supported")
 	}
-	info, err = r.agreement(public, key)
+	info, err = r.keyAgreeInfo(public, key)
 	return 2, info, err
 }
 
-// transport is a KeyTransRecipientInfo.
-func (r *Recipient) transport(public *rsa.PublicKey, key []byte) (cryptobyte.BuilderContinuation, error) {
+// keyTransInfo returns a writer of a KeyTransRecipientInfo.
+func (r *Recipient) keyTransInfo(public *rsa.PublicKey, key []byte) (cryptobyte.BuilderContinuation, error) {
 	wrapped, err := rsa.EncryptOAEP(sha256.New(), rand.Reader, public, key, nil)
 	if err != nil {
 		return nil, fmt.Errorf("cms: RSA: %w", err)
@@ -180,17 +180,17 @@ func (r *Recipient) transport(public *rsa.PublicKey, key []byte) (cryptobyte.Bui
 		algorithmID(b, oidSHA256, func(b *cryptobyte.Builder) { b.AddASN1NULL() })
 	}
 	return func(b *cryptobyte.Builder) {
-		sequence(b, func(b *cryptobyte.Builder) {
+		addSequence(b, func(b *cryptobyte.Builder) {
 			if r.certificate != nil {
 				b.AddASN1Int64(0)
 			} else {
 				b.AddASN1Int64(2)
 			}
-			r.id(b, cbasn1.Tag(0).ContextSpecific())
+			r.addKeyID(b, cbasn1.Tag(0).ContextSpecific())
 			algorithmID(b, oidOAEP, func(b *cryptobyte.Builder) {
-				sequence(b, func(b *cryptobyte.Builder) {
-					b.AddASN1(context(0), hashID)
-					b.AddASN1(context(1), func(b *cryptobyte.Builder) { algorithmID(b, oidMGF1, hashID) })
+				addSequence(b, func(b *cryptobyte.Builder) {
+					b.AddASN1(contextTag(0), hashID)
+					b.AddASN1(contextTag(1), func(b *cryptobyte.Builder) { algorithmID(b, oidMGF1, hashID) })
 				})
 			})
 			b.AddASN1OctetString(wrapped)
@@ -198,11 +198,11 @@ func (r *Recipient) transport(public *rsa.PublicKey, key []byte) (cryptobyte.Bui
 	}, nil
 }
 
-// agreement is a KeyAgreeRecipientInfo with an ephemeral key.
-func (r *Recipient) agreement(public *ecdh.PublicKey, key []byte) (cryptobyte.BuilderContinuation, error) {
+// keyAgreeInfo returns a writer of a KeyAgreeRecipientInfo with an ephemeral key.
+func (r *Recipient) keyAgreeInfo(public *ecdh.PublicKey, key []byte) (cryptobyte.BuilderContinuation, error) {
 	curve, ok := curves[public.Curve()]
 	if !ok {
-		return nil, badRecipient("its curve is not supported")
+		return nil, errBadRecipient("its curve is not supported")
 	}
 	own, err := public.Curve().GenerateKey(rand.Reader)
 	if err != nil {
@@ -213,12 +213,12 @@ func (r *Recipient) agreement(public *ecdh.PublicKey, key []byte) (cryptobyte.Bu
 		return nil, fmt.Errorf("cms: ECDH: %w", err)
 	}
 	defer clear(shared)
-	// The ephemeral key is told with the parameters of its curve, as the recipient's SubjectPublicKeyInfo has them.
+	// The ephemeral key includes its curve's parameters, as the recipient's SubjectPublicKeyInfo does.
 	spki, err := x509.MarshalPKIXPublicKey(own.PublicKey())
 	if err != nil {
 		return nil, fmt.Errorf("cms: ephemeral key: %w", err)
 	}
-	kek, err := derive(curve.hash(), shared)
+	kek, err := deriveKEK(curve.hash(), shared)
 	if err != nil {
 		return nil, err
 	}
@@ -232,15 +232,15 @@ func (r *Recipient) agreement(public *ecdh.PublicKey, key []byte) (cryptobyte.Bu
 		return nil, fmt.Errorf("cms: key wrap: %w", err)
 	}
 	return func(b *cryptobyte.Builder) {
-		b.AddASN1(context(1), func(b *cryptobyte.Builder) {
+		b.AddASN1(contextTag(1), func(b *cryptobyte.Builder) {
 			b.AddASN1Int64(3)
-			b.AddASN1(context(0), func(b *cryptobyte.Builder) {
-				b.AddASN1(context(1), func(b *cryptobyte.Builder) { b.AddBytes(inside(spki)) })
+			b.AddASN1(contextTag(0), func(b *cryptobyte.Builder) {
+				b.AddASN1(contextTag(1), func(b *cryptobyte.Builder) { b.AddBytes(contentOf(spki)) })
 			})
 			algorithmID(b, curve.scheme, wrapID)
-			sequence(b, func(b *cryptobyte.Builder) {
-				sequence(b, func(b *cryptobyte.Builder) {
-					r.id(b, context(0))
+			addSequence(b, func(b *cryptobyte.Builder) {
+				addSequence(b, func(b *cryptobyte.Builder) {
+					r.addKeyID(b, contextTag(0))
 					b.AddASN1OctetString(wrapped)
 				})
 			})
@@ -248,12 +248,13 @@ func (r *Recipient) agreement(public *ecdh.PublicKey, key []byte) (cryptobyte.Bu
 	}, nil
 }
 
-// derive is the key derivation of X9.63 with the ECC-CMS-SharedInfo of RFC 5753, 7.2. One hash is enough for 32 bytes.
-func derive(h hash.Hash, shared []byte) ([]byte, error) {
+// deriveKEK implements the key derivation of X9.63 with the ECC-CMS-SharedInfo of RFC 5753, 7.2. One hash is enough for
+// 32 bytes.
+func deriveKEK(h hash.Hash, shared []byte) ([]byte, error) {
 	var b cryptobyte.Builder
-	sequence(&b, func(b *cryptobyte.Builder) {
+	addSequence(&b, func(b *cryptobyte.Builder) {
 		wrapID(b)
-		b.AddASN1(context(2), func(b *cryptobyte.Builder) { b.AddASN1OctetString([]byte{0, 0, 1, 0}) }) // 256 bits
+		b.AddASN1(contextTag(2), func(b *cryptobyte.Builder) { b.AddASN1OctetString([]byte{0, 0, 1, 0}) }) // 256 bits
 	})
 	info, err := b.Bytes()
 	if err != nil {
@@ -265,11 +266,11 @@ func derive(h hash.Hash, shared []byte) ([]byte, error) {
 	return h.Sum(nil)[:32], nil
 }
 
-// id names the recipient's key: by issuer and serial number of its certificate, or by the SHA-1 of a bare key (RFC 5280, 4.2.1.2). The tag
-// is that of a key identifier, which differs between the two kinds of recipients.
-func (r *Recipient) id(b *cryptobyte.Builder, keyID cbasn1.Tag) {
+// addKeyID identifies the recipient's key by the issuer and serial number of its certificate, or by the SHA-1 of a bare
+// key (RFC 5280, 4.2.1.2). keyID is the tag for the latter, which differs between the two kinds of RecipientInfo.
+func (r *Recipient) addKeyID(b *cryptobyte.Builder, keyID cbasn1.Tag) {
 	if r.certificate != nil {
-		sequence(b, func(b *cryptobyte.Builder) {
+		addSequence(b, func(b *cryptobyte.Builder) {
 			b.AddBytes(r.certificate.RawIssuer)
 			b.AddASN1BigInt(r.certificate.SerialNumber)
 		})
@@ -285,7 +286,7 @@ func (r *Recipient) id(b *cryptobyte.Builder, keyID cbasn1.Tag) {
 	}
 	sum := sha1.Sum(info.Key.Bytes)
 	b.AddASN1(keyID, func(b *cryptobyte.Builder) {
-		if keyID == context(0) { // a RecipientKeyIdentifier
+		if keyID == contextTag(0) { // a RecipientKeyIdentifier
 			b.AddASN1OctetString(sum[:])
 		} else {
 			b.AddBytes(sum[:])
@@ -296,7 +297,7 @@ func (r *Recipient) id(b *cryptobyte.Builder, keyID cbasn1.Tag) {
 func wrapID(b *cryptobyte.Builder) { algorithmID(b, oidWrap, nil) }
 
 func algorithmID(b *cryptobyte.Builder, id asn1.ObjectIdentifier, parameters cryptobyte.BuilderContinuation) {
-	sequence(b, func(b *cryptobyte.Builder) {
+	addSequence(b, func(b *cryptobyte.Builder) {
 		b.AddASN1ObjectIdentifier(id)
 		if parameters != nil {
 			parameters(b)
@@ -304,12 +305,14 @@ func algorithmID(b *cryptobyte.Builder, id asn1.ObjectIdentifier, parameters cry
 	})
 }
 
-func sequence(b *cryptobyte.Builder, f cryptobyte.BuilderContinuation) { b.AddASN1(cbasn1.SEQUENCE, f) }
+func addSequence(b *cryptobyte.Builder, f cryptobyte.BuilderContinuation) {
+	b.AddASN1(cbasn1.SEQUENCE, f)
+}
 
-func context(n uint8) cbasn1.Tag { return cbasn1.Tag(n).ContextSpecific().Constructed() }
+func contextTag(n uint8) cbasn1.Tag { return cbasn1.Tag(n).ContextSpecific().Constructed() }
 
-// inside is the content of a DER value.
-func inside(der []byte) []byte {
+// contentOf returns a DER value without its tag and length.
+func contentOf(der []byte) []byte {
 	in, out := cryptobyte.String(der), cryptobyte.String(nil)
 	in.ReadAnyASN1(&out, nil)
 	return out
