@@ -88,8 +88,9 @@ func checkCA(c *x509.Certificate, root bool, now time.Time) error {
 			Do("have the request signed under a CA whose whole chain has keys of P-384, P-521 or RSA with 4096 bits")
 	}
 	// An X.509 version 1 root has no extensions. Java and OpenSSL accept it as an anchor.
+	// A certificate without keyUsage allows every usage.
 	oldRoot := root && c.Version < 3
-	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 { // no keyUsage allows all
+	if !oldRoot && (!c.IsCA || !c.BasicConstraintsValid) || c.KeyUsage != 0 && c.KeyUsage&x509.KeyUsageCertSign == 0 {
 		return errBadChain("not-a-ca", "%s is not a CA certificate", name).
 			Do("ask for basicConstraints CA:TRUE and keyUsage keyCertSign, cRLSign")
 	}

@@ -140,7 +140,8 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		}
 		tmpl.ExtraExtensions = append(tmpl.ExtraExtensions, named)
 	}
-	signing, err := s.signingKeys(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}}, tmpl, o.Actor)
+	signing, err := s.signingKeys(ctx, &Issuer{Key: rec.Key, Certificate: &x509.Certificate{Extensions: tmpl.ExtraExtensions}}, tmpl,
+		o.Actor)
 	if err != nil {
 		return nil, err
 	}

@@ -283,7 +283,8 @@ func (s *Authorities) installAbove(ctx context.Context, name string, key keyring
 				Root:          s.newIssuerRecord(issuer, externalKey+issuer, c, Root, issuer),
 				KeyProtection: string(key.Protection())}
 		} else {
-			p.Command = &clusterv1.CreateIssuer{Authority: name, Issuer: s.newIssuerRecord(issuer, externalKey+issuer, c, Intermediate, parent)}
+			p.Command = &clusterv1.CreateIssuer{Authority: name,
+				Issuer: s.newIssuerRecord(issuer, externalKey+issuer, c, Intermediate, parent)}
 		}
 		if err := s.propose(ctx, p); err != nil {
 			return "", err

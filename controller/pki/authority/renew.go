@@ -80,7 +80,7 @@ func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor stri
 	if err != nil {
 		return nil, err
 	}
-	tmpl.RawSubject, tmpl.SubjectKeyId = i.Certificate.RawSubject, i.Certificate.SubjectKeyId // earlier certificates and lists refer to both
+	tmpl.RawSubject, tmpl.SubjectKeyId = i.Certificate.RawSubject, i.Certificate.SubjectKeyId // earlier certificates and lists name both
 	tmpl.MaxPathLen, tmpl.MaxPathLenZero = i.Certificate.MaxPathLen, i.Certificate.MaxPathLenZero
 	second, err := certificate.AlternativeKey(i.Certificate)
 	if err != nil {

@@ -167,7 +167,8 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 		scope += "/probes"
 	}
 	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
-		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason, replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn,
+		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason,
+		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
 	if r.FromCSR {
@@ -195,7 +196,8 @@ func (s *Issuance) checkRecordable(ctx context.Context, o order, i *authority.Is
 	}
 	c := o.record
 	spki, parent := sha256.Sum256(o.parsedRequest.spki), certificate.Fingerprint(i.Certificate.Raw)
-	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256, c.HourlyCap = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:], s.hourlyCap(o.template)
+	c.Der, c.Serial, c.Issuer, c.IssuerSha256, c.KeySha256 = serial.Bytes(), serial.Bytes(), i.Name, parent[:], spki[:]
+	c.HourlyCap = s.hourlyCap(o.template)
 	_, err = s.log.Propose(state.OnlyTry(ctx), state.Proposal{Command: c, Actor: o.actor, Tenant: c.Tenant, Zone: c.Zone})
 	if errors.Is(err, state.ErrTried) {
 		return nil

@@ -82,7 +82,8 @@ func (s *Issuance) applyRules(ctx context.Context, b *rules.Book, own *template.
 func (s *Issuance) decide(ctx context.Context, b *rules.Book, own *template.Template,
 	o *order) (v policy.Verdict, violated bool, err error) {
 	o.record.Rules = b.Revision
-	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name { // a probe lives for minutes and only tests what a port trusts
+	// A probe is exempt: it lives for minutes and only tests what a port trusts.
+	if own == nil && len(b.Policies) == 0 || o.template.Name == probeTemplate.Name {
 		return v, false, nil
 	}
 	var chain []policy.Check

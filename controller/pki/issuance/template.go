@@ -38,7 +38,8 @@ var (
 	appTemplate = Template{Name: "application", Version: 1, Usages: clientOnly, Validity: 30 * day, Max: 398 * day,
 		Min: day, HourlyCap: 60}
 	// For an application that accepts connections. It may also use the certificate as a client.
-	serverTemplate = Template{Name: "server", Version: 1, Usages: serverAndClient, Validity: 30 * day, Max: 398 * day, Min: day, HourlyCap: 60}
+	serverTemplate = Template{Name: "server", Version: 1, Usages: serverAndClient, Validity: 30 * day, Max: 398 * day, Min: day,
+		HourlyCap: 60}
 	// A prober offers a probe certificate to a neighbour's port, to show that the port trusts an authority. It cannot serve.
 	probeTemplate = Template{Name: "probe", Version: 1, Usages: clientOnly, Validity: 10 * time.Minute, Max: time.Hour,
 		Min: 5 * time.Minute, HourlyCap: 600, NeedsNode: true, NeedsHost: true}

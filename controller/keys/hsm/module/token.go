@@ -52,7 +52,7 @@ type session struct {
 // All sessions are read-write, because some tokens support no others.
 const sessionFlags = pkcs11.CKF_SERIAL_SESSION | pkcs11.CKF_RW_SESSION
 
-// open loads the library and logs in.
+// openToken loads the library and logs in.
 func openToken(r wire.OpenRequest) (*token, *wire.Opened) {
 	if r.Version != wire.Version {
 		return nil, &wire.Opened{
