@@ -12333,7 +12333,7 @@ components:
           type: string
         token:
           format: int64
-          type: integer
+          type: string
       required:
         - table
         - token

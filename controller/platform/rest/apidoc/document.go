@@ -33,7 +33,7 @@ func Complete(derived *huma.OpenAPI) (Document, error) {
 	}
 	doc["servers"] = []object{{"url": "/", "description": "the controller that serves this document"}}
 	markFiles(doc)
-	markPointers(doc, derived.Components.Schemas)
+	describeFields(doc, derived.Components.Schemas)
 	addExamples(doc)
 	shareErrors(doc)
 	shareParameters(doc)
@@ -92,9 +92,9 @@ func markFiles(doc object) {
 	}
 }
 
-// markPointers marks each field whose zero value means something else than its absence. The client of csm makes only
-// these fields pointers.
-func markPointers(doc object, types huma.Registry) {
+// describeFields adds what huma does not derive from a field. A pointer's zero value means something else than its
+// absence, and the client of csm makes only these fields pointers. A number with the option ",string" is sent as a string.
+func describeFields(doc object, types huma.Registry) {
 	schemas := child(doc, "components", "schemas")
 	for name := range schemas {
 		t := types.TypeFromRef("#/components/schemas/" + name)
@@ -102,9 +102,13 @@ func markPointers(doc object, types huma.Registry) {
 			continue
 		}
 		for _, f := range reflect.VisibleFields(t) {
-			field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-			if p := child(schemas, name, "properties", field); p != nil && f.Type.Kind() == reflect.Pointer && p["$ref"] == nil {
+			field, options, _ := strings.Cut(f.Tag.Get("json"), ",")
+			p := child(schemas, name, "properties", field)
+			if p != nil && f.Type.Kind() == reflect.Pointer && p["$ref"] == nil {
 				p["x-csm-zero-differs"] = true
+			}
+			if p != nil && slices.Contains(strings.Split(options, ","), "string") {
+				p["type"] = "string"
 			}
 		}
 	}

@@ -2597,7 +2597,7 @@ type Quota struct {
 type RangeProbe struct {
 	Answers []ProbeAnswer `json:"answers"`
 	Table   string        `json:"table"`
-	Token   int64         `json:"token"`
+	Token   string        `json:"token"`
 }
 
 type Rate struct {
