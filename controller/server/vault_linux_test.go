@@ -17,12 +17,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
-	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultapi"
-	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaultkeys"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaulttest"
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -30,10 +28,9 @@ import (
 // withVault is a controller with a real Vault, and the administrator bob.
 type withVault struct {
 	*resttest.World
-	t        *testing.T
-	vault    *vaulttest.Server
-	services server.Services
-	bob      *http.Client
+	t     *testing.T
+	vault *vaulttest.Server
+	bob   *http.Client
 	// seen counts the records that expect has already compared.
 	seen int
 }
@@ -54,14 +51,9 @@ func startWithVault(t *testing.T) *withVault {
 	w.must(err)
 	kek, err := keyring.CreateKEK(t.TempDir(), client.Sealer("csm-seal"))
 	w.must(err)
-	w.World = resttest.New(t, func(_ *rest.Deps, s *server.Services) {
-		s.Keyring.SetUseLog(s.Uses)
-		s.Keyring.Use(keyring.Vault, s.Uses.VaultKeys(vaultkeys.New(client, s.Keyring)))
-		s.Vault = client
-		s.VaultUse = &vaultapi.Local{Controller: "csm1", Client: client, SealKey: "csm-seal", KEK: kek, Keyring: s.Keyring,
-			Authorities: s.Authorities, Uses: s.Uses, Logger: log}
-		w.services = *s
-	})
+	w.World = resttest.Start(t, resttest.Options{Configure: func(b *server.Base) {
+		b.Vault, b.KEK, b.Config.Seal = client, kek, settings.SealConfig{Type: "vault", Name: "csm-seal"}
+	}})
 	w.Pass(time.Since(w.Log.Clock.Now()) + time.Hour) // Vault dates certificates by the real clock
 	bob := w.Admin("bob")
 	w.bob = w.Client(&bob)
@@ -120,7 +112,7 @@ func TestWhatAVaultParentSignsIsRecordedBeforeItIsInstalled(t *testing.T) {
 	const corp = "tenants/default/authorities/corp"
 	signed := func(issuer string, want ...string) {
 		t.Helper()
-		i, err := w.services.Authorities.Issuer(t.Context(), corp+"/issuers/"+issuer)
+		i, err := w.Authorities.Issuer(t.Context(), corp+"/issuers/"+issuer)
 		w.must(err)
 		if o := w.expect(want...)[0]; o.Serial != fmt.Sprintf("%x", i.Certificate.SerialNumber.Bytes()) || o.Key == "" {
 			t.Errorf("%s has the serial number %x: %+v", issuer, i.Certificate.SerialNumber, o)
@@ -138,17 +130,13 @@ func TestWhatAVaultParentSignsIsRecordedBeforeItIsInstalled(t *testing.T) {
 
 	w.vault.Write("sys/mounts/pki/tune", map[string]any{"max_lease_ttl": "87600h"})
 	w.Pass(25 * 24 * time.Hour)
-	for _, loop := range w.services.AuthorityLoops() {
-		if strings.Contains(loop.Name, "Vault") {
-			w.must(loop.Run(t.Context()))
-		}
-	}
+	w.RunLoop("renew issuing CAs under Vault in time")
 	renewed := resource.Last(short) + "-r2"
 	signed(renewed, "system sign transit corp request", "system sign pki corp certificate")
 
 	w.vault.Write("pki/root/rotate/internal", map[string]any{"common_name": "other", "issuer_name": "other", "ttl": "87600h"})
 	w.call(http.MethodPost, corp+"/issuers/"+renewed+":renew", `{"parent":"vault:pki/issuer/other"}`, new(any))
-	w.must(w.services.Uses.Flush(t.Context()))
+	w.must(w.Uses.Flush(t.Context()))
 	if o := w.expect(request, certificate)[0]; o.Serial == "" || !strings.Contains(o.Problem, "no path") {
 		t.Errorf("a certificate that Vault signed and CSM refused: %+v", o)
 	}
@@ -159,7 +147,7 @@ func TestEachUseOfATransitKeyNamesItsActor(t *testing.T) {
 	step := func(path, body string, want ...string) {
 		t.Helper()
 		w.post(path, body)
-		w.must(w.services.Uses.Flush(t.Context()))
+		w.must(w.Uses.Flush(t.Context()))
 		w.expect(want...)
 	}
 	const classical, postQuantum = "bob sign transit prod certificate", "bob sign software prod certificate"

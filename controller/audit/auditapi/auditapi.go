@@ -33,10 +33,7 @@ var tags = []string{"audit"}
 // Deps are the parts of other features that the audit log uses.
 type Deps struct {
 	Ledger ledger.Ledger
-	// Archive may be nil.
-	Archive audit.Archive
-	// Open is audit.Log.Open.
-	Open func(context.Context, events.Event) (events.Event, error)
+	Audit  audit.Log
 }
 
 type api struct {
@@ -48,16 +45,15 @@ type api struct {
 
 // Feature returns the routes, loops and metrics of the audit log.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	log := audit.Log{Store: env.Store, Archive: d.Archive, Open: d.Open}
 	sealer := audit.Sealer{Store: env.Store, Log: env.Log, Clock: env.Clock, Origin: audit.Origin(env.SystemID)}
-	witness := audit.Witness{Audit: log, Log: env.Log, Events: env.Events, Controller: env.Controller,
+	witness := audit.Witness{Audit: d.Audit, Log: env.Log, Events: env.Events, Controller: env.Controller,
 		Dir: filepath.Join(env.DataDir, "audit")}
 	clock := &audit.ClockWatch{Events: env.Events, Controller: env.Controller}
 	return feature.Feature{
 		Permissions: permissions,
 		Events:      append(audit.Types(), rest.RequestDenied, rest.RequestRefused),
 		Routes: func(a *rest.API) {
-			s := &api{API: a, env: env, log: log, ledger: d.Ledger}
+			s := &api{API: a, env: env, log: d.Audit, ledger: d.Ledger}
 			s.entryRoutes()
 			s.proofRoutes()
 		},

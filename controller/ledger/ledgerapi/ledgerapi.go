@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
@@ -24,24 +25,28 @@ const (
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Config   keyspace.Config
-	Migrator cassandra.Migrator
+	Keyspace *keyspace.Keyspace
+	Keyring  *keyring.Keyring
+	// MoveHistory is cassandra.Migrator.MoveHistory.
+	MoveHistory func(ctx context.Context, report func(done, total int64)) error
 }
 
 type service struct {
-	Deps
-	env feature.Env
+	env      feature.Env
+	config   keyspace.Config
+	migrator cassandra.Migrator
 }
 
 // Feature returns the routes, loops, job, conditions and metrics of the ledger's kind.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	s := service{d, env}
+	store := &cassandra.Store{Keyspace: d.Keyspace, State: env.Store, Log: env.Log, Keys: d.Keyring, Clock: env.Clock}
+	s := service{env, d.Keyspace.Config, cassandra.Migrator{Store: store, MoveHistory: d.MoveHistory}}
 	return feature.Feature{
 		Permissions: rest.Permissions{permissionGet: rest.Readers, permissionMigrate: rest.Operator},
 		Events:      outbox.Events(),
 		Routes:      s.routes,
-		Jobs: []jobs.Kind{{Name: cassandra.JobKind, Permission: permissionMigrate, Run: d.Migrator.Run,
-			CanRun: func(jobs.Job) bool { return d.Config.Configured() && d.Migrator.Keys.Unsealed() }}},
+		Jobs: []jobs.Kind{{Name: cassandra.JobKind, Permission: permissionMigrate, Run: s.migrator.Run,
+			CanRun: func(jobs.Job) bool { return s.config.Configured() && d.Keyring.Unsealed() }}},
 		Loops: []feature.Loop{
 			{Name: "report access to the ledger", Every: 2 * time.Second, Run: s.reportAccess},
 			{Name: "drain the ledger's outbox", Leader: true, Every: time.Second, Run: s.drain},
@@ -72,9 +77,9 @@ func (s service) reportAccess(ctx context.Context) error {
 		return nil
 	}
 	problem := outbox.NotConfigured
-	if s.Config.Configured() {
+	if s.config.Configured() {
 		problem = ""
-		if err := s.Migrator.Check(ctx); err != nil {
+		if err := s.migrator.Check(ctx); err != nil {
 			problem = fault.From(err).Reason
 		}
 	}
@@ -89,7 +94,7 @@ func (s service) reportAccess(ctx context.Context) error {
 
 // drain leaves the outbox to the job during a migration. It is silent about problems that the conditions report.
 func (s service) drain(ctx context.Context) error {
-	if !s.Config.Configured() || !s.env.Store.InForce(outbox.Schema) {
+	if !s.config.Configured() || !s.env.Store.InForce(outbox.Schema) {
 		return nil
 	}
 	status, err := s.status(ctx)
@@ -99,16 +104,16 @@ func (s service) drain(ctx context.Context) error {
 	if status.Since.IsZero() {
 		return s.startFirstMigration(ctx)
 	}
-	if int64(s.Config.OutboxLimit) != status.Limit {
-		cmd := &clusterv1.SetOutboxLimit{Certificates: uint32(s.Config.OutboxLimit)}
+	if int64(s.config.OutboxLimit) != status.Limit {
+		cmd := &clusterv1.SetOutboxLimit{Certificates: uint32(s.config.OutboxLimit)}
 		if _, err := s.env.Log.Propose(ctx, state.Proposal{Command: cmd, Actor: "system"}); err != nil {
 			return err
 		}
 	}
-	if status.Phase != outbox.Cassandra || s.Migrator.Keyspace.Ready() != nil || !s.Migrator.Keys.Unsealed() {
+	if status.Phase != outbox.Cassandra || s.migrator.Keyspace.Ready() != nil || !s.migrator.Keys.Unsealed() {
 		return nil
 	}
-	if err := s.Migrator.Drain(ctx, nil); !fault.HasReason(err, cassandra.ReasonIncomplete) {
+	if err := s.migrator.Drain(ctx, nil); !fault.HasReason(err, cassandra.ReasonIncomplete) {
 		return err
 	}
 	return nil
@@ -117,7 +122,7 @@ func (s service) drain(ctx context.Context) error {
 // startFirstMigration follows `kind: cassandra` in a system whose ledger was never migrated, once all controllers can
 // reach Cassandra. After that only an administrator changes the kind.
 func (s service) startFirstMigration(ctx context.Context) error {
-	if s.Config.Kind != string(outbox.Cassandra) || s.checkAllHaveAccess(ctx) != nil {
+	if s.config.Kind != string(outbox.Cassandra) || s.checkAllHaveAccess(ctx) != nil {
 		return nil
 	}
 	last, found, err := s.lastJob(ctx)
@@ -169,7 +174,7 @@ func (s service) deleteExpired(ctx context.Context) error {
 	if err != nil || status.Phase != outbox.Cassandra {
 		return err
 	}
-	deleted, err := s.Migrator.DeleteExpired(ctx)
+	deleted, err := s.migrator.DeleteExpired(ctx)
 	if deleted > 0 {
 		s.env.Logger.Info("deleted certificates from Cassandra after their retention period", "certificates", deleted)
 	}

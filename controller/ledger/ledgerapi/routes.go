@@ -87,9 +87,9 @@ func (s service) routes(a *rest.API) {
 
 func (s service) describe(ctx context.Context) (Ledger, error) {
 	l := Ledger{Name: outbox.Name, Controllers: []LedgerAccess{}}
-	if s.Config.Configured() {
-		l.Keyspace = s.Config.Keyspace
-		if err := s.Migrator.Keyspace.Ready(); err != nil {
+	if s.config.Configured() {
+		l.Keyspace = s.config.Keyspace
+		if err := s.migrator.Keyspace.Ready(); err != nil {
 			l.Problem = fault.From(err).Message
 		}
 	}
@@ -117,7 +117,7 @@ func (s service) describe(ctx context.Context) (Ledger, error) {
 	if found && !last.State.Finished() {
 		l.Job = last.Name
 	}
-	l.Conditions = judge(l, s.Config.Kind, last, s.env.Clock.Now())
+	l.Conditions = judge(l, s.config.Kind, last, s.env.Clock.Now())
 	return l, err
 }
 
@@ -136,7 +136,7 @@ func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.
 	case to == outbox.Cassandra && status.Phase == outbox.Embedded:
 		err = s.checkAllHaveAccess(ctx)
 	default:
-		err = s.Migrator.Keyspace.Ready()
+		err = s.migrator.Keyspace.Ready()
 	}
 	return status, err
 }
@@ -149,7 +149,7 @@ func (s service) describeMigration(ctx context.Context, c *rest.Call, p *plan.Pl
 	}
 	p.Version = fmt.Sprint(status.Phase, m.To, m.AbandonMissing)
 	if outbox.Phase(m.To) == outbox.Cassandra {
-		p.Add("certificates, audit events and the archive move to the keyspace %s", s.Config.Keyspace)
+		p.Add("certificates, audit events and the archive move to the keyspace %s", s.config.Keyspace)
 		p.Add("backups of CSM no longer hold the bodies of application certificates; back up the keyspace too")
 		return nil
 	}
@@ -170,7 +170,7 @@ func (s service) verify(ctx context.Context, _ *struct{ rest.Created }) (*rest.O
 		return nil, fault.New(fault.Refused, "ledger-embedded", "the ledger is embedded, so Cassandra holds nothing to verify").
 			Do("compare the state of the controllers with `csm status --verify`")
 	}
-	if err := s.Migrator.Keyspace.Ready(); err != nil {
+	if err := s.migrator.Keyspace.Ready(); err != nil {
 		return nil, err
 	}
 	return jobsapi.One(s.start(ctx, cassandra.Task{}, ""))

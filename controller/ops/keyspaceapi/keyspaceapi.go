@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
+	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
@@ -30,8 +31,6 @@ type Deps struct {
 	Keyspace    *keyspace.Keyspace
 	Authorities *authority.Authorities
 	Issuance    *issuance.Issuance
-	// InUse reports whether the state counts on records in the keyspace.
-	InUse func(context.Context, state.Querier) (bool, error)
 }
 
 // Feature returns the loop, the route, the conditions and the metrics of the connection. It sets the Controller of d.Keyspace.
@@ -51,7 +50,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 func controllerOf(env feature.Env, d Deps) keyspace.Controller {
 	return keyspace.Controller{SystemID: env.SystemID, Clock: env.Clock, Logger: env.Logger,
 		Credentials: &credentials{Config: d.Keyspace.Config.TLS, Env: env, Authorities: d.Authorities, Issuance: d.Issuance},
-		InUse:       func(ctx context.Context) (bool, error) { return state.Read(ctx, env.Store, d.InUse) },
+		InUse:       func(ctx context.Context) (bool, error) { return state.Read(ctx, env.Store, outbox.InUse) },
 		Era: func(ctx context.Context) (time.Time, error) {
 			era, err := state.Read(ctx, env.Store, members.LastEra)
 			return era.Begun, err

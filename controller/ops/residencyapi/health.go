@@ -34,10 +34,8 @@ func (s *api) metrics() feature.Metrics {
 			for _, b := range all {
 				feature.Gauge(to, holdersDesc, float64(len(s.ready(b))), b.Tenant)
 			}
-			if r := s.router; r != nil {
-				to <- prometheus.MustNewConstMetric(routedDesc, prometheus.CounterValue, float64(r.Forwarded.Load()), "forwarded")
-				to <- prometheus.MustNewConstMetric(routedDesc, prometheus.CounterValue, float64(r.Unreached.Load()), "unreached")
-			}
+			to <- prometheus.MustNewConstMetric(routedDesc, prometheus.CounterValue, float64(s.router.Forwarded.Load()), "forwarded")
+			to <- prometheus.MustNewConstMetric(routedDesc, prometheus.CounterValue, float64(s.router.Unreached.Load()), "unreached")
 			return err
 		}}
 }

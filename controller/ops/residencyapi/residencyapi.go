@@ -25,8 +25,7 @@ type api struct {
 	*rest.API
 	env     feature.Env
 	keyring *keyring.Keyring
-	// router is nil where there are no other controllers to ask. All holders then count as ready.
-	router *routing.Router
+	router  *routing.Router
 }
 
 // Feature returns the routes, conditions and metrics of residency.
@@ -142,9 +141,6 @@ func (s *api) bind(ctx context.Context, tenant string, to TenantBinding, bind bi
 }
 
 func (s *api) ready(b keyring.Binding) []string {
-	if s.router == nil {
-		return b.Holders
-	}
 	return s.router.Ready(b)
 }
 

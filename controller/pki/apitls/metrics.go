@@ -21,7 +21,7 @@ const expiryWarning = 21 * 24 * time.Hour
 // Feature returns the port's refresh loop, metric and conditions. A nil port has only the metric's description.
 func (p *Port) Feature(controller string) feature.Feature {
 	f := feature.Feature{Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{notAfter}, Collect: p.collect}}}
-	if p != nil && p.Source != nil {
+	if p.Source != nil {
 		f.Loops = []feature.Loop{{Name: "refresh the API certificate", Run: p.Run}}
 		f.Conditions = func(context.Context) ([]health.Condition, error) { return p.conditions(controller), nil }
 	}
@@ -29,7 +29,7 @@ func (p *Port) Feature(controller string) feature.Feature {
 }
 
 func (p *Port) collect(_ context.Context, to chan<- prometheus.Metric) error {
-	if p == nil || p.Source == nil {
+	if p.Source == nil {
 		return nil
 	}
 	var seconds int64

@@ -14,7 +14,7 @@ import (
 
 // Env is what a controller gives to the constructor of each feature.
 //
-// The OpenAPI document is built from features that were constructed with the zero Env. A constructor therefore only
+// The OpenAPI document is built from features whose Store and Quorum are not open. A constructor therefore only
 // stores these values. It leaves reading the state, opening files and starting work to loops and handlers.
 type Env struct {
 	// Controller and Region name this controller. SystemID is the same on all controllers.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/systemapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -26,7 +27,11 @@ func TestReadinessSaysWhichCheckFailsAndWhatToDo(t *testing.T) {
 		"out":    {consensus.Health{Excluded: bad}, true, "leader"},
 		"sealed": {consensus.Health{}, false, "keys"},
 	} {
-		w := resttest.New(t, func(_ *rest.Deps, s *server.Services) { s.Unsealed = func() bool { return c.unsealed } })
+		w := resttest.New(t, func(_ *rest.Deps, s *server.Services) {
+			if !c.unsealed {
+				s.Keyring = keyring.New(s.Store, s.Log, s.KEK, "csm1")
+			}
+		})
 		w.Quorum.SetHealth(c.health)
 		a := as(t, w, nil).get("/readyz?verbose")
 		var h systemapi.Health

@@ -1,5 +1,5 @@
-// Package domain puts the services that features share on top of a state. A running controller, init, a restore and a
-// drill all use the same assembly.
+// Package domain puts the services that features share on top of a state. A running controller, init, a restore, a
+// drill and the tests all use the same assembly.
 package domain
 
 import (
@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/tlstickets"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivering"
 	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
@@ -47,7 +48,6 @@ import (
 type Domain struct {
 	Store *state.Store
 	Log   state.Log
-	Node  *consensus.Node
 	// Sealing is the part of Log that seals the data of bound tenants. It is nil without a quorum.
 	Sealing     *sealing.Log
 	Keyring     *keyring.Keyring
@@ -69,10 +69,22 @@ type Domain struct {
 	Grace       *grace.Grace
 	Tickets     *tlstickets.Tickets
 	Metrics     *metrics.Metrics
+
+	quorum Quorum
+}
+
+// Quorum is what the domain needs of the controllers. *consensus.Node implements it.
+type Quorum interface {
+	state.Log
+	archive.Peers
+	revocation.Replica
+	Answers(controller string) bool
+	RegionOf(controller string) string
+	Health() consensus.Health
 }
 
 // OpenStore opens the replicated state, which must be new or have passed consensus.Prepare. Prepare reads the whole
-// state after an unclean stop, so openStore skips that check.
+// state after an unclean stop, so OpenStore skips that check.
 func OpenStore(ctx context.Context, cfg settings.Config, in datadir.Installation, modules []state.Module, fatal func(error),
 	log *slog.Logger) (*state.Store, error) {
 	return state.Open(ctx, state.Options{
@@ -99,13 +111,14 @@ func ConsensusConfig(cfg settings.Config, in datadir.Installation, id *datadir.I
 }
 
 // Assemble puts the domain packages on top of a store and a quorum.
-func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, store *state.Store, node *consensus.Node) *Domain {
+func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, store *state.Store, node Quorum,
+	clock clockwork.Clock) *Domain {
 	m := metrics.New()
 	// Requests over REST carry their correlation, reason and idempotency into the log; other proposals pass unchanged.
 	sealed := sealing.NewLog(store, m.Timed(grouping.New(node, store)))
 	log := rest.Log(sealed)
-	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m)
-	d.Node, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
+	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m, clock)
+	d.quorum, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
 	d.Archive.Peers, d.Archive.Holders = node, sealed.Holders
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
 	d.Fleet.SetReachable(node.Answers)
@@ -117,15 +130,15 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 
 // JudgeClock returns an error if this controller's clock is known to be wrong.
 func (d *Domain) JudgeClock() error {
-	if f := d.Node.Health().ClockWrong; f != nil {
+	if f := d.quorum.Health().ClockWrong; f != nil {
 		return f
 	}
 	return nil
 }
 
-// AssembleOn is like assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
-func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics.Metrics) *Domain {
-	clock := clockwork.NewRealClock()
+// AssembleOn is like Assemble but takes any log: a quorum's, or one that writes to a private copy of the state.
+func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, log state.Log, m *metrics.Metrics,
+	clock clockwork.Clock) *Domain {
 	ring.SetRegion(cfg.Region)
 	d := &Domain{Store: store, Log: log, Keyring: ring, Metrics: m}
 	d.Authorities = authority.New(store, log, d.Keyring, clock, rand.Reader,
@@ -133,19 +146,19 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 			AllowBenchmark: benchmark})
 	d.Publisher = revocation.New(d.Authorities, store, ring, clock, rand.Reader,
 		revocation.Options{MaxStateAge: cfg.PKIMaxStateAge, RestoredAt: restoredAt})
-	d.Keyspace = NewKeyspace(cfg.Ledger)
+	d.Keyspace = keyspace.New(cfg.Ledger, cassandra.Table, archivering.Table)
 	d.Archive = archive.New(archive.Options{State: store, Log: log, Store: archive.FolderIn(cfg.DataDir), Keys: ring, Clock: clock})
 	certificates := ledger.NewReplicated(store, clock).WithArchive(d.Archive).WithSealed(sealing.Reader{Store: store, Keyring: ring})
 	certificates = certificates.WithBodies(&cassandra.Store{Keyspace: d.Keyspace, State: store, Keys: ring})
 	d.Ledger, d.Archive.Complete = certificates, certificates.CompleteArchived
 	d.Turns = signqueue.New(signqueue.Options{Rate: cfg.Signer.RateLimit, Clock: clock, Observe: d.Metrics.ObserveTurn})
 	d.Rules = rules.New(store, log, clock, issuance.Bases)
-	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
-		issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.Metrics.ObserveIssue, Turns: d.Turns,
-			Rules: d.Rules, Facts: RuleFacts(certificates, func() *fleet.Fleet { return d.Fleet })})
-	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
 	d.Fleet = fleet.New(store, log, clock, d.anchors)
 	d.Fleet.Revocations(lookup.IsRevoked)
+	d.Issuance = issuance.New(d.Authorities, log, clock, rand.Reader,
+		issuance.Options{AllowBenchmark: benchmark, HourlyCap: hourlyCap, Observe: d.Metrics.ObserveIssue, Turns: d.Turns,
+			Rules: d.Rules, Facts: ruleFacts(certificates, d.Fleet)})
+	d.Handout = serverkeys.New(store, log, d.Keyring, clock)
 	d.Joining = joining.New(store, log, clock)
 	d.Rollouts = rollout.New(store, log, clock)
 	d.Rotations = rotation.New(store, log, clock, rotation.Rollouts{})
@@ -162,16 +175,16 @@ func (d *Domain) anchors(ctx context.Context, authority string) ([][]byte, error
 	return datadir.RawCertificates(certs), err
 }
 
-// RuleFacts gives templates and policies access to earlier certificates, nodes and clusters.
-func RuleFacts(l *ledger.Replicated, f func() *fleet.Fleet) issuance.Facts {
+// ruleFacts gives templates and policies access to earlier certificates, nodes and clusters.
+func ruleFacts(l *ledger.Replicated, f *fleet.Fleet) issuance.Facts {
 	return issuance.Facts{
 		Ledger: l,
 		Node: func(ctx context.Context, name string) (policy.Node, error) {
-			n, err := f().GetNode(ctx, name)
+			n, err := f.GetNode(ctx, name)
 			i := n.Instance
 			return policy.Node{Name: resource.Last(name), Datacenter: i.Datacenter, Rack: i.Rack, Cassandra: i.Version}, err
 		},
-		HasCluster: func(ctx context.Context, name string) (bool, error) { return f().HasCluster(ctx, name) },
+		HasCluster: f.HasCluster,
 	}
 }
 

@@ -14,7 +14,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jonboulle/clockwork"
+
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
+	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
@@ -44,6 +47,7 @@ type Work struct {
 	KEK          *keyring.KEK
 	Backups      *backup.Backups
 	Tokens       *hsm.Tokens
+	Peers        *hsmapi.Peers
 	Uses         *hsmlog.Recorder
 	// Vault is nil without one.
 	Vault  *vault.Client
@@ -262,7 +266,7 @@ func (t *twin) sign(ctx context.Context) (signed int, err error) {
 		return 0, err
 	}
 	defer node.Close()
-	dom := domain.Assemble(t.cfg, w.Installation, kek, store, node)
+	dom := domain.Assemble(t.cfg, w.Installation, kek, store, node, clockwork.NewRealClock())
 	dom.Keyring.Use(keyring.HSM, w.Tokens)
 	if w.Vault != nil {
 		dom.Keyring.Use(keyring.Vault, w.Uses.VaultKeys(vaultkeys.New(w.Vault, dom.Keyring)))

@@ -3,25 +3,64 @@ package resttest
 import (
 	"context"
 	"crypto/rand"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func (a *Agent) report() *clusterv1.AgentReported {
-	r, err := fleet.Report{UID: a.UID, Incarnation: a.Incarnation, Agent: a.Agent, Instance: a.Instance,
-		Stores: []*agentv1.StoreFacts{a.Store}}.Encode()
-	a.w.must(err)
-	return r
+// Quorum is a fake for consensus. It starts as one healthy controller.
+type Quorum struct {
+	world *World
+	// untilLoss counts down to the proposal whose answer is lost.
+	untilLoss atomic.Int64
+
+	mu     sync.Mutex
+	err    error
+	behind error
+	age    time.Duration
+	extra  []consensus.MemberStatus
+	differ bool
+	health consensus.Health
+	tokens map[string]consensus.Token
+	up     consensus.Upgrade
+	// Linearized counts the linearizable reads asked for.
+	Linearized int
+}
+
+// Lose makes everything that needs a quorum fail.
+func (q *Quorum) Lose() {
+	q.set(func() {
+		q.err = fault.New(fault.Unavailable, "no-quorum", "there is no quorum: 1 of 3 controllers answers").Do("start csm2 or csm3")
+		q.age = time.Minute
+	})
+}
+
+// Pending adds a controller that asks to join.
+func (q *Quorum) Pending(name, fingerprint string) {
+	q.set(func() {
+		q.extra = append(q.extra,
+			consensus.MemberStatus{Name: name, Region: "us", State: "pending", Address: name + ":9642", KeyFingerprint: fingerprint})
+	})
+}
+
+// Differ makes the checksums of two controllers unequal.
+func (q *Quorum) Differ() { q.set(func() { q.differ = true }) }
+
+// SetHealth sets the health that the controller reports.
+func (q *Quorum) SetHealth(h consensus.Health) { q.set(func() { q.health = h }) }
+
+func (q *Quorum) set(f func()) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	f()
 }
 
 // Linearize counts the call, and fails after Lose.
@@ -167,7 +206,7 @@ func (q *Quorum) Approve(ctx context.Context, name, fingerprint, _ string) (cons
 			return consensus.Member{}, state.ErrTried
 		}
 		q.extra[i].State = "approved"
-		return consensus.Member{Name: name}, nil
+		return consensus.Member{Name: name, KEKPublic: q.world.KEK.Public()}, nil
 	}
 	return consensus.Member{}, fault.New(fault.NotFound, "no-controller", "there is no controller %s", name)
 }
@@ -202,7 +241,7 @@ func (q *Quorum) Members(context.Context) ([]consensus.Member, error) {
 
 // Dial fails: there is no other controller.
 func (q *Quorum) Dial(_ context.Context, name string) (grpc.ClientConnInterface, error) {
-	return nil, fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name)
+	return nil, noSuchController(name)
 }
 
 // WhileLeader returns ctx as a context of its own: the only controller never loses leadership.
@@ -212,3 +251,35 @@ func (q *Quorum) WhileLeader(ctx context.Context) (context.Context, context.Canc
 
 // Peers returns no names: a World has one controller.
 func (q *Quorum) Peers() []string { return nil }
+
+// Leader returns csm1.
+func (q *Quorum) Leader() string { return "csm1" }
+
+// TransferLeadership fails: there is no other voter.
+func (q *Quorum) TransferLeadership(_ context.Context, name string) error {
+	return noSuchController(name)
+}
+
+// Aside fails like Dial.
+func (q *Quorum) Aside(name string) (*grpc.ClientConn, error) { return nil, noSuchController(name) }
+
+func noSuchController(name string) error {
+	return fault.New(fault.NotFound, "no-such-controller", "there is no controller %q", name)
+}
+
+// Answers reports true for csm1 alone.
+func (q *Quorum) Answers(controller string) bool { return controller == "csm1" }
+
+// RegionOf returns the region of csm1.
+func (q *Quorum) RegionOf(string) string { return "eu" }
+
+// Doors returns the agent port of csm1.
+func (q *Quorum) Doors() []consensus.Door {
+	return []consensus.Door{{Name: "csm1", Region: "eu", Address: q.world.Config.AgentsAddress(), Ready: true}}
+}
+
+// Removed returns nil: csm1 stays a member.
+func (q *Quorum) Removed() error { return nil }
+
+// StateAge is the same as Age.
+func (q *Quorum) StateAge() time.Duration { return q.Age() }

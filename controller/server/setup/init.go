@@ -10,6 +10,7 @@ import (
 	"net"
 
 	"github.com/google/uuid"
+	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
@@ -171,7 +172,7 @@ func (b *creator) run(ctx context.Context) (res InitResult, err error) {
 		return res, err
 	}
 	defer node.Close()
-	dom := domain.Assemble(b.cfg, b.in, b.kek, store, node)
+	dom := domain.Assemble(b.cfg, b.in, b.kek, store, node, clockwork.NewRealClock())
 	if err := b.keys(ctx, dom); err != nil {
 		return res, err
 	}

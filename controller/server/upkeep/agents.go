@@ -31,7 +31,7 @@ func (u *Upkeep) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 			u.issues.Store(err == nil && issues)
 		}
 		var places []*agentv1.ControllerPlace
-		for _, d := range u.Domain.Node.Doors() {
+		for _, d := range u.Node.Doors() {
 			places = append(places, &agentv1.ControllerPlace{Name: d.Name, Region: d.Region, Address: d.Address, Ready: d.Ready})
 		}
 		agents.SetControllers(places)
@@ -41,7 +41,7 @@ func (u *Upkeep) regionsLoop(ctx context.Context, agents *agentapi.Server) error
 
 // Ready reports whether this controller can serve agents.
 func (u *Upkeep) Ready() bool {
-	return u.Domain.Node.Age() <= withoutLeader && u.Domain.Keyring.Unsealed()
+	return u.Node.Age() <= withoutLeader && u.Domain.Keyring.Unsealed()
 }
 
 // withoutLeader is how long this controller may be cut off from a leader before its agents are sent to another one, which
@@ -51,7 +51,7 @@ const withoutLeader = 20 * time.Second
 // agentsLoop sends agents to other controllers when this one has been without a leader for too long.
 func (u *Upkeep) agentsLoop(ctx context.Context, agents *agentapi.Server) error {
 	for wait(ctx, nil, withoutLeader/4) {
-		if age := u.Domain.Node.Age(); age > withoutLeader {
+		if age := u.Node.Age(); age > withoutLeader {
 			if n := agents.CloseStreams(); n > 0 {
 				u.Logger.Warn("no leader: sending agents to other controllers", "agents", n)
 			}

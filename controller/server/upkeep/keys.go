@@ -24,7 +24,7 @@ func (u *Upkeep) unsealLoop(ctx context.Context) error {
 		err := u.Domain.Keyring.Unseal(ctx)
 		switch {
 		case err == nil && !reported:
-			if err = u.Domain.Node.ReportUnsealed(ctx); err == nil {
+			if err = u.Node.ReportUnsealed(ctx); err == nil {
 				reported = true
 				u.Logger.Info("keyring open")
 			} else {
@@ -63,7 +63,7 @@ func (u *Upkeep) ticketLoop(ctx context.Context) error {
 			retry = sealedPause
 		} else if err := u.Domain.Tickets.Load(ctx); err != nil && ctx.Err() == nil {
 			u.Logger.Warn("failed to load session ticket keys", "error", err)
-		} else if u.Domain.Node.IsLeader() {
+		} else if u.Node.IsLeader() {
 			if err := u.Domain.Tickets.Turn(ctx); err != nil && ctx.Err() == nil {
 				u.Logger.Warn("failed to rotate the session ticket key", "error", err)
 				retry = 5 * time.Second

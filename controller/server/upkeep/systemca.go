@@ -31,14 +31,14 @@ func (u *Upkeep) systemCATick(ctx context.Context, agents *agentapi.Server) erro
 	if err := agents.ApplyDesiredRoots(ctx, w); err != nil || !w.Running {
 		return err
 	}
-	for _, p := range u.Domain.Node.Prove(ctx) {
+	for _, p := range u.Node.Prove(ctx) {
 		seen = append(seen, systemca.Sighting{Identity: identity.ControllerID(u.Installation.TrustDomain(), p.Name).String(),
 			Leaf: p.Leaf, Trusts: p.Trusts})
 	}
 	if err := u.Domain.SystemCA.ReportSightings(ctx, u.Installation.Name, true, seen); err != nil {
 		return err
 	}
-	if !u.Domain.Node.IsLeader() {
+	if !u.Node.IsLeader() {
 		return nil
 	}
 	return u.Domain.SystemCA.Watch(ctx)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -21,7 +22,8 @@ type Upkeep struct {
 	Config       settings.Config
 	Installation datadir.Installation
 	Identity     *datadir.Identity
-	// Domain must be set before any method but Able is called.
+	// Node and Domain must be set before any method but Able is called.
+	Node   *consensus.Node
 	Domain *domain.Domain
 	Logger *slog.Logger
 

@@ -15,7 +15,7 @@ const verifyEvery = 6 * time.Hour
 func (u *Upkeep) verifyLoop(ctx context.Context) error {
 	for next := time.Minute; wait(ctx, nil, next); {
 		next = verifyEvery
-		if !u.Domain.Node.IsLeader() {
+		if !u.Node.IsLeader() {
 			u.Domain.Metrics.Mismatch.Set(0)
 			next = 10 * time.Minute
 			continue
@@ -42,7 +42,7 @@ func (u *Upkeep) verifyLoop(ctx context.Context) error {
 // compareStates counts the controllers whose state differs from this one's at the same index. If none differs but some
 // did not answer, it returns an error.
 func (u *Upkeep) compareStates(ctx context.Context) (int, error) {
-	sums, err := u.Domain.Node.Verify(ctx, "system")
+	sums, err := u.Node.Verify(ctx, "system")
 	if err != nil {
 		return 0, err
 	}

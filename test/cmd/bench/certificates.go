@@ -109,8 +109,8 @@ const revoked = 100_000
 func (b *bench) revocations(ctx context.Context) error {
 	var took []time.Duration
 	var size int
-	err := inWorld(func(w *resttest.World, s *server.Services) error {
-		a, err := s.Authorities.Get(ctx, "tenants/default/authorities/internal")
+	err := inWorld(func(w *resttest.World) error {
+		a, err := w.Authorities.Get(ctx, "tenants/default/authorities/internal")
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (b *bench) revocations(ctx context.Context) error {
 		for range 9 {
 			w.Log.Clock.Advance(4 * 24 * time.Hour) // each list serves for half a week
 			before := processor()
-			l, err := s.Publisher.CRL(ctx, root.PublicID, 0)
+			l, err := w.Publisher.CRL(ctx, root.PublicID, 0)
 			if err != nil {
 				return err
 			}
@@ -245,7 +245,7 @@ func processor() time.Duration {
 }
 
 // inWorld runs something in a world of package resttest, which wants a test; a benchmark that runs once is one.
-func inWorld(do func(*resttest.World, *server.Services) error) (err error) {
+func inWorld(do func(*resttest.World) error) (err error) {
 	testing.Init()
 	done := false
 	testing.Benchmark(func(t *testing.B) {
@@ -253,9 +253,8 @@ func inWorld(do func(*resttest.World, *server.Services) error) (err error) {
 			return
 		}
 		done = true
-		var services server.Services
-		w := resttest.New(t, func(d *rest.Deps, s *server.Services) { d.Limits.Timeout, services = 5*time.Minute, *s })
-		err = do(w, &services)
+		w := resttest.New(t, func(d *rest.Deps, _ *server.Services) { d.Limits.Timeout = 5 * time.Minute })
+		err = do(w)
 	})
 	return err
 }

@@ -11,11 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
-	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -146,9 +142,7 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 }
 
 func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
-	// The routes ask this store which schema is in force.
-	unfinalized := statetest.Released(t, ledger.Module(authority.Issuers{})).Store
-	old := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
+	old := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
 	for _, c := range []struct {
 		u     user
 		why   string

@@ -38,7 +38,10 @@ func newUser(t *testing.T) user { return newUserWith(t, nil) }
 
 // newUserWith edits the controller first.
 func newUserWith(t *testing.T, change func(*rest.Deps, *server.Services)) user {
-	w := resttest.New(t, change)
+	return newUserOf(t, resttest.New(t, change))
+}
+
+func newUserOf(t *testing.T, w *resttest.World) user {
 	u := user{t, w, map[string]string{"HOME": t.TempDir()}}
 	u.ok(u.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
 	return u

@@ -13,12 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/ledger"
-	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/server"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -98,8 +96,7 @@ func TestAFileWithSeveralRevocationListsIsRefused(t *testing.T) {
 }
 
 func TestBulkRevocationIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
-	unfinalized := statetest.Released(t, ledger.Module(authority.Issuers{})).Store
-	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Store = unfinalized })
+	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
 	file, c := u.issued(u.w.CSR("app.example"))
 	for _, args := range [][]string{{"--public-key", file, "--yes"}, {"--issuer", "internal/eu-1", "--dry-run"}} {
 		r := u.exits(5, u.run(append([]string{"certificate", "revoke"}, args...)...))

@@ -8,7 +8,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Deps are the packages behind the routes.
@@ -20,7 +19,6 @@ type Deps struct {
 	Peers     *Peers
 	// Recorder records the tokens' operations.
 	Recorder *hsmlog.Recorder
-	Store    *state.Store
 	// Unsealed reports whether this controller may use keys.
 	Unsealed func() bool
 }
@@ -32,14 +30,10 @@ type api struct {
 
 // Feature returns the routes, loops and metrics for HSM tokens.
 func Feature(d Deps) feature.Feature {
-	f := feature.Feature{Diagnose: d.diagnose,
-		Permissions: permissions, Routes: d.routes, Peers: d.servePeers}
-	if d.Tokens != nil { // nil while the OpenAPI document is generated
-		f.Metrics = []feature.Metrics{d.metrics()}
-		f.Loops = []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run},
-			{Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}
-	}
-	return f
+	return feature.Feature{Diagnose: d.diagnose,
+		Permissions: permissions, Routes: d.routes, Peers: d.servePeers, Metrics: []feature.Metrics{d.metrics()},
+		Loops: []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run},
+			{Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -166,7 +166,7 @@ func (s *api) registerTokenLists(base string, tags []string) {
 		}) (*operationList, error) {
 			out := &operationList{}
 			out.Body.Items = []TokenOperation{}
-			return out, s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+			return out, s.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
 				all, err := hsmlog.List(ctx, q, in.Token, in.Limit)
 				for _, u := range all {
 					out.Body.Items = append(out.Body.Items, operationOf(u))

@@ -10,9 +10,6 @@ import (
 
 // conditions reports sealed controllers, and problems with key encryption keys.
 func (d Deps) conditions(ctx context.Context) (out []health.Condition, err error) {
-	if d.Keyring == nil {
-		return nil, nil
-	}
 	all, err := d.Keyring.KEKStatuses(ctx)
 	for _, s := range all {
 		c := health.Condition{Severity: health.Warning, Resource: resource.Controller(s.Name), Since: s.SealedSince}

@@ -21,12 +21,11 @@ import (
 
 // Deps are the packages behind the routes.
 type Deps struct {
+	Env     feature.Env
 	Keyring *keyring.Keyring
-	Jobs    *jobs.Jobs
-	// Keeper maintains this controller's key encryption key.
-	Keeper  *localkek.Keeper
-	Members Members
-	// RewrapInVault re-encrypts the signing keys that Vault encrypts, of one tenant or of all. Optional.
+	// Keeper maintains the key encryption key of this controller.
+	Keeper *localkek.Keeper
+	// RewrapInVault re-encrypts the signing keys that Vault encrypts, of one tenant or of all.
 	RewrapInVault func(ctx context.Context, tenant, actor, reason string) (moved int, problem string)
 }
 
@@ -48,10 +47,8 @@ func Feature(d Deps) feature.Feature {
 	f.Jobs = []jobs.Kind{d.rotationJob()}
 	f.Events = []events.Type{keyring.EventBind}
 	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", Every: 10 * time.Second, Rest: 50 * time.Millisecond,
-		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings}}
-	if d.Keeper != nil { // nil while the OpenAPI document is generated
-		f.Loops = append(f.Loops, feature.Loop{Name: "look after the key encryption key", Run: d.Keeper.Run})
-	}
+		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings},
+		{Name: "look after the key encryption key", Run: d.Keeper.Run}}
 	return f
 }
 

@@ -11,11 +11,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Members reaches the other controllers.
-type Members interface {
-	Dial(ctx context.Context, name string) (grpc.ClientConnInterface, error)
-}
-
 // unsealService receives the shares that other controllers forward.
 type unsealService struct {
 	clusterv1.UnimplementedUnsealServiceServer
@@ -42,7 +37,7 @@ func (d Deps) giveShare(ctx context.Context, controller, actor, share string, dr
 	if controller == d.Keeper.Controller {
 		return d.Keeper.Give(ctx, actor, share, dryRun)
 	}
-	conn, err := d.Members.Dial(ctx, controller)
+	conn, err := d.Env.Quorum.Dial(ctx, controller)
 	if err != nil {
 		return localkek.Progress{}, err
 	}

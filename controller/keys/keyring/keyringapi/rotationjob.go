@@ -38,7 +38,7 @@ func (d Deps) rotateAndWait(ctx context.Context, tenant, reason string) (out Rot
 	if tenant != "" {
 		r.Title = "Rotate the data encryption key of tenant " + tenant
 	}
-	err = d.Jobs.Do(ctx, r, &out)
+	err = d.Env.Jobs.Do(ctx, r, &out)
 	return out, err
 }
 
@@ -57,7 +57,7 @@ func (d Deps) runRotation(ctx context.Context, run *jobs.Run) (any, error) {
 		r, err = d.Keyring.RotateTenant(ctx, params.Tenant, run.Actor, run.Reason)
 		out.Resealed = r.Resealed
 	}
-	if err == nil && d.RewrapInVault != nil {
+	if err == nil {
 		out.Rewrapped, out.VaultProblem = d.RewrapInVault(ctx, params.Tenant, run.Actor, run.Reason)
 	}
 	return out, err

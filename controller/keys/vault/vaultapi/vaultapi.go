@@ -22,8 +22,7 @@ type Members interface {
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Env feature.Env
-	// Local is nil while the OpenAPI document is generated.
+	Env     feature.Env
 	Local   *Local
 	Members Members
 }
@@ -37,7 +36,7 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	f := feature.Feature{Diagnose: d.diagnose,
 		Permissions: permissions, Routes: func(a *rest.API) { (&api{a, d}).routes() }, Peers: d.servePeers}
-	if d.Local != nil && d.Local.Client != nil {
+	if d.Local.Client != nil {
 		f.Metrics = []feature.Metrics{metrics(d.Local.Client)}
 	}
 	return f

@@ -14,12 +14,9 @@ import (
 // tooManyWaiting is the number of waiting audit events from which an operator is warned.
 const tooManyWaiting = 25 * fullBatch
 
-// Feature returns the leader's loops, and what operators see of them. It sets m.Archive.Ledger.
+// Feature returns the leader's loops, and what operators see of them.
 func Feature(env feature.Env, m Mover, k *keyspace.Keyspace) feature.Feature {
 	store := Store{Keyspace: k, Clock: env.Clock}
-	if m.Archive != nil {
-		m.Archive.Ledger = store
-	}
 	// The connection reports its own problems, so the loops do not repeat them in the log.
 	whileReady := func(run func(context.Context) error) func(context.Context) error {
 		return func(ctx context.Context) error {

@@ -16,9 +16,6 @@ const (
 
 // conditions reports a missing or old backup.
 func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
-	if d.Backups == nil {
-		return nil, nil
-	}
 	last, err := d.Backups.LastVerified(ctx)
 	if err != nil {
 		return nil, err

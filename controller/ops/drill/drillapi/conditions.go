@@ -8,9 +8,6 @@ import (
 
 // conditions reports drills that are running, failed, became slower or are overdue.
 func (d Deps) conditions(ctx context.Context) (out []health.Condition, err error) {
-	if d.Drills == nil {
-		return nil, nil
-	}
 	found, err := d.Drills.Findings(ctx)
 	for _, f := range found {
 		out = append(out, health.Condition{

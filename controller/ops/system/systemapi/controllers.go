@@ -167,10 +167,8 @@ func (s *api) controllerRoutes() {
 			if err != nil {
 				return nil, err
 			}
-			if s.AfterApprove != nil {
-				if err := s.AfterApprove(ctx, m, rest.Actor(ctx)); err != nil {
-					return nil, err
-				}
+			if err := s.Keyring.WrapFor(ctx, m.Name, m.KEKPublic, rest.Actor(ctx)); err != nil {
+				return nil, err
 			}
 			return s.oneController(ctx, in.Controller)
 		})
@@ -184,7 +182,7 @@ func (s *api) controllerRoutes() {
 				Reason string `json:"reason" minLength:"1" maxLength:"1024"`
 			}
 		}) (*struct{}, error) {
-			return nil, s.Members.Remove(ctx, in.Controller, rest.Actor(ctx), in.Body.Reason)
+			return nil, s.removeController(ctx, in.Controller, rest.Actor(ctx), in.Body.Reason)
 		})
 	s.joinTokenRoutes()
 }

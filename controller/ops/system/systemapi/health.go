@@ -88,7 +88,7 @@ func (s *api) healthRoutes() {
 		Summary: "Get the version of the controller that answers"}, rest.Public,
 		func(context.Context, *struct{}) (*rest.Body[Version], error) {
 			return &rest.Body[Version]{Body: Version{Build: cli.BuildInfo(), API: "v1", Controller: s.Name,
-				Region: s.Region, TrustDomain: s.TrustDomain}}, nil
+				Region: s.Env.Region, TrustDomain: s.TrustDomain}}, nil
 		})
 }
 
@@ -96,18 +96,16 @@ func (s *api) healthRoutes() {
 func (s *api) checks() []Check {
 	h := s.Members.Health()
 	checks := []Check{leaderCheck(h), lagCheck(h)}
-	if s.Stopping != nil && s.Stopping() {
+	if s.Stopping() {
 		checks = append([]Check{{Name: "running", Detail: "this controller is shutting down",
 			Remedy: "use another controller until this one has restarted"}}, checks...)
 	}
-	if s.Unsealed != nil {
-		c := Check{Name: "keys", OK: s.Unsealed(), Detail: "unsealed"}
-		if !c.OK {
-			c.Detail, c.Remedy = "the keys are sealed",
-				"`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
-		}
-		checks = append(checks, c)
+	c := Check{Name: "keys", OK: s.Keyring.Unsealed(), Detail: "unsealed"}
+	if !c.OK {
+		c.Detail, c.Remedy = "the keys are sealed",
+			"`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
 	}
+	checks = append(checks, c)
 	return append(checks, diskCheck(h), clockCheck(h))
 }
 

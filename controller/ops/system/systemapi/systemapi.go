@@ -7,7 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -16,23 +16,18 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Env     feature.Env
-	Region  string
 	Members Members
-	Schema  Schema
+	Keyring *keyring.Keyring
 	Fleet   *fleet.Fleet
 	Grace   *grace.Grace
 	// Health holds the conditions of all features.
 	Health *health.Sources
 	// Pin returns the pin of the system CA's signing root, or "" if it is unknown.
 	Pin func(ctx context.Context) string
-	// LastBackup returns when a backup was last verified. Optional.
+	// LastBackup returns when a backup was last verified.
 	LastBackup func(ctx context.Context) (time.Time, error)
-	// Unsealed reports whether this controller can use its keys. If it is nil, readiness does not depend on keys.
-	Unsealed func() bool
-	// Stopping reports whether this controller is shutting down, which makes it unready. Optional.
+	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
-	// AfterApprove wraps the data key to a controller that was just approved. Optional.
-	AfterApprove func(ctx context.Context, m consensus.Member, actor string) error
 }
 
 type api struct {

@@ -19,12 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// Schema describes what schema changes enable and cost. *state.Store implements it.
-type Schema interface {
-	Opens(numbers []int) []string
-	Copies(ctx context.Context, numbers []int) ([]state.TableCopy, error)
-}
-
 // longUpgrade is the age at which an unfinished upgrade is a warning. Until then, being able to roll back is worth more.
 const longUpgrade = 7 * 24 * time.Hour
 
@@ -101,7 +95,7 @@ func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (
 		return nil, err
 	}
 	f := upgrade.Facts{Now: s.Clock.Now(), Version: version, Quorum: st.Quorum, Phase: u.Phase, Since: u.Since,
-		Opens: s.Schema.Opens(u.Pending)}
+		Opens: s.Env.Store.Opens(u.Pending)}
 	for _, m := range st.Members {
 		if m.State == "pending" || m.State == "approved" {
 			continue // not yet a member
@@ -110,17 +104,15 @@ func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (
 			Leader: m.Name == st.Leader, Voter: m.Voter, Reachable: m.Reachable,
 			Lag: m.Lag, Clock: m.ClockOffset, DiskFree: m.DiskFree, Behind: slices.Contains(u.Behind, m.Name)})
 	}
-	copies, err := s.Schema.Copies(ctx, u.Pending)
+	copies, err := s.Env.Store.Copies(ctx, u.Pending)
 	if err != nil {
 		return nil, fmt.Errorf("measure what is copied: %w", err)
 	}
 	for _, c := range copies {
 		f.Copies = append(f.Copies, upgrade.UpgradeCopy{Table: c.Table, Rows: c.Rows, Bytes: c.Bytes})
 	}
-	if s.LastBackup != nil {
-		if f.Backup, err = s.LastBackup(ctx); err != nil {
-			return nil, err
-		}
+	if f.Backup, err = s.LastBackup(ctx); err != nil {
+		return nil, err
 	}
 	if f.Agents, err = s.Fleet.AgentVersions(ctx); err != nil {
 		return nil, err

@@ -69,7 +69,7 @@ func (s *api) issuingBatches() {
 			if b.own, err = s.ownApplications(ctx, in.Tenant); err != nil {
 				return nil, err
 			}
-			if b.approvals, err = s.Approvals.Rules(ctx, in.Tenant); err != nil {
+			if b.approvals, err = s.approvals.Rules(ctx, in.Tenant); err != nil {
 				return nil, err
 			}
 			return &rest.Body[BatchIssued]{Body: BatchIssued{Results: b.run(ctx, in.Body.Requests)}}, nil

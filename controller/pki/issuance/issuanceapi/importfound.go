@@ -54,7 +54,7 @@ func (s *api) importing() {
 			for _, c := range in.Body.Certificates {
 				seen = append(seen, ledger.Seen{DER: c.DER, Path: c.Path, Entry: c.Entry, Format: c.Format, HasPrivateKey: c.HasPrivateKey})
 			}
-			n, err := s.Issuance.ImportFound(ctx, s.Store, in.Tenant, in.Body.Source, (*ledger.Part)(in.Body.Part), seen, rest.Actor(ctx))
+			n, err := s.Issuance.ImportFound(ctx, s.Env.Store, in.Tenant, in.Body.Source, (*ledger.Part)(in.Body.Part), seen, rest.Actor(ctx))
 			if err != nil {
 				return nil, err
 			}

@@ -2,11 +2,9 @@
 package issuanceapi
 
 import (
-	"context"
-	"log/slog"
-
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -15,29 +13,19 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Deps are the packages behind the routes.
 type Deps struct {
-	Store       *state.Store
-	Logger      *slog.Logger
-	Region      string
+	Env         feature.Env
 	Issuance    *issuance.Issuance
 	Authorities *authority.Authorities
 	Ledger      ledger.Ledger
 	Handout     *serverkeys.Handout
 	Keyring     challenge.Keyring
 	Rules       *rules.Rulebooks
-	Approvals   *approval.Approvals
-	// Delivery is Vault; nil without one.
-	Delivery Delivery
-}
-
-// Delivery stores issued certificates where applications read them. Package vault is the real one.
-type Delivery interface {
-	CanDeliver(tenant, name string) error
-	Deliver(ctx context.Context, tenant, name string, fields map[string]string) (where string, err error)
+	// Vault stores issued certificates where applications read them. It is nil without one.
+	Vault *vault.Client
 }
 
 type api struct {
@@ -45,6 +33,7 @@ type api struct {
 	Deps
 	challenges   *challenge.Challenges
 	applications *access.Applications
+	approvals    *approval.Approvals
 }
 
 // Feature is what a controller runs of it.
@@ -54,7 +43,8 @@ func Feature(d Deps) feature.Feature {
 }
 
 func (d Deps) routes(a *rest.API) {
-	s := &api{a, d, challenge.New(d.Keyring, a.Clock), access.NewApplications(d.Store)}
+	s := &api{a, d, challenge.New(d.Keyring, a.Clock), access.NewApplications(d.Env.Store),
+		approval.New(d.Env.Store, d.Env.Log, d.Env.Clock)}
 	a.KindInReach("certificates", s.certificateInReach)
 	a.KindInReach("certificateKeys", s.keyInReach)
 	s.certificates()

@@ -70,11 +70,11 @@ func (s *api) issuing() {
 				return nil, err
 			}
 			if in.Body.StoreAs != "" {
-				if s.Delivery == nil {
+				if s.Vault == nil {
 					return nil, fault.New(fault.Unavailable, "no-vault", "this controller has no Vault").
 						Do("set vault.address in controller.yaml")
 				}
-				if err := s.Delivery.CanDeliver(in.Tenant, in.Body.StoreAs); err != nil {
+				if err := s.Vault.CanDeliver(in.Tenant, in.Body.StoreAs); err != nil {
 					return nil, err
 				}
 			}
@@ -95,7 +95,7 @@ func (s *api) issuing() {
 				whole.Key = s.waitingKey(in.Tenant, out, in.Body.ServerKey)
 			}
 			if in.Body.StoreAs != "" {
-				whole.Stored, err = s.Delivery.Deliver(ctx, in.Tenant, in.Body.StoreAs,
+				whole.Stored, err = s.Vault.Deliver(ctx, in.Tenant, in.Body.StoreAs,
 					map[string]string{"certificate": out.Chain, "serial": out.Serial,
 						"not_after": out.NotAfter.Format(time.RFC3339), "name": out.Name})
 				if err != nil {
@@ -181,7 +181,7 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 		return issuance.Request{}, err
 	}
 	if b.Region == "" {
-		b.Region = s.Region
+		b.Region = s.Env.Region
 	}
 	if b.Template != "" && b.Profile != "" && b.Template != b.Profile {
 		return issuance.Request{}, fault.New(fault.Invalid, "bad-template", "the request names a template and another profile").

@@ -15,7 +15,7 @@ var unmanaged = feature.Desc("csm_certificates_unmanaged",
 
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{unmanaged}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
-		counts, err := ledger.Unmanaged(ctx, d.Store, time.Now())
+		counts, err := ledger.Unmanaged(ctx, d.Env.Store, time.Now())
 		for k, n := range counts {
 			feature.Gauge(to, unmanaged, float64(n), k[0], k[1])
 		}

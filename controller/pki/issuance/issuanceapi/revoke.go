@@ -30,7 +30,7 @@ type Revocation struct {
 
 // unblockedKeyWarning tells that a compromised key can still get certificates; it is empty if the key is blocked.
 func (s *api) unblockedKeyWarning(reason ledger.Reason, template string) string {
-	if !reason.Compromises(template) || s.Store.InForce(ledger.BlockedKeys) {
+	if !reason.Compromises(template) || s.Env.Store.InForce(ledger.BlockedKeys) {
 		return ""
 	}
 	return "WARNING: the compromised key can get new certificates until the upgrade is finalized: " + state.NotFinalized + ". "

@@ -46,7 +46,7 @@ func (s *api) revokingMany() {
 			if err != nil {
 				return nil, err
 			}
-			if !s.Store.InForce(ledger.BlockedKeys) {
+			if !s.Env.Store.InForce(ledger.BlockedKeys) {
 				return nil, state.NotUpgraded("bulk revocation works when the upgrade is finalized; nothing was revoked").
 					Do("revoke each certificate by its fingerprint now (`csm certificate list`), or " + state.NotFinalized)
 			}

@@ -26,9 +26,7 @@ func Feature(env feature.Env) feature.Feature {
 		Permissions: permissions,
 		Events:      jobs.Events(),
 		Routes: func(a *rest.API) {
-			if env.Jobs != nil {
-				env.Jobs.UseAPI(a)
-			}
+			env.Jobs.UseAPI(a)
 			api{a, env.Jobs}.routes()
 		},
 		Loops: []feature.Loop{

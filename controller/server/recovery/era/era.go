@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -96,7 +97,7 @@ func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, mod
 		return nil, err
 	}
 	r := &Era{cfg: cfg, in: in, Store: store, log: &privateLog{store: store, term: max(term, store.AppliedTerm()) + 1}}
-	r.Domain = domain.AssembleOn(cfg, keyring.New(store, r.log, kek, recipient), store, r.log, metrics.New())
+	r.Domain = domain.AssembleOn(cfg, keyring.New(store, r.log, kek, recipient), store, r.log, metrics.New(), clockwork.NewRealClock())
 	return r, nil
 }
 
