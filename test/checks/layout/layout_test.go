@@ -1,8 +1,9 @@
-// Package layout keeps the rule by which a newcomer finds the way: a feature is one folder and one line.
+// Package layout keeps the rule by which a newcomer finds the way: imports point down, and a feature is one folder and one line.
 package layout
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -26,11 +27,25 @@ func imports(t *testing.T, field string, patterns ...string) map[string][]string
 	return all
 }
 
-func TestThePlatformImportsNoFeature(t *testing.T) {
-	for path, all := range imports(t, "Imports", "./controller/platform/...") {
+// layers are the folders of controller/, from the top.
+var layers = strings.Fields("cmd server web ops inventory apps fleet pki audit access ledger keys platform")
+
+// depthOf returns the index in layers of a package below controller/, or -1.
+func depthOf(path string) int {
+	folder, _, _ := strings.Cut(strings.TrimPrefix(path, "controller/"), "/")
+	return slices.Index(layers, folder)
+}
+
+func TestImportsPointDown(t *testing.T) {
+	for path, all := range imports(t, "Imports", "./controller/...") {
+		if depthOf(path) < 0 {
+			t.Errorf("%s is in no layer: move it below one of %s", path, strings.Join(layers, ", "))
+			continue
+		}
 		for _, i := range all {
-			if name, ours := strings.CutPrefix(i, module+"controller/"); ours && !strings.HasPrefix(name, "platform/") {
-				t.Errorf("%s imports %s: let the feature add it", path, name)
+			name := strings.TrimPrefix(i, module)
+			if strings.HasPrefix(name, "controller/") && depthOf(name) < depthOf(path) {
+				t.Errorf("%s imports %s from a higher layer: move the shared piece down, or declare an interface", path, name)
 			}
 		}
 	}
