@@ -115,6 +115,7 @@ func (w *World) newBase() server.Base {
 	w.t.Helper()
 	cfg := settings.DefaultConfig()
 	cfg.Name, cfg.Region, cfg.Advertise, cfg.DataDir = "csm1", "eu", "csm1.example", w.t.TempDir()
+	cfg.Backup.To = "file://" + w.t.TempDir()
 	dir := datadir.Dir(cfg.DataDir)
 	w.must(os.Mkdir(dir.Path("identity"), 0o700))
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
@@ -171,6 +172,14 @@ func (w *World) WaitForJobs() {
 			w.must(err)
 		}
 	}
+}
+
+// BackUp writes and verifies a backup. Until then a World warns that it has none, as each new system does.
+func (w *World) BackUp() {
+	w.t.Helper()
+	_, err := w.Backups.Create(w.t.Context(), "test", "")
+	w.must(err)
+	w.WaitForJobs()
 }
 
 // RunLoop runs the named background loop once. A World runs no loop by itself.

@@ -122,6 +122,7 @@ func TestTheFirstClusterByHand(t *testing.T) {
 	u.golden("why", u.ok(u.run("why", "n8", "-c", "prod-eu")).out)
 	u.golden("cluster_list", u.ok(u.run("cluster", "list")).out)
 	u.golden("ca_list", u.ok(u.run("ca", "list")).out)
+	u.w.BackUp()
 	u.golden("status", u.ok(u.run("status")).out)
 	u.golden("certificate_list_system", u.ok(u.run("certificate", "list", "--system")).out)
 	u.ok(u.run("events"))
@@ -475,6 +476,8 @@ func TestCheckSpeaksNagiosAndNothingElse(t *testing.T) {
 
 func TestTheDoctorNamesTheNextCommand(t *testing.T) {
 	u := newUser(t)
+	u.wantText(u.exits(10, u.run("doctor")).out, "no verified backup yet", "csm backup create")
+	u.w.BackUp()
 	if r := u.exits(0, u.run("doctor")); r.out != "" || !strings.Contains(r.err, "no problems found") {
 		t.Errorf("%q %q", r.out, r.err)
 	}

@@ -55,6 +55,7 @@ func TestAViewerChecksAndChangesNothing(t *testing.T) {
 		t.Error(out)
 	}
 	u.w.Cluster("prod")
+	u.w.BackUp()
 	for _, args := range [][]string{{"status"}, {"check"}, {"node", "list", "-c", "prod"},
 		{"get", "tenants/default/authorities"}, {"ca", "list"}, {"certificate", "list"}} {
 		u.ok(u.run(args...))
@@ -75,6 +76,7 @@ func TestAViewerChecksAndChangesNothing(t *testing.T) {
 func TestAnIdentityInUseIsRenewedInItsFile(t *testing.T) {
 	u, file := viewer(t)
 	first := ends(t, file)
+	u.w.BackUp()
 	u.ok(u.run("check"))
 	if !ends(t, file).Equal(first) {
 		t.Fatal("a new certificate was renewed")
