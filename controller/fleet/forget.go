@@ -119,8 +119,8 @@ var tenantData = []state.TenantData{
 		Tables: `cluster_lives.cluster nodes.name stores.node removals.node shared_names.cluster trust_anchors.trust_domain
 			external_anchors.cluster withdrawn_anchors.trust_domain ring_views.cluster ring_seen.node ring_health.node ring_looks.cluster
 			clients_seen.node clients_looked.node`, Since: state.ThoroughDeletion},
-	{Readable: "How nodes join: join requests, hashes of tokens, and pod rules",
-		Tables: "node_tokens.cluster join_requests.cluster pod_rules.cluster pod_joins.node", Since: state.ThoroughDeletion},
+	{Readable: "How nodes join: join requests, hashes of tokens, and the pods that joined",
+		Tables: "node_tokens.cluster join_requests.cluster pod_joins.node", Since: state.ThoroughDeletion},
 	{Readable: "Proofs, requests to close connections, and freezes, with their reasons",
 		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope", Since: state.ThoroughDeletion},
 	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},

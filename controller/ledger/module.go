@@ -32,8 +32,9 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 		},
 		TenantData: []state.TenantData{
 			{Tables: "certificates revocations compromised_keys issue_counts",
-				Readable: "Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, requester",
-				Kept:     "certificates stay until retention removes them"},
+				Readable: "Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, " +
+					"requester, request ID",
+				Kept: "certificates stay until retention removes them"},
 			{Tables: "sealed_certificates issue_counts", Readable: "Which application certificates have the same common name",
 				Kept: "certificates stay until retention removes them"},
 			{Tables: "sealed_certificates",

@@ -56,10 +56,12 @@ func TestEveryTableIsClassified(t *testing.T) {
 	}
 }
 
-// insertRowOf inserts a row whose columns all name the tenant, so that it also joins the tenant's row in any other table.
+// insertRowOf inserts a row whose columns all name the tenant, so that it also joins the tenant's row in any other table. A few
+// columns get the value without which the deletion would refuse, or fail to read the row.
 func insertRowOf(a *state.Apply, table, tenant string) error {
 	values, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT CASE
-		WHEN name = 'tenant' THEN quote(?2) WHEN name = 'state' THEN quote('ended') WHEN name = 'version' THEN '1'
+		WHEN name = 'tenant' THEN quote(?2) WHEN name = 'version' THEN '1' WHEN name = 'state' AND type = 'TEXT' THEN quote('ended')
+		WHEN name IN ('owners', 'dns', 'ips', 'uris', 'templates', 'permissions', 'owner_permissions') THEN quote('[]')
 		WHEN type = 'TEXT' THEN quote(?3) WHEN type = 'BLOB' THEN quote(CAST(?3 AS BLOB)) ELSE quote(length(?2)) END
 		FROM pragma_table_info(?1) ORDER BY cid`, table, tenant, "tenants/"+tenant+"/things/one")
 	if err == nil {

@@ -5956,6 +5956,34 @@ components:
         - running
         - hasName
       type: object
+    GatewaySettings:
+      additionalProperties: false
+      properties:
+        cqlPort:
+          default: 29042
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+        datacenter:
+          description: local for drivers; required if the ring has several
+          maxLength: 256
+          type: string
+        host:
+          description: the DNS name that clients connect to
+          examples:
+            - cql.example.com
+          maxLength: 254
+          type: string
+        metadataPort:
+          default: 29080
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+      required:
+        - host
+      type: object
     Given:
       additionalProperties: false
       properties:
@@ -15409,6 +15437,59 @@ components:
         - silentPorts
         - managedHosts
         - skippedHosts
+      type: object
+    ScanSettings:
+      additionalProperties: false
+      properties:
+        deep:
+          description: list all old versions and weak suites, with up to 40 connections to an open port
+          type: boolean
+        every:
+          description: 'time between two runs; default: no schedule'
+          examples:
+            - 24h
+          maxLength: 32
+          type: string
+        owner:
+          description: owns the certificates that no application claims
+          examples:
+            - group:dba
+          maxLength: 128
+          type: string
+        ports:
+          description: 'like 443, 8440-8449 or 19042/cql; default: those of HTTPS and Cassandra'
+          items:
+            type: string
+          maxItems: 64
+          type:
+            - array
+            - "null"
+        rate:
+          description: connections per second; default 50
+          examples:
+            - 50
+          format: int64
+          maximum: 1000000
+          minimum: 0
+          type: integer
+        targets:
+          description: ranges, addresses and DNS names
+          examples:
+            - - 10.2.0.0/24
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+        timeout:
+          description: for each connection; default 5s
+          examples:
+            - 5s
+          maxLength: 32
+          type: string
+      required:
+        - targets
       type: object
     Scenario:
       additionalProperties: false
@@ -28849,13 +28930,7 @@ paths:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listTenantChannels
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/pageSize'
         - $ref: '#/components/parameters/pageToken'
@@ -28899,13 +28974,7 @@ paths:
     post:
       operationId: createTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
       requestBody:
@@ -28961,13 +29030,7 @@ paths:
     get:
       operationId: getTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/consistency'
       responses:
@@ -29006,13 +29069,7 @@ paths:
     post:
       operationId: deleteTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -29061,13 +29118,7 @@ paths:
     post:
       operationId: skipTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -29121,13 +29172,7 @@ paths:
     post:
       operationId: testTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -29172,13 +29217,7 @@ paths:
     post:
       operationId: updateTenantChannel
       parameters:
-        - description: a tenant; - in a list reads across all
-          example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/channel'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -30506,6 +30545,7 @@ paths:
       x-csm-permission: databaseRole:update
   /v1/tenants/{tenant}/clusters/{cluster}/gateways:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listGateways
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -30523,7 +30563,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageGateway'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -30532,6 +30575,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -30568,6 +30613,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Gateway'
           description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -30661,6 +30710,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Gateway'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -30775,6 +30828,69 @@ paths:
       tags:
         - gateways
       x-csm-permission: gateway:serve
+  /v1/tenants/{tenant}/clusters/{cluster}/gateways/{gateway}:update:
+    post:
+      operationId: updateGateway
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/gateway'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              host: cql.example.com
+            schema:
+              $ref: '#/components/schemas/GatewaySettings'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Gateway'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Replace the host, the ports and the data centre of a gateway
+      tags:
+        - gateways
+      x-csm-permission: gateway:update
   /v1/tenants/{tenant}/clusters/{cluster}/joinTokens:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -32361,7 +32477,15 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/cluster'
-        - $ref: '#/components/parameters/rule'
+        - example: dc1
+          in: path
+          name: rule
+          required: true
+          schema:
+            examples:
+              - dc1
+            maxLength: 63
+            type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
@@ -32410,7 +32534,15 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/cluster'
-        - $ref: '#/components/parameters/rule'
+        - example: dc1
+          in: path
+          name: rule
+          required: true
+          schema:
+            examples:
+              - dc1
+            maxLength: 63
+            type: string
         - $ref: '#/components/parameters/consistency'
       responses:
         "200":
@@ -34069,6 +34201,7 @@ paths:
       x-csm-permission: cluster:update
   /v1/tenants/{tenant}/complianceProfiles:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listComplianceProfiles
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -34085,7 +34218,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageComplianceProfile'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -34094,6 +34230,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -34170,6 +34308,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ComplianceProfile'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -34221,6 +34363,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ChangePlan'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -36154,15 +36300,7 @@ paths:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listReportSchedules
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/pageSize'
         - $ref: '#/components/parameters/pageToken'
@@ -36203,24 +36341,56 @@ paths:
       tags:
         - reports
       x-csm-permission: reportSchedule:list
+  /v1/tenants/{tenant}/reportSchedules/{schedule}:
+    get:
+      operationId: getReportSchedule
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/schedule'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ReportSchedule'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the schedule of a report
+      tags:
+        - reports
+      x-csm-permission: reportSchedule:get
   /v1/tenants/{tenant}/reportSchedules/{schedule}:delete:
     post:
       operationId: deleteReportSchedule
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/schedule'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
           content:
@@ -36263,18 +36433,11 @@ paths:
     post:
       operationId: saveReportSchedule
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/schedule'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
           application/json:
@@ -36291,6 +36454,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/ReportSchedule'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -36325,15 +36492,7 @@ paths:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listReports
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/consistency'
         - $ref: '#/components/parameters/pageSize'
         - $ref: '#/components/parameters/pageToken'
@@ -36378,15 +36537,7 @@ paths:
     get:
       operationId: getReport
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/consistency'
       responses:
@@ -36396,6 +36547,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Report'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -36421,15 +36576,7 @@ paths:
     post:
       operationId: deleteReport
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -36478,15 +36625,7 @@ paths:
     post:
       operationId: runReport
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -36542,15 +36681,7 @@ paths:
     post:
       operationId: saveReport
       parameters:
-        - example: default
-          in: path
-          name: tenant
-          required: true
-          schema:
-            examples:
-              - default
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/report'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
@@ -36570,6 +36701,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Report'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -37599,6 +37734,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Scan'
           description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -37690,6 +37829,10 @@ paths:
               schema:
                 $ref: '#/components/schemas/Scan'
           description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -37801,6 +37944,65 @@ paths:
       tags:
         - scans
       x-csm-permission: scan:run
+  /v1/tenants/{tenant}/scans/{scan}:update:
+    post:
+      description: Other targets delete its runs and results.
+      operationId: updateScan
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/scan'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              targets:
+                - 10.2.0.0/24
+            schema:
+              $ref: '#/components/schemas/ScanSettings'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Scan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Replace the settings of a scan
+      tags:
+        - scans
+      x-csm-permission: scan:update
   /v1/tenants/{tenant}/serviceLevels:
     get:
       operationId: getServiceLevels

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // canonical spells a subject as a login does. It leaves the checks to rbac.ParseSubject.
@@ -66,7 +67,7 @@ func (s *api) checkLocalSubject(ctx context.Context, subject rbac.Subject) (err 
 		err = s.Lookup(ctx, login.APIKeyPrefix+subject.Name)
 		remedy = "look up its ID with `csm apikey list --all`"
 	case rbac.TrustRule: // no rule exists until every controller knows this kind of subject
-		err = s.Lookup(ctx, trustrule.Name(subject.Source, subject.Name))
+		err = s.Lookup(ctx, trustrule.Kind.Name(resource.Tenant(subject.Source), subject.Name))
 		remedy = "create it with `csm trust-rule create`"
 	case rbac.Certificate:
 		_, err = s.People.Admin(ctx, subject.Name)

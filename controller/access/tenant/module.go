@@ -63,7 +63,8 @@ func Module() state.Module {
 		Alterations: []state.Alteration{
 			{Number: schemaTenants, SQL: `INSERT INTO tenants (id, create_ms) ` + implied,
 				Opens: "creating, suspending and deleting tenants, and their quotas"},
-			{Number: state.ThoroughDeletion, Opens: "deleting a tenant also deletes its imports, rollouts, rotations, freezes and approval rules"},
+			{Number: state.ThoroughDeletion,
+				Opens: "deleting a tenant also deletes its imports, rollouts, rotations, freezes and approval rules"},
 			{Number: schemaUpdate, Opens: "changing a tenant's display name (csm tenant update)"},
 		},
 		Commands: func(r *state.Registry) {

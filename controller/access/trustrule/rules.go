@@ -2,7 +2,6 @@ package trustrule
 
 import (
 	"context"
-	"encoding/json"
 	"sync"
 	"time"
 
@@ -17,14 +16,11 @@ import (
 
 // Rule is a stored trust rule.
 type Rule struct {
-	Name string
+	Name, Tenant string
 	Spec
 	CreateTime, UpdateTime time.Time
 	Revision               uint64
 }
-
-// Name returns the full name of a rule.
-func Name(tenant, id string) string { return resource.Tenant(tenant) + "/trustRules/" + id }
 
 // Subject returns what role bindings, groups and applications call the rule with this full name.
 func Subject(name string) string {
@@ -34,7 +30,7 @@ func Subject(name string) string {
 // maxVerifiers bounds the cache of issuers, which is emptied when it is full.
 const maxVerifiers = 1000
 
-// Rules reads rules and verifies tokens against them. Rules with the same issuer share its cached keys.
+// Rules verifies tokens against the stored rules. Rules with the same issuer share its cached keys.
 type Rules struct {
 	store state.Viewer
 	clock clockwork.Clock
@@ -48,40 +44,6 @@ func New(store state.Viewer, clock clockwork.Clock) *Rules {
 	return &Rules{store: store, clock: clock, verifiers: map[idtoken.Issuer]*idtoken.Verifier{}}
 }
 
-// Get returns a rule by its full name.
-func (r *Rules) Get(ctx context.Context, name string) (Rule, error) {
-	found, err := r.query(ctx, `name = ?`, name)
-	if err != nil {
-		return Rule{}, err
-	}
-	if len(found) == 0 {
-		return Rule{}, notFound(name)
-	}
-	return found[0], nil
-}
-
-// List returns the rules of a tenant, or of all tenants for "-".
-func (r *Rules) List(ctx context.Context, tenant string) ([]Rule, error) {
-	return r.query(ctx, `? IN (tenant, '-')`, tenant)
-}
-
-func (r *Rules) query(ctx context.Context, where, arg string) ([]Rule, error) {
-	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) ([]Rule, error) {
-		return state.Collect(ctx, q, scanRule, `SELECT name, spec, create_ms, update_ms, revision FROM trust_rules WHERE `+where, arg)
-	})
-}
-
-func scanRule(row state.Scanner) (rule Rule, err error) {
-	var spec []byte
-	var created, updated int64
-	if err := row.Scan(&rule.Name, &spec, &created, &updated, &rule.Revision); err != nil {
-		return rule, err
-	}
-	rule.CreateTime, rule.UpdateTime = state.Time(created), state.Time(updated)
-	err = json.Unmarshal(spec, &rule.Spec)
-	return rule, err
-}
-
 // Verify returns the named rule and the token's claims, if the rule accepts the token. A refusal is a
 // fault.Unauthenticated. With a refusal for a claim, the verified claims are returned too.
 func (r *Rules) Verify(ctx context.Context, name, token string) (Rule, idtoken.Claims, error) {
@@ -89,7 +51,7 @@ func (r *Rules) Verify(ctx context.Context, name, token string) (Rule, idtoken.C
 	if err != nil {
 		return Rule{}, nil, err
 	}
-	rule, err := r.Get(ctx, name)
+	rule, err := Kind.Get(ctx, r.store, name)
 	if fault.Is(err, fault.NotFound) || err == nil && rule.Issuer != issuer {
 		return rule, nil, fault.New(fault.Unauthenticated, "no-trust-rule", "there is no trust rule %.200q for the issuer %.200q", name, issuer).
 			Do("check the tenant, the name and the issuer with `csm trust-rule list`")

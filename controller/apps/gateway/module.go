@@ -4,22 +4,26 @@
 package gateway
 
 import (
+	"cmp"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// schemaGateways is the migration from which gateways exist.
-const schemaGateways = 1111
+const (
+	// schemaGateways is the migration from which gateways exist.
+	schemaGateways = 1111
+	// schemaUpdates is the alteration since which a gateway can be changed. It changes no table.
+	schemaUpdates = 9402
+)
 
-// maxPerCluster keeps the nodes' certificates small, because each gateway may add a name to them.
-const maxPerCluster = 16
-
-// A cluster with a gateway cannot be forgotten, and a tenant with a cluster cannot be deleted. So no row outlives its tenant.
+// A cluster with a gateway cannot be forgotten.
 const schema = `
 CREATE TABLE gateways (
 	name TEXT PRIMARY KEY,
@@ -35,76 +39,81 @@ CREATE INDEX gateways_cluster ON gateways (cluster, name);`
 var (
 	created = events.Type{Name: "gateway.create", Severity: events.Medium, Security: true,
 		Doc: "A gateway was created. The next certificates of its cluster's nodes carry its host name."}
+	updated = events.Type{Name: "gateway.update", Severity: events.Medium, Security: true,
+		Doc: "The host, the ports or the data centre of a gateway changed."}
 	deleted = events.Type{Name: "gateway.delete", Severity: events.Medium, Doc: "A gateway was deleted."}
 )
 
 // Events returns the types of this package's audit events.
-func Events() []events.Type { return []events.Type{created, deleted} }
+func Events() []events.Type { return []events.Type{created, updated, deleted} }
+
+// Kind declares gateways.
+var Kind = &stored.Kind[Gateway]{
+	Noun: "gateway", Collection: "gateways", Hint: "`csm gateway list` shows them, and `csm gateway create` adds one",
+	Table: "gateways", Readable: "Gateways",
+	Max: 16, // each gateway may add a name to the nodes' certificates
+	Columns: func(g *Gateway) stored.Columns {
+		return stored.Columns{"name": &g.Name, "cluster": &g.Cluster, "host": &g.Host, "metadata_port": &g.MetadataPort,
+			"cql_port": &g.CQLPort, "datacenter": &g.Datacenter, "create_ms": state.Millis(&g.CreateTime)}
+	},
+	OnDelete: nodenames.Unshare,
+	Created:  created, Updated: updated, Deleted: deleted,
+	Reasons: stored.Reasons{Missing: "no-gateway", Exists: "gateway-exists", TooMany: "gateway-limit"},
+}
 
 // Module returns the tables and commands of this package. It needs those of package fleet in the same state.
 func Module() state.Module {
-	return state.Module{
-		Name:       "gateway",
-		Migrations: []state.Migration{{Number: schemaGateways, SQL: schema, Opens: "gateways for Secure Connect Bundles (csm gateway)"}},
+	return Kind.AddTo(state.Module{
+		Name:        "gateway",
+		Migrations:  []state.Migration{{Number: schemaGateways, SQL: schema, Opens: "gateways for Secure Connect Bundles (csm gateway)"}},
+		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a gateway"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, schemaGateways, create)
-			state.HandleSince(r, schemaGateways, remove)
-			r.Audit(&clusterv1.CreateGateway{}, created)
-			r.Audit(&clusterv1.DeleteGateway{}, deleted)
+			stored.Handle(r, schemaGateways, created, create)
+			stored.Handle(r, schemaUpdates, updated, update)
+			stored.Handle(r, schemaGateways, deleted, stored.Deleter[*clusterv1.DeleteGateway](Kind))
 		},
-		TenantData: []state.TenantData{{Tables: "gateways.name", Since: state.ThoroughDeletion, Readable: "Gateways"}},
-	}
+	})
 }
 
-func create(a *state.Apply, c *clusterv1.CreateGateway) (*clusterv1.Empty, error) {
-	cluster := resource.Parent(c.Name)
-	if err := record.ScopeExists(a, cluster); err != nil {
-		return nil, err
+func create(a *state.Apply, c *clusterv1.CreateGateway) error {
+	if err := record.ScopeExists(a, resource.Parent(c.Name)); err != nil {
+		return err
 	}
-	others, err := OfCluster(a.Context(), a.Querier(), cluster)
+	// A name that exists is the refusal, unless a gateway that sorts before it has the port.
+	err := checkPorts(a, c, `cluster = ?1 AND (name < ?2 OR ?2 NOT IN (SELECT name FROM gateways))`)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := checkFree(c, others); err != nil {
-		return nil, err
-	}
-	if _, err := a.Exec(`INSERT INTO gateways VALUES (?,?,?,?,?,?,?)`,
-		c.Name, cluster, c.Host, c.MetadataPort, c.CqlPort, c.Datacenter, a.Now.UnixMilli()); err != nil {
-		return nil, err
-	}
-	a.Touch(state.Created, c.Name)
-	a.Record(created.On(c.Name).With("host", c.Host))
-	return &clusterv1.Empty{}, nodenames.Share(a, c.Name, cluster, c.Host)
+	return write(a, c, Kind.Create)
 }
 
-// checkFree refuses a gateway whose name or ports another gateway of the cluster has.
-func checkFree(c *clusterv1.CreateGateway, others []Gateway) error {
-	for _, g := range others {
-		uses := func(port uint32) bool { return int(port) == g.MetadataPort || int(port) == g.CQLPort }
-		switch {
-		case g.Name == c.Name:
-			return fault.New(fault.Conflict, "gateway-exists", "the gateway %s exists", ShortName(g.Name)).
-				Do("choose another name, or delete it first")
-		case g.Host == c.Host && (uses(c.MetadataPort) || uses(c.CqlPort)):
-			return fault.New(fault.Conflict, "gateway-port-used", "the gateway %s uses one of these ports of %s", ShortName(g.Name), g.Host).
-				Do("choose other ports; to add a process behind the same name, run the existing gateway again")
-		}
+func update(a *state.Apply, c *clusterv1.UpdateGateway) error {
+	name := c.Gateway.GetName()
+	if err := cmp.Or(Kind.Require(a, name), checkPorts(a, c.Gateway, `cluster = ?1 AND name <> ?2`)); err != nil {
+		return err
 	}
-	if len(others) >= maxPerCluster {
-		return fault.New(fault.Exhausted, "gateway-limit", "a cluster can have at most %d gateways", maxPerCluster).Do("delete one first")
+	if err := nodenames.Unshare(a, name); err != nil {
+		return err
 	}
-	return nil
+	return write(a, c.Gateway, Kind.Put)
 }
 
-func remove(a *state.Apply, c *clusterv1.DeleteGateway) (*clusterv1.Empty, error) {
-	n, err := state.Affected(a.Exec(`DELETE FROM gateways WHERE name = ?`, c.Name))
-	if err != nil {
-		return nil, err
+// write stores a gateway, and adds its host to the next certificates of the cluster's nodes.
+func write(a *state.Apply, c *clusterv1.CreateGateway, store func(*state.Apply, stored.Change) error) error {
+	set := stored.Columns{"host": c.Host, "metadata_port": c.MetadataPort, "cql_port": c.CqlPort, "datacenter": c.Datacenter}
+	if err := store(a, stored.Change{Name: c.Name, Set: set, Details: events.Values{"host": c.Host}}); err != nil {
+		return err
 	}
-	if n == 0 {
-		return nil, noGateway(c.Name)
+	return nodenames.Share(a, c.Name, resource.Parent(c.Name), c.Host)
+}
+
+// checkPorts refuses a port that one of the others has on the same host. In that condition, ?1 is the cluster and ?2 the gateway.
+func checkPorts(a *state.Apply, c *clusterv1.CreateGateway, others string) error {
+	found, err := Kind.Where(a.Context(), a.Querier(), others+` AND host = ?3 AND (metadata_port IN (?4, ?5) OR cql_port IN (?4, ?5))`,
+		resource.Parent(c.GetName()), c.GetName(), c.GetHost(), c.GetMetadataPort(), c.GetCqlPort())
+	if len(found) == 0 {
+		return err
 	}
-	a.Touch(state.Deleted, c.Name)
-	a.Record(deleted.On(c.Name))
-	return &clusterv1.Empty{}, nodenames.Unshare(a, c.Name)
+	return fault.New(fault.Conflict, "gateway-port-used", "the gateway %s uses one of these ports of %s", ShortName(found[0].Name), c.Host).
+		Do("choose other ports; to add a process behind the same name, run the existing gateway again")
 }

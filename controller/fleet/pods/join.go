@@ -29,7 +29,7 @@ func (p Pods) Join(ctx context.Context, s joining.JoinSpec, requested nodenames.
 	if !strings.Contains(s.Cluster, "/") {
 		s.Cluster = resource.Cluster(resource.DefaultTenant, s.Cluster)
 	}
-	rules, err := p.Rules(ctx, s.Cluster)
+	rules, err := Rules.Select(ctx, p.Store, `cluster = ?`, s.Cluster)
 	if err != nil {
 		return none, err
 	}
@@ -67,7 +67,7 @@ type lastJoin struct {
 }
 
 func applyJoin(a *state.Apply, c *clusterv1.JoinPod) (*clusterv1.JoinNodeReply, error) {
-	rule, err := readRule(a.Context(), a.Querier(), c.Rule)
+	rule, err := Rules.Read(a.Context(), a.Querier(), c.Rule)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,10 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // Pods proposes commands and reads the state. It holds no state itself.
@@ -20,9 +23,9 @@ type Pods struct {
 
 // Module returns the commands of this package.
 func Module() state.Module {
-	return state.Module{Name: "pods", Commands: func(r *state.Registry) {
-		state.HandleSince(r, fleet.SchemaPods, applySetRule)
-		state.HandleSince(r, fleet.SchemaPods, applyDeleteRule)
+	return Rules.AddTo(state.Module{Name: "pods", Commands: func(r *state.Registry) {
+		stored.Handle(r, fleet.SchemaPods, events.Type{}, applySetRule)
+		stored.Handle(r, fleet.SchemaPods, events.Type{}, stored.Deleter[*clusterv1.DeletePodRule](Rules))
 		state.HandleSince(r, fleet.SchemaPods, applyJoin)
-	}}
+	}})
 }

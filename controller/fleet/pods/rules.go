@@ -11,13 +11,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// maxRules limits the rules of one cluster, and so the signature checks that one join may cost.
-const maxRules = 32
 
 // RuleSpec says which pods may join, and which names they get.
 type RuleSpec struct {
@@ -37,8 +35,18 @@ type PodRule struct {
 	Revision   uint64    `json:"revision"`
 }
 
-// RuleName returns the full name of a cluster's rule.
-func RuleName(cluster, id string) string { return cluster + "/podRules/" + id }
+// Rules declares pod rules. Their table belongs to the fleet's schema, because forgetting a cluster deletes them.
+var Rules = &stored.Kind[PodRule]{
+	Noun: "pod rule", Collection: "podRules", Hint: "list them with `csm pod-rule list`",
+	Table: "pod_rules", Readable: "Rules by which Kubernetes pods join",
+	Max: 32, // a join may cost one signature check for each rule
+	Columns: func(r *PodRule) stored.Columns {
+		return stored.Columns{"name": &r.Name, "cluster": new(string), "issuer": &r.Issuer, "keys": &r.Keys, "namespace": &r.Namespace,
+			"service_account": &r.ServiceAccount, "domain": &r.Domain, "networks": state.JSON(&r.Networks),
+			"updated_ms": state.Millis(&r.UpdateTime), "revision": &r.Revision}
+	},
+	Reasons: stored.Reasons{Missing: "no-pod-rule", TooMany: "too-many-pod-rules"},
+}
 
 var objectName = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$`)
 
@@ -73,87 +81,19 @@ func (p Pods) SetRule(ctx context.Context, cluster, id string, spec RuleSpec, ac
 	if _, err := p.newVerifier(s); err != nil {
 		return err
 	}
-	_, err = fleet.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: RuleName(cluster, id), Issuer: s.Issuer,
+	_, err = fleet.Propose(ctx, p.Log, cluster, actor, "", &clusterv1.SetPodRule{Name: Rules.Name(cluster, id), Issuer: s.Issuer,
 		Keys: s.Keys, Namespace: s.Namespace, ServiceAccount: s.ServiceAccount, Domain: s.Domain, Networks: s.Networks})
 	return err
 }
 
-func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) (*clusterv1.Empty, error) {
-	cluster := resource.Parent(c.Name)
-	var others int
-	var exists bool
-	found, err := state.Found(a.QueryRow(`SELECT (SELECT count(*) FROM pod_rules WHERE cluster = ?1 AND name <> ?2),
-		EXISTS (SELECT 1 FROM pod_rules WHERE name = ?2) FROM clusters WHERE name = ?1`, cluster, c.Name).Scan(&others, &exists))
-	switch {
-	case err != nil:
-		return nil, err
-	case !found:
-		return nil, record.NoCluster(cluster)
-	case others >= maxRules:
-		return nil, fault.New(fault.Exhausted, "too-many-pod-rules", "%s has %d pod rules already", resource.Short(cluster), maxRules).
-			Do("delete one with `csm pod-rule delete`")
+func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) error {
+	if err := record.ScopeExists(a, resource.Parent(c.Name)); err != nil {
+		return err
 	}
 	networks, err := json.Marshal(c.Networks)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if exists {
-		a.Touch(state.Updated, c.Name)
-	} else {
-		a.Touch(state.Created, c.Name)
-	}
-	_, err = a.Exec(`INSERT OR REPLACE INTO pod_rules VALUES (?,?,?,?,?,?,?,?,?,?)`, c.Name, cluster, c.Issuer, c.Keys, c.Namespace,
-		c.ServiceAccount, c.Domain, string(networks), a.Now.UnixMilli(), a.Index)
-	return &clusterv1.Empty{}, err
-}
-
-// DeleteRule deletes a rule. Its nodes stay, but their next pods cannot join.
-func (p Pods) DeleteRule(ctx context.Context, name, actor string) error {
-	_, err := fleet.Propose(ctx, p.Log, name, actor, "", &clusterv1.DeletePodRule{Name: name})
-	return err
-}
-
-func applyDeleteRule(a *state.Apply, c *clusterv1.DeletePodRule) (*clusterv1.Empty, error) {
-	if _, err := readRule(a.Context(), a.Querier(), c.Name); err != nil {
-		return nil, err
-	}
-	a.Touch(state.Deleted, c.Name)
-	_, err := a.Exec(`DELETE FROM pod_rules WHERE name = ?`, c.Name)
-	return &clusterv1.Empty{}, err
-}
-
-// Rule returns one rule.
-func (p Pods) Rule(ctx context.Context, name string) (PodRule, error) {
-	return state.Read(ctx, p.Store, func(ctx context.Context, q state.Querier) (PodRule, error) { return readRule(ctx, q, name) })
-}
-
-// Rules returns the rules of a cluster, sorted by name.
-func (p Pods) Rules(ctx context.Context, cluster string) ([]PodRule, error) {
-	return state.Read(ctx, p.Store, func(ctx context.Context, q state.Querier) ([]PodRule, error) {
-		return state.Collect(ctx, q, scanRule, selectRules+` WHERE cluster = ? ORDER BY name`, cluster)
-	})
-}
-
-const selectRules = `SELECT name, issuer, keys, namespace, service_account, domain, networks, updated_ms, revision FROM pod_rules`
-
-func readRule(ctx context.Context, q state.Querier, name string) (PodRule, error) {
-	found, err := state.Collect(ctx, q, scanRule, selectRules+` WHERE name = ?`, name)
-	if err != nil {
-		return PodRule{}, err
-	}
-	if len(found) == 0 {
-		return PodRule{}, fault.New(fault.NotFound, "no-pod-rule", "there is no pod rule %s", resource.Short(name)).
-			Do("list them with `csm pod-rule list`")
-	}
-	return found[0], nil
-}
-
-func scanRule(row state.Scanner) (r PodRule, err error) {
-	var networks string
-	var updated int64
-	if err := row.Scan(&r.Name, &r.Issuer, &r.Keys, &r.Namespace, &r.ServiceAccount, &r.Domain, &networks, &updated, &r.Revision); err != nil {
-		return r, err
-	}
-	r.UpdateTime = state.Time(updated)
-	return r, json.Unmarshal([]byte(networks), &r.Networks)
+	return Rules.Put(a, stored.Change{Name: c.Name, Set: stored.Columns{"issuer": c.Issuer, "keys": c.Keys, "namespace": c.Namespace,
+		"service_account": c.ServiceAccount, "domain": c.Domain, "networks": string(networks), "updated_ms": a.Now.UnixMilli()}})
 }

@@ -83,8 +83,9 @@ func (m machine) module() state.Module {
 			state.Handle(r, m.applyRetire)
 			state.Handle(r, m.applySetAside)
 		},
-		TenantData: []state.TenantData{{Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
-			Since: state.ThoroughDeletion, Readable: "CA rotations, with their reasons"}},
+		TenantData: []state.TenantData{{
+			Tables: "rotations.name rotation_asides.rotation rotation_exceptions.rotation rotation_events.rotation",
+			Since:  state.ThoroughDeletion, Readable: "CA rotations, with their reasons"}},
 	}
 }
 

@@ -1,6 +1,11 @@
 package compliance
 
-import "github.com/cassandra-security-manager/csm/controller/platform/state"
+import (
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+)
 
 // Schema is the migration from which on tenants are assessed.
 const Schema = 1010
@@ -53,13 +58,13 @@ CREATE INDEX compliance_remediations_by_time ON compliance_remediations (tenant,
 
 // Module returns the tables and commands of this package.
 func Module() state.Module {
-	return state.Module{
+	return Profiles.AddTo(state.Module{
 		Name: "compliance",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema,
 			Opens: "compliance assessments, findings and remediation (csm compliance, csm finding)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, setProfile)
-			state.HandleSince(r, Schema, deleteProfile)
+			stored.Handle(r, Schema, events.Type{}, setProfile)
+			stored.Handle(r, Schema, events.Type{}, stored.Deleter[*clusterv1.DeleteComplianceProfile](Profiles))
 			state.HandleSince(r, Schema, setSettings)
 			state.HandleSince(r, Schema, recordAssessment)
 			state.HandleSince(r, Schema, assignFinding)
@@ -68,8 +73,8 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, updateRemediation)
 			state.HandleSince(r, Schema, resumeRemediation)
 		},
-		TenantData: []state.TenantData{{Tables: `compliance_profiles.tenant compliance_settings.tenant compliance_runs.tenant compliance_results.tenant
-				compliance_findings.tenant compliance_remediations.tenant`,
-			Readable: "Compliance profiles, results, findings and remediations"}},
-	}
+		TenantData: []state.TenantData{{Readable: "Compliance settings, results, findings and remediations",
+			Tables: `compliance_settings.tenant compliance_runs.tenant compliance_results.tenant compliance_findings.tenant
+				compliance_remediations.tenant`}},
+	})
 }

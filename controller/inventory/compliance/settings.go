@@ -10,18 +10,15 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Baseline is the built-in profile that is enforced by default.
 const Baseline = "baseline"
 
-const (
-	maxProfiles   = 8
-	defaultBudget = 5
-)
+const defaultBudget = 5
 
 // Settings are a tenant's choices.
 type Settings struct {
@@ -72,58 +69,27 @@ func setSettings(a *state.Apply, c *clusterv1.SetComplianceSettings) (*clusterv1
 	return &clusterv1.Empty{}, err
 }
 
-// ProfileName returns the resource name of a profile.
-func ProfileName(tenant, id string) string {
-	return resource.Tenant(tenant) + "/complianceProfiles/" + id
+// Profile is a profile as YAML. Only those that are not built in are stored.
+type Profile struct {
+	Name, Document string
+	BuiltIn        bool
 }
 
-// StoredProfile is a tenant's own profile as YAML.
-type StoredProfile struct{ ID, Document string }
-
-// ReadProfiles returns a tenant's own profiles, sorted by ID.
-func ReadProfiles(ctx context.Context, q state.Querier, tenant string) ([]StoredProfile, error) {
-	return state.Collect(ctx, q, func(r state.Scanner) (p StoredProfile, err error) {
-		err = r.Scan(&p.ID, &p.Document)
-		p.ID = resource.Last(p.ID)
-		return p, err
-	}, `SELECT name, document FROM compliance_profiles WHERE tenant = ? ORDER BY name`, tenant)
+// Profiles declares a tenant's own profiles.
+var Profiles = &stored.Kind[Profile]{
+	Noun: "compliance profile", Collection: "complianceProfiles", Hint: "see `csm compliance profile list`",
+	Table: "compliance_profiles", Max: 8, Readable: "Compliance profiles",
+	Columns: func(p *Profile) stored.Columns {
+		return stored.Columns{"name": &p.Name, "tenant": new(string), "document": &p.Document}
+	},
+	Created: eventProfileSet, Updated: eventProfileSet, Deleted: eventProfileDelete,
+	Reasons: stored.Reasons{Missing: "no-profile", TooMany: "too-many-profiles"},
 }
 
-// NoProfile returns the error for a profile that does not exist.
-func NoProfile(id string) error {
-	return fault.New(fault.NotFound, "no-profile", "there is no compliance profile %.80q", id).Do("see `csm compliance profile list`")
-}
-
-func setProfile(a *state.Apply, c *clusterv1.SetComplianceProfile) (*clusterv1.Empty, error) {
-	tenant := events.TenantOf(c.Name)
-	var others, same int
-	if err := a.QueryRow(`SELECT count(*) FILTER (WHERE name <> ?1), count(*) FILTER (WHERE name = ?1) FROM compliance_profiles
-		WHERE tenant = ?2`, c.Name, tenant).Scan(&others, &same); err != nil {
-		return nil, err
-	}
-	if others >= maxProfiles {
-		return nil, fault.New(fault.Exhausted, "too-many-profiles", "a tenant has at most %d profiles of its own", maxProfiles).
-			Do("merge two, or delete one")
-	}
-	verb := state.Updated
-	if same == 0 {
-		verb = state.Created
-	}
+func setProfile(a *state.Apply, c *clusterv1.SetComplianceProfile) error {
 	sum := sha256.Sum256([]byte(c.Document))
-	a.Record(eventProfileSet.On(c.Name).With("sha256", hex.EncodeToString(sum[:])))
-	a.Touch(verb, c.Name)
-	_, err := a.Exec(`INSERT OR REPLACE INTO compliance_profiles VALUES (?,?,?)`, c.Name, tenant, c.Document)
-	return &clusterv1.Empty{}, err
-}
-
-func deleteProfile(a *state.Apply, c *clusterv1.DeleteComplianceProfile) (*clusterv1.Empty, error) {
-	n, err := state.Affected(a.Exec(`DELETE FROM compliance_profiles WHERE name = ?`, c.Name))
-	if err == nil && n == 0 {
-		err = NoProfile(resource.Last(c.Name))
-	}
-	a.Record(eventProfileDelete.On(c.Name))
-	a.Touch(state.Deleted, c.Name)
-	return &clusterv1.Empty{}, err
+	return Profiles.Put(a, stored.Change{Name: c.Name, Set: stored.Columns{"document": c.Document},
+		Details: events.Values{"sha256": hex.EncodeToString(sum[:])}})
 }
 
 // Standing says when a tenant was last assessed, and which failure has stopped its automatic remediation.

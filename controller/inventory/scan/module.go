@@ -10,18 +10,22 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Schema is the migration that creates the tables of scans.
-const Schema = 1000
+const (
+	// Schema is the migration that creates the tables of scans.
+	Schema = 1000
+	// schemaUpdates is the alteration since which a scan can be changed. It changes no table.
+	schemaUpdates = 9401
+)
 
 // The bounds of the tables: for each tenant, except maxRuns, which is for each scan.
 const (
 	maxRanges    = 256
-	maxScans     = 100
 	maxEndpoints = 50_000
 	maxRuns      = 10
 )
@@ -85,38 +89,46 @@ var (
 	rangeDisallowed = events.Type{Name: "scan-range.disallow", Severity: events.Low, Security: true,
 		Doc: "A tenant may no longer scan an address range."}
 	scanCreated = events.Type{Name: "scan.create", Severity: events.Low, Doc: "A network scan was defined."}
+	scanUpdated = events.Type{Name: "scan.update", Severity: events.Low, Doc: "The settings of a network scan were replaced."}
 	scanDeleted = events.Type{Name: "scan.delete", Severity: events.Low, Doc: "A network scan was deleted with its results."}
 )
 
 // Events returns the types of this package's audit events. The job of a run records its start and its end.
 func Events() []events.Type {
-	return []events.Type{rangeAllowed, rangeDisallowed, scanCreated, scanDeleted}
+	return []events.Type{rangeAllowed, rangeDisallowed, scanCreated, scanUpdated, scanDeleted}
+}
+
+// Scans declares scans.
+var Scans = &stored.Kind[Scan]{
+	Noun: "scan", Collection: "scans", Hint: "`csm scan list` shows them",
+	Table: "scans", Max: 100, Readable: "Network scans and their hosts",
+	Columns: func(s *Scan) stored.Columns {
+		return stored.Columns{"name": &s.Name, "tenant": &s.Tenant, "owner": &s.Owner, "spec": state.JSON(&s.Spec),
+			"create_ms": state.Millis(&s.CreateTime), "revision": &s.Revision}
+	},
+	OnDelete: deleteResults,
+	Created:  scanCreated, Updated: scanUpdated, Deleted: scanDeleted,
+	Reasons: stored.Reasons{Missing: "no-scan", Exists: "scan-exists", TooMany: "scan-limit"},
 }
 
 // Module returns the tables and commands of this package.
 func Module() state.Module {
-	return state.Module{
-		Name:       "scan",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm scan)"}},
+	return Scans.AddTo(state.Module{
+		Name:        "scan",
+		Migrations:  []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm scan)"}},
+		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a network scan"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, allowRange)
-			state.HandleSince(r, Schema, disallowRange)
-			state.HandleSince(r, Schema, createScan)
-			state.HandleSince(r, Schema, deleteScan)
+			stored.Handle(r, Schema, rangeAllowed, allowRange)
+			stored.Handle(r, Schema, rangeDisallowed, disallowRange)
+			stored.Handle(r, Schema, scanCreated, createScan)
+			stored.Handle(r, schemaUpdates, scanUpdated, updateScan)
+			stored.Handle(r, Schema, scanDeleted, stored.Deleter[*clusterv1.DeleteScan](Scans))
 			state.HandleSince(r, Schema, recordScan)
-			r.Audit(&clusterv1.AllowScanRange{}, rangeAllowed)
-			r.Audit(&clusterv1.DisallowScanRange{}, rangeDisallowed)
-			r.Audit(&clusterv1.CreateScan{}, scanCreated)
-			r.Audit(&clusterv1.DeleteScan{}, scanDeleted)
 			r.Routine(&clusterv1.RecordScan{})
 		},
-		TenantData: []state.TenantData{
-			{Tables: "scan_ranges.tenant scans.tenant scan_runs.scan scan_endpoints.scan",
-				Readable: "Network scans: ranges, hosts and results"},
-			{Tables: "served_certificates served_bodies", Readable: "Whole certificates that scans find, even if CSM issued them"},
-		},
-		DeleteTenant: deleteServedOfTenant,
-	}
+		TenantData: []state.TenantData{{Tables: "scan_ranges.tenant scan_runs scan_endpoints served_certificates served_bodies",
+			Readable: "The ranges and results of scans, with whole certificates, even if CSM issued them"}},
+	})
 }
 
 // checkLimit refuses a command that has left a tenant with more than limit rows in a table.
@@ -128,17 +140,17 @@ func checkLimit(a *state.Apply, table, what, tenant string, limit int) error {
 	return fault.New(fault.Exhausted, "scan-limit", "a tenant can have at most %d %s", limit, what).Do("remove some first")
 }
 
-func allowRange(a *state.Apply, c *clusterv1.AllowScanRange) (*clusterv1.Empty, error) {
+func allowRange(a *state.Apply, c *clusterv1.AllowScanRange) error {
 	if _, err := a.Exec(`INSERT OR REPLACE INTO scan_ranges VALUES (?,?,?,?,?)`,
 		c.Tenant, c.Prefix, c.MaxRate, a.Envelope.Actor, a.Now.UnixMilli()); err != nil {
-		return nil, err
+		return err
 	}
 	a.Touch(state.Created, rangeName(c.Tenant, c.Prefix))
 	a.Record(rangeAllowed.On(rangeName(c.Tenant, c.Prefix)))
-	return &clusterv1.Empty{}, checkLimit(a, "scan_ranges", "allowed ranges", c.Tenant, maxRanges)
+	return checkLimit(a, "scan_ranges", "allowed ranges", c.Tenant, maxRanges)
 }
 
-func disallowRange(a *state.Apply, c *clusterv1.DisallowScanRange) (*clusterv1.Empty, error) {
+func disallowRange(a *state.Apply, c *clusterv1.DisallowScanRange) error {
 	n, err := state.Affected(a.Exec(`DELETE FROM scan_ranges WHERE tenant = ? AND prefix = ?`, c.Tenant, c.Prefix))
 	if err == nil && n == 0 {
 		err = fault.New(fault.NotFound, "no-scan-range", "%s is not an allowed range of tenant %s", c.Prefix, c.Tenant).
@@ -146,49 +158,36 @@ func disallowRange(a *state.Apply, c *clusterv1.DisallowScanRange) (*clusterv1.E
 	}
 	a.Touch(state.Deleted, rangeName(c.Tenant, c.Prefix))
 	a.Record(rangeDisallowed.On(rangeName(c.Tenant, c.Prefix)))
-	return &clusterv1.Empty{}, err
+	return err
 }
 
-func createScan(a *state.Apply, c *clusterv1.CreateScan) (*clusterv1.Empty, error) {
-	tenant := events.TenantOf(c.Name)
-	n, err := state.Affected(a.Exec(`INSERT OR IGNORE INTO scans VALUES (?,?,?,?,?,?)`,
-		c.Name, tenant, c.Spec, c.Owner, a.Now.UnixMilli(), int64(a.Index)))
-	if err != nil {
-		return nil, err
-	}
-	if n == 0 {
-		return nil, fault.New(fault.Conflict, "scan-exists", "the scan %s exists", resource.Last(c.Name)).
-			Do("choose another name, or delete it first")
-	}
-	a.Touch(state.Created, c.Name)
-	a.Record(scanCreated.On(c.Name))
-	return &clusterv1.Empty{}, checkLimit(a, "scans", "scans", tenant, maxScans)
+func createScan(a *state.Apply, c *clusterv1.CreateScan) error {
+	return Scans.Create(a, stored.Change{Name: c.Name, Set: stored.Columns{"spec": c.Spec, "owner": c.Owner}})
 }
 
-func deleteScan(a *state.Apply, c *clusterv1.DeleteScan) (*clusterv1.Empty, error) {
-	n, err := state.Affected(a.Exec(`DELETE FROM scans WHERE name = ?`, c.Name))
-	if err != nil {
-		return nil, err
+func updateScan(a *state.Apply, c *clusterv1.UpdateScan) error {
+	job, err := state.Text(a.QueryRow(`SELECT name FROM jobs WHERE target = ? AND end_ms = 0 ORDER BY name`, c.Name))
+	if running, err := state.Found(err); err != nil {
+		return err
+	} else if running {
+		return fault.New(fault.Conflict, "scan-running", "the scan %s is running", resource.Last(c.Name)).
+			Do("wait for its end, or run `csm job cancel %s`", resource.Last(job))
 	}
-	if n == 0 {
-		return nil, noScan(c.Name)
+	err = Scans.Update(a, stored.Change{Name: c.Name, Revision: c.Revision, Set: stored.Columns{"spec": c.Spec, "owner": c.Owner},
+		Details: events.Values{"settings": string(c.Spec), "owner": c.Owner}})
+	if err != nil || !c.DeleteResults {
+		return err
 	}
-	a.Touch(state.Deleted, c.Name)
-	a.Record(scanDeleted.On(c.Name))
-	return &clusterv1.Empty{}, deleteResults(a, `scan = ?`, c.Name)
+	return deleteResults(a, c.Name)
 }
 
-func deleteServedOfTenant(a *state.Apply, tenant string) error {
-	return deleteServed(a, state.Below("scan"), resource.Tenant(tenant))
-}
-
-func deleteResults(a *state.Apply, where string, arg any) error {
+func deleteResults(a *state.Apply, scan string) error {
 	for _, table := range []string{"scan_runs", "scan_endpoints"} {
-		if _, err := a.Exec(`DELETE FROM `+table+` WHERE `+where, arg); err != nil {
+		if _, err := a.Exec(`DELETE FROM `+table+` WHERE scan = ?`, scan); err != nil {
 			return err
 		}
 	}
-	return deleteServed(a, where, arg)
+	return deleteServed(a, `scan = ?`, scan)
 }
 
 // deleteServed deletes rows of served_certificates, and the bodies that only they referred to.
@@ -218,7 +217,7 @@ func recordScan(a *state.Apply, c *clusterv1.RecordScan) (*clusterv1.Empty, erro
 	if found, err := state.Found(err); err != nil {
 		return nil, err
 	} else if !found {
-		return nil, noScan(c.Scan)
+		return nil, Scans.NotFound(c.Scan)
 	}
 	for _, e := range c.Endpoints {
 		if err := storeEndpoint(a, c, tenant, e); err != nil {
@@ -287,8 +286,4 @@ func storeRun(a *state.Apply, c *clusterv1.RecordScan) error {
 	_, err := a.Exec(`DELETE FROM scan_runs WHERE scan = ?1
 		AND job NOT IN (SELECT job FROM scan_runs WHERE scan = ?1 ORDER BY first_index DESC LIMIT ?2)`, c.Scan, maxRuns)
 	return err
-}
-
-func noScan(name string) error {
-	return fault.New(fault.NotFound, "no-scan", "there is no scan %.100q", resource.Last(name)).Do("`csm scan list` shows them")
 }

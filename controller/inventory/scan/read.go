@@ -10,7 +10,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Scan is a stored scan.
@@ -18,41 +17,8 @@ type Scan struct {
 	Name, Tenant, Owner string
 	Spec
 	CreateTime time.Time
-	// Revision is the raft index that created the scan.
+	// Revision is the raft index that created or last changed the scan.
 	Revision uint64
-}
-
-// Name returns the full name of a scan.
-func Name(tenant, id string) string { return resource.Tenant(tenant) + "/scans/" + id }
-
-// List returns the scans of a tenant, or of all tenants for "-".
-func List(ctx context.Context, store state.Viewer, tenant string) ([]Scan, error) {
-	return selectScans(ctx, store, `?1 IN (tenant, '-')`, tenant)
-}
-
-// Get returns a scan by its full name.
-func Get(ctx context.Context, store state.Viewer, name string) (Scan, error) {
-	found, err := selectScans(ctx, store, `name = ?`, name)
-	if err != nil {
-		return Scan{}, err
-	}
-	if len(found) == 0 {
-		return Scan{}, noScan(name)
-	}
-	return found[0], nil
-}
-
-func selectScans(ctx context.Context, store state.Viewer, where string, args ...any) ([]Scan, error) {
-	return query(ctx, store, func(row state.Scanner) (s Scan, err error) {
-		var spec []byte
-		var created int64
-		if err := row.Scan(&s.Name, &s.Tenant, &s.Owner, &spec, &created, &s.Revision); err != nil {
-			return s, err
-		}
-		s.CreateTime = state.Time(created)
-		err = json.Unmarshal(spec, &s.Spec)
-		return s, err
-	}, `SELECT name, tenant, owner, spec, create_ms, revision FROM scans WHERE `+where+` ORDER BY name`, args...)
 }
 
 // Tally is how far a run is, and what it found. Its JSON form is stored, and is the run's checkpoint.

@@ -62,11 +62,11 @@ func (s *Scanner) resume(ctx context.Context, job *jobs.Run) (scan Scan, tally T
 	if err := job.Params(&revision); err != nil {
 		return scan, tally, err
 	}
-	if scan, err = Get(ctx, s.Store, job.Target); err != nil {
+	if scan, err = Scans.Get(ctx, s.Store, job.Target); err != nil {
 		return scan, tally, err
 	}
 	if scan.Revision != revision {
-		return scan, tally, noScan(job.Target)
+		return scan, tally, Scans.NotFound(job.Target)
 	}
 	runs, err := Runs(ctx, s.Store, scan.Name)
 	if i := slices.IndexFunc(runs, func(r Run) bool { return r.Job == job.Name }); i >= 0 {

@@ -116,8 +116,8 @@ func (f *fixture) certificate(left time.Duration) tls.Certificate {
 func (f *fixture) create(targets ...string) scan.Scan {
 	spec, err := scan.Spec{Rate: 1e6, Every: time.Hour}.With(targets, []string{"443"})
 	f.must(err)
-	f.must(f.Create(f.Context(), "ada", scan.Scan{Name: scan.Name("default", "s"), Tenant: "default", Spec: spec}))
-	s, err := scan.Get(f.Context(), f.Store, scan.Name("default", "s"))
+	f.must(f.Create(f.Context(), "ada", scan.Scan{Name: "tenants/default/scans/s", Tenant: "default", Spec: spec}))
+	s, err := scan.Scans.Get(f.Context(), f.Store, "tenants/default/scans/s")
 	f.must(err)
 	return s
 }
@@ -139,6 +139,31 @@ func (f *fixture) items() (all []inventory.Item) {
 		return nil
 	}))
 	return all
+}
+
+func TestAnUpdateKeepsTheResultsUnlessTheTargetsChange(t *testing.T) {
+	f := newFixture(t)
+	old := f.create("10.2.0.1")
+	job, err := f.Start(f.Context(), old)
+	f.must(err)
+	if err := f.Update(f.Context(), "ada", old, old); !fault.HasReason(err, "scan-running") {
+		t.Errorf("while its job waits: %v", err)
+	}
+	f.await(job, nil)
+	for _, c := range []struct {
+		target, reason string
+		items          int
+	}{{"10.2.0.1", "", 1}, {"192.0.2.1", "range-not-allowed", 1}, {"10.2.0.2", "", 0}} {
+		old, err := scan.Scans.Get(f.Context(), f.Store, old.Name)
+		f.must(err)
+		next := scan.Scan{Name: old.Name, Tenant: old.Tenant, Owner: "group:dba"}
+		next.Spec, err = scan.Spec{Every: 2 * time.Hour}.With([]string{c.target}, []string{"443"})
+		f.must(err)
+		err = f.Update(f.Context(), "ada", old, next)
+		if (err == nil) != (c.reason == "") || err != nil && !fault.HasReason(err, c.reason) || len(f.items()) != c.items {
+			t.Errorf("to %s: %v, with %d certificates", c.target, err, len(f.items()))
+		}
+	}
 }
 
 func TestMistypedTargetsAndPortsAreRefused(t *testing.T) {

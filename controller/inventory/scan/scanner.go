@@ -6,11 +6,13 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 	"golang.org/x/time/rate"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
@@ -71,6 +73,21 @@ func (s *Scanner) Kind() jobs.Kind {
 
 // Create stores a scan whose targets are allowed now. A name that does not resolve yet is accepted.
 func (s *Scanner) Create(ctx context.Context, actor string, scan Scan) error {
+	return s.save(ctx, actor, scan, func(spec []byte) proto.Message {
+		return &clusterv1.CreateScan{Name: scan.Name, Spec: spec, Owner: scan.Owner}
+	})
+}
+
+// Update replaces the settings of the scan old. Other targets delete its results, because runs count hosts by their position, and no
+// later run would visit a host that was removed.
+func (s *Scanner) Update(ctx context.Context, actor string, old, scan Scan) error {
+	return s.save(ctx, actor, scan, func(spec []byte) proto.Message {
+		return &clusterv1.UpdateScan{Name: old.Name, Revision: old.Revision, Spec: spec, Owner: scan.Owner,
+			DeleteResults: !slices.Equal(old.From(0), scan.From(0))}
+	})
+}
+
+func (s *Scanner) save(ctx context.Context, actor string, scan Scan, command func(spec []byte) proto.Message) error {
 	if err := s.checkAllowed(ctx, scan); err != nil {
 		return err
 	}
@@ -78,8 +95,7 @@ func (s *Scanner) Create(ctx context.Context, actor string, scan Scan) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: scan.Tenant,
-		Command: &clusterv1.CreateScan{Name: scan.Name, Spec: spec, Owner: scan.Owner}})
+	_, err = s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: scan.Tenant, Command: command(spec)})
 	return err
 }
 
@@ -126,7 +142,7 @@ func (s *Scanner) Start(ctx context.Context, scan Scan) (jobs.Job, error) {
 
 // StartDue starts the scheduled scans whose time has come, except those of suspended tenants.
 func (s *Scanner) StartDue(ctx context.Context) error {
-	all, err := selectScans(ctx, s.Store, `tenant NOT IN (SELECT id FROM tenants WHERE state <> 'active')
+	all, err := Scans.Select(ctx, s.Store, `tenant NOT IN (SELECT id FROM tenants WHERE state <> 'active')
 		AND name NOT IN (SELECT target FROM jobs WHERE end_ms = 0)`)
 	for _, scan := range all {
 		runs, failed := Runs(ctx, s.Store, scan.Name)

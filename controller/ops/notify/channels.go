@@ -82,19 +82,6 @@ type Notifier struct {
 	Timeout time.Duration
 }
 
-// Get returns one channel.
-func (n *Notifier) Get(ctx context.Context, name string) (Channel, error) {
-	return state.Read(ctx, n.Store,
-		func(ctx context.Context, q state.Querier) (Channel, error) { return readChannel(ctx, q, name) })
-}
-
-// List returns the channels whose names begin with prefix, by name.
-func (n *Notifier) List(ctx context.Context, prefix string) ([]Channel, error) {
-	return state.Read(ctx, n.Store, func(ctx context.Context, q state.Querier) ([]Channel, error) {
-		return readChannels(ctx, q, prefix)
-	})
-}
-
 // Create creates a channel, which delivers events from now on. Without rules, it gets the default rule of its type.
 func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.ChannelSpec, secrets sender.Secrets,
 	actor string) error {
@@ -161,11 +148,6 @@ func (n *Notifier) Update(ctx context.Context, old Channel, spec *clusterv1.Chan
 	return n.propose(ctx, old.Name, set, actor)
 }
 
-// Delete deletes a channel. It does not deliver what is still waiting.
-func (n *Notifier) Delete(ctx context.Context, name, actor string) error {
-	return n.propose(ctx, name, &clusterv1.DeleteChannel{Name: name}, actor)
-}
-
 // Skip gives up the events that a channel has not delivered yet.
 func (n *Notifier) Skip(ctx context.Context, name, actor string) error {
 	next, err := n.NextEvent(ctx)
@@ -203,7 +185,7 @@ func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
 
 // Conditions reports the channels that cannot deliver.
 func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err error) {
-	all, err := n.List(ctx, "")
+	all, err := Channels.All(ctx, n.Store)
 	for _, c := range all {
 		if c.Problem == "" {
 			continue

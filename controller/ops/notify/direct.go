@@ -9,7 +9,7 @@ import (
 
 // CheckTakesReports returns an error unless a channel exists and may carry a tenant's reports.
 func (n *Notifier) CheckTakesReports(ctx context.Context, channel, tenant string) error {
-	c, err := n.Get(ctx, channel)
+	c, err := Channels.Get(ctx, n.Store, channel)
 	switch {
 	case err != nil:
 		return err
@@ -25,7 +25,7 @@ func (n *Notifier) CheckTakesReports(ctx context.Context, channel, tenant string
 
 // Send sends one message from this controller, whatever the channel's rules select. It does not retry.
 func (n *Notifier) Send(ctx context.Context, channel string, m sender.Message) error {
-	c, err := n.Get(ctx, channel)
+	c, err := Channels.Get(ctx, n.Store, channel)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (n *Notifier) reconcile(ctx context.Context, workers map[string]running, sh
 	if err != nil {
 		return err
 	}
-	channels, err := n.List(ctx, "")
+	channels, err := Channels.All(ctx, n.Store)
 	if err != nil {
 		return err
 	}

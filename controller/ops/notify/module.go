@@ -2,7 +2,6 @@ package notify
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"strconv"
@@ -13,20 +12,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Schema is the migration that channels and settings need.
 const Schema = 960
 
-const (
-	// configChanged is signalled when a channel or the settings change, but not when a channel delivers.
-	configChanged = "system/notifications"
-	// maxChannels limits the channels of each tenant, and those of the system.
-	maxChannels = 50
-)
+// configChanged is signalled when a channel or the settings change, but not when a channel delivers.
+const configChanged = "system/notifications"
 
 // Changing where events go could hide an attack, so these are security events.
 var (
@@ -50,9 +44,24 @@ var EventTypes = []events.Type{channelCreated, channelUpdated, channelDeleted, c
 
 var deterministic = proto.MarshalOptions{Deterministic: true}
 
+// Channels declares the channels of tenants and of the system.
+var Channels = &stored.Kind[Channel]{
+	Noun: "channel", Collection: "channels", Hint: "`csm notify list` shows the channels; those of the system are named system/NAME",
+	Table: "channels", Max: 50, Readable: "Notification channels without their secrets", Protected: "The secrets of notification channels",
+	Columns: func(c *Channel) stored.Columns {
+		return stored.Columns{"name": &c.Name, "spec": state.Proto(&c.Spec), "sealed": &c.sealed, "problem": &c.Problem,
+			"create_ms": state.Millis(&c.Created), "update_ms": state.Millis(&c.Updated),
+			"create_revision": &c.createRevision, "revision": &c.Revision,
+			"next_event": &c.NextEvent, "checkpoint_size": &c.checkpointSize, "open_alerts_sent": &c.openAlertsSent,
+			"deliver_ms": state.Millis(&c.Delivered), "failing_ms": state.Millis(&c.FailingSince)}
+	},
+	Created: channelCreated, Updated: channelUpdated, Deleted: channelDeleted, Signal: configChanged,
+	Reasons: stored.Reasons{Missing: "no-channel", Exists: "channel-exists", TooMany: "too-many-channels", Changed: "changed"},
+}
+
 // Module returns the tables and commands of channels and settings.
 func Module() state.Module {
-	return state.Module{
+	return Channels.AddTo(state.Module{
 		Name: "notify",
 		Migrations: []state.Migration{{Number: Schema, Opens: "notification channels for people and SIEMs", SQL: `
 CREATE TABLE channels (
@@ -76,107 +85,38 @@ CREATE TABLE notification_settings (
 	revision INTEGER NOT NULL
 ) STRICT;`}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applySet)
-			state.HandleSince(r, Schema, applyDelete)
-			state.HandleSince(r, Schema, applySkip)
+			stored.Handle(r, Schema, channelUpdated, applySet)
+			stored.Handle(r, Schema, channelDeleted, applyDelete)
+			stored.Handle(r, Schema, channelSkipped, applySkip)
 			state.HandleSince(r, Schema, applyDelivery)
 			state.HandleSince(r, Schema, applySettings)
-			r.Audit(&clusterv1.SetChannel{}, channelUpdated)
-			r.Audit(&clusterv1.DeleteChannel{}, channelDeleted)
-			r.Audit(&clusterv1.SkipChannelEvents{}, channelSkipped)
 			r.Audit(&clusterv1.SetNotificationSettings{}, settingsUpdated)
 			r.Routine(&clusterv1.RecordDelivery{}) // an event would have to be delivered, and so on for ever
 		},
-		TenantData: []state.TenantData{{Tables: "channels", Readable: "Notification channels without their secrets",
-			Protected: "The secrets of notification channels"}},
 		SystemTables: "notification_settings",
-		DeleteTenant: deleteTenant, DeleteOrder: 4,
-	}
+		DeleteOrder:  4,
+	})
 }
 
-const selectChannels = `SELECT name, create_ms, update_ms, create_revision, revision, next_event, checkpoint_size,
-	open_alerts_sent, deliver_ms, failing_ms, problem, spec, sealed FROM channels `
-
-func scanChannel(row state.Scanner) (c Channel, err error) {
-	var created, updated, delivered, failing int64
-	var spec []byte
-	if err := row.Scan(&c.Name, &created, &updated, &c.createRevision, &c.Revision, &c.NextEvent, &c.checkpointSize,
-		&c.openAlertsSent, &delivered, &failing, &c.Problem, &spec, &c.sealed); err != nil {
-		return Channel{}, err
-	}
-	c.Created, c.Updated = state.Time(created), state.Time(updated)
-	c.Delivered, c.FailingSince, c.Spec = state.Time(delivered), state.Time(failing), &clusterv1.ChannelSpec{}
-	return c, proto.Unmarshal(spec, c.Spec)
-}
-
-func readChannels(ctx context.Context, q state.Querier, prefix string) ([]Channel, error) {
-	return state.Collect(ctx, q, scanChannel, selectChannels+`WHERE name >= ?1 AND name < ?1 || '~' ORDER BY name`, prefix)
-}
-
-func readChannel(ctx context.Context, q state.Querier, name string) (Channel, error) {
-	c, err := scanChannel(q.QueryRowContext(ctx, selectChannels+`WHERE name = ?`, name))
-	if found, err := state.Found(err); !found && err == nil {
-		return c, fault.New(fault.NotFound, "no-channel", "there is no channel %.200q", name).
-			Do("`csm notify list` shows the channels; those of the system are named system/NAME")
-	}
-	return c, err
-}
-
-func errChanged(name string) error {
-	return fault.New(fault.Stale, "changed", "%s has changed meanwhile", name).Do("read it again, then repeat the change")
-}
-
-func applySet(a *state.Apply, c *clusterv1.SetChannel) (*clusterv1.Empty, error) {
+func applySet(a *state.Apply, c *clusterv1.SetChannel) error {
 	spec, err := deterministic.Marshal(c.Spec)
-	if err != nil {
-		return nil, err
-	}
-	if c.Revision == 0 {
-		return &clusterv1.Empty{}, insertChannel(a, c, spec)
-	}
-	old, err := readChannel(a.Context(), a.Querier(), c.Name)
-	if err != nil {
-		return nil, err
-	}
-	if old.Revision != c.Revision {
-		return nil, errChanged(c.Name)
-	}
-	e := channelUpdated.On(c.Name).Changed(auditValues(old.Spec), auditValues(c.Spec))
-	if !bytes.Equal(old.sealed, c.Sealed) {
-		e = e.With("secret", "replaced")
-	}
-	a.Record(e)
-	touchChannel(a, state.Updated, c.Name)
-	_, err = a.Exec(`UPDATE channels SET spec = ?, sealed = ?, update_ms = ?, revision = ? WHERE name = ?`,
-		spec, c.Sealed, a.Now.UnixMilli(), int64(a.Index), c.Name)
-	return &clusterv1.Empty{}, err
-}
-
-func insertChannel(a *state.Apply, c *clusterv1.SetChannel, spec []byte) error {
-	siblings, err := readChannels(a.Context(), a.Querier(), strings.TrimSuffix(c.Name, resource.Last(c.Name)))
 	if err != nil {
 		return err
 	}
-	for _, other := range siblings {
-		if other.Name == c.Name {
-			return fault.New(fault.Conflict, "channel-exists", "%s already exists",
-				c.Name).Do("change it with `csm notify update`")
-		}
+	change := stored.Change{Name: c.Name, Revision: c.Revision, Set: stored.Columns{"spec": spec, "sealed": c.Sealed},
+		After: auditValues(c.Spec)}
+	if c.Revision == 0 {
+		change.Set["next_event"] = int64(c.NextEvent)
+		return Channels.Create(a, change)
 	}
-	if len(siblings) >= maxChannels {
-		return fault.New(fault.Exhausted, "too-many-channels", "there are already %d channels", maxChannels).
-			Do("delete a channel, or add a rule to an existing one")
+	old, err := Channels.Read(a.Context(), a.Querier(), c.Name)
+	if err != nil {
+		return err
 	}
-	a.Record(channelCreated.On(c.Name).Changed(nil, auditValues(c.Spec)))
-	touchChannel(a, state.Created, c.Name)
-	_, err = a.Exec(`INSERT INTO channels (name, create_ms, update_ms, create_revision, revision, next_event, spec, sealed)
-		VALUES (?1, ?2, ?2, ?3, ?3, ?4, ?5, ?6)`, c.Name, a.Now.UnixMilli(), int64(a.Index), int64(c.NextEvent), spec, c.Sealed)
-	return err
-}
-
-func touchChannel(a *state.Apply, verb state.Verb, name string) {
-	a.Touch(verb, name)
-	a.Touch(state.Signalled, configChanged)
+	if change.Before = auditValues(old.Spec); !bytes.Equal(old.sealed, c.Sealed) {
+		change.Details = events.Values{"secret": "replaced"}
+	}
+	return Channels.Update(a, change)
 }
 
 func auditValues(s *clusterv1.ChannelSpec) events.Values {
@@ -197,54 +137,36 @@ func auditValues(s *clusterv1.ChannelSpec) events.Values {
 	}
 }
 
-func applyDelete(a *state.Apply, c *clusterv1.DeleteChannel) (*clusterv1.Empty, error) {
-	old, err := readChannel(a.Context(), a.Querier(), c.Name)
+func applyDelete(a *state.Apply, c *clusterv1.DeleteChannel) error {
+	old, err := Channels.Read(a.Context(), a.Querier(), c.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	a.Record(channelDeleted.On(c.Name).Changed(auditValues(old.Spec), nil))
-	return &clusterv1.Empty{}, deleteChannel(a, c.Name)
+	return Channels.Delete(a, stored.Change{Name: c.Name, Before: auditValues(old.Spec)})
 }
 
-func deleteChannel(a *state.Apply, name string) error {
-	touchChannel(a, state.Deleted, name)
-	_, err := a.Exec(`DELETE FROM channels WHERE name = ?`, name)
-	return err
-}
-
-// deleteTenant deletes the channels of a tenant that is being deleted.
-func deleteTenant(a *state.Apply, tenant string) error {
-	all, err := readChannels(a.Context(), a.Querier(), resource.Tenant(tenant)+"/")
-	for _, c := range all {
-		if err := deleteChannel(a, c.Name); err != nil {
-			return err
-		}
-	}
-	return err
-}
-
-func applySkip(a *state.Apply, c *clusterv1.SkipChannelEvents) (*clusterv1.Empty, error) {
-	old, err := readChannel(a.Context(), a.Querier(), c.Name)
+func applySkip(a *state.Apply, c *clusterv1.SkipChannelEvents) error {
+	old, err := Channels.Read(a.Context(), a.Querier(), c.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	next := max(old.NextEvent, c.NextEvent)
 	position := func(seq uint64) events.Values { return events.Values{"nextEvent": strconv.FormatUint(seq, 10)} }
 	a.Record(channelSkipped.On(c.Name).Changed(position(old.NextEvent), position(next)))
-	touchChannel(a, state.Updated, c.Name)
+	Channels.Announce(a, state.Updated, c.Name)
 	_, err = a.Exec(`UPDATE channels SET next_event = ?, open_alerts_sent = 1, revision = ? WHERE name = ?`,
 		int64(next), int64(a.Index), c.Name)
-	return &clusterv1.Empty{}, err
+	return err
 }
 
 // applyDelivery only moves a channel forward, because a command of a former leader can arrive late.
 func applyDelivery(a *state.Apply, c *clusterv1.RecordDelivery) (*clusterv1.Empty, error) {
-	old, err := readChannel(a.Context(), a.Querier(), c.Name)
+	old, err := Channels.Read(a.Context(), a.Querier(), c.Name)
 	if err != nil {
 		return nil, err
 	}
 	if old.Revision != c.Revision {
-		return nil, errChanged(c.Name)
+		return nil, Channels.Changed(c.Name)
 	}
 	if old.Problem != c.Problem {
 		a.Touch(state.Updated, c.Name)

@@ -142,7 +142,7 @@ func (f *fixture) create(name string, kind sender.Type, rules ...*clusterv1.Chan
 
 func (f *fixture) channel(name string) Channel {
 	f.t.Helper()
-	c, err := f.Get(f.t.Context(), name)
+	c, err := Channels.Get(f.t.Context(), f.Store, name)
 	f.must(err)
 	return c
 }

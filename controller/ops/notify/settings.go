@@ -113,7 +113,7 @@ func applySettings(a *state.Apply, c *clusterv1.SetNotificationSettings) (*clust
 		return nil, err
 	}
 	if old.Revision != c.Revision {
-		return nil, errChanged(SettingsName)
+		return nil, fault.New(fault.Stale, "changed", "%s has changed meanwhile", SettingsName).Do("read it again, then repeat the change")
 	}
 	stored, err := deterministic.Marshal(c)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -12,13 +13,8 @@ import (
 // Schema is the migration from which on reports can be run.
 const Schema = 1020
 
-// Limits for each tenant.
-const (
-	maxSaved     = 100
-	maxSchedules = 20
-	// FilesKept is how many files a tenant keeps. A new file replaces the oldest.
-	FilesKept = 100
-)
+// FilesKept is how many files a tenant keeps. A new file replaces the oldest.
+const FilesKept = 100
 
 // In each table, body is JSON that only the proposer and readers interpret.
 const schema = `
@@ -55,100 +51,86 @@ var (
 // EventTypes lists the audit events of this package.
 var EventTypes = []events.Type{reportSaved, reportDeleted, scheduleSaved, scheduleDeleted, fileCreated, fileSent, fileDownloaded}
 
+// Saved declares the reports of the report builder.
+var Saved = &stored.Kind[Report]{
+	Noun: "report", Collection: "reports", Hint: "see `csm report list`",
+	Table: "saved_reports", Max: 100, Readable: "Report definitions",
+	Columns: func(r *Report) stored.Columns {
+		return stored.Columns{"name": &r.Name, "tenant": new(string), "body": state.JSON(&r.Definition)}
+	},
+	Created: reportSaved, Updated: reportSaved, Deleted: reportDeleted,
+	Reasons: stored.Reasons{Missing: "no-report", TooMany: "too-many-reports"},
+}
+
+// Schedules declares the schedules of reports.
+var Schedules = &stored.Kind[ReportSchedule]{
+	Noun: "schedule", Collection: "reportSchedules", Hint: "see `csm report schedule list`",
+	Table: "report_schedules", Max: 20, Readable: "Report schedules",
+	Columns: func(c *ReportSchedule) stored.Columns {
+		return stored.Columns{"name": &c.Name, "tenant": new(string), "body": state.JSON(c), "principal": &c.principal,
+			"next_ms": state.Millis(&c.NextTime), "job": &c.Job, "problem": &c.Problem}
+	},
+	Created: scheduleSaved, Updated: scheduleSaved, Deleted: scheduleDeleted,
+	Reasons: stored.Reasons{Missing: "no-report-schedule", TooMany: "too-many-reports"},
+}
+
 // Module returns the tables and commands of this package.
 func Module() state.Module {
-	return state.Module{
+	return Saved.AddTo(Schedules.AddTo(state.Module{
 		Name:       "report",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "reports and their schedules (csm report)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, applySave)
-			state.HandleSince(r, Schema, applyDelete)
-			state.HandleSince(r, Schema, applySaveSchedule)
-			state.HandleSince(r, Schema, applyDeleteSchedule)
+			stored.Handle(r, Schema, reportSaved, applySave)
+			stored.Handle(r, Schema, reportDeleted, applyDelete)
+			stored.Handle(r, Schema, scheduleSaved, applySaveSchedule)
+			stored.Handle(r, Schema, scheduleDeleted, stored.Deleter[*clusterv1.DeleteReportSchedule](Schedules))
 			state.HandleSince(r, Schema, applyAdvance)
 			state.HandleSince(r, Schema, applyFile)
-			r.Audit(&clusterv1.SaveReport{}, reportSaved)
-			r.Audit(&clusterv1.DeleteReport{}, reportDeleted)
-			r.Audit(&clusterv1.SaveReportSchedule{}, scheduleSaved)
-			r.Audit(&clusterv1.DeleteReportSchedule{}, scheduleDeleted)
 			r.Audit(&clusterv1.RecordReportFile{}, fileCreated)
 		},
-		TenantData: []state.TenantData{{Tables: "saved_reports.tenant report_schedules.tenant report_files.tenant",
-			Readable: "Report definitions and schedules"}},
-	}
+		TenantData: []state.TenantData{{Tables: "report_files.tenant", Readable: "The list of report files"}},
+	}))
 }
 
 func tenantOf(name string) string { return resource.Segment(name, "tenants") }
 
-// admit checks the limit of a table for a row that is created or replaced, and records the change.
-func admit(a *state.Apply, table, name string, limit int, saved events.Type, body []byte) error {
-	var old string
-	var others int
-	err := a.QueryRow(`SELECT coalesce(max(iif(name = ?1, CAST(body AS TEXT), NULL)), ''), count(*) FILTER (WHERE name <> ?1)
-		FROM `+table+` WHERE tenant = ?2`, name, tenantOf(name)).Scan(&old, &others)
-	switch {
-	case err != nil:
+// put stores a report or a schedule, and records its body before and after.
+func put[T any](a *state.Apply, kind *stored.Kind[T], name string, body []byte, set stored.Columns) error {
+	old, err := state.Bytes(a.QueryRow(`SELECT body FROM `+kind.Table+` WHERE name = ?`, name))
+	if _, err := state.Found(err); err != nil {
 		return err
-	case others >= limit:
-		return fault.New(fault.Exhausted, "too-many-reports", "the tenant already has %d of these", limit).Do("delete one first")
-	case old == "":
-		a.Touch(state.Created, name)
-	default:
-		a.Touch(state.Updated, name)
 	}
-	a.Record(saved.On(name).Changed(events.Values{"definition": old}, events.Values{"definition": string(body)}))
-	return nil
+	set["body"] = body
+	return kind.Put(a, stored.Change{Name: name, Set: set,
+		Before: events.Values{"definition": string(old)}, After: events.Values{"definition": string(body)}})
 }
 
-func remove(a *state.Apply, table, name string, deleted events.Type, missing error) error {
-	if n, err := state.Affected(a.Exec(`DELETE FROM `+table+` WHERE name = ?`, name)); err != nil {
-		return err
-	} else if n == 0 {
-		return missing
-	}
-	a.Touch(state.Deleted, name)
-	a.Record(deleted.On(name))
-	return nil
+func applySave(a *state.Apply, c *clusterv1.SaveReport) error {
+	return put(a, Saved, c.Name, c.Body, stored.Columns{})
 }
 
-func applySave(a *state.Apply, c *clusterv1.SaveReport) (*clusterv1.Empty, error) {
-	if err := admit(a, "saved_reports", c.Name, maxSaved, reportSaved, c.Body); err != nil {
-		return nil, err
-	}
-	_, err := a.Exec(`INSERT OR REPLACE INTO saved_reports VALUES (?, ?, ?)`, c.Name, tenantOf(c.Name), c.Body)
-	return &clusterv1.Empty{}, err
-}
-
-func applyDelete(a *state.Apply, c *clusterv1.DeleteReport) (*clusterv1.Empty, error) {
+func applyDelete(a *state.Apply, c *clusterv1.DeleteReport) error {
 	users, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT name FROM report_schedules WHERE saved_report = ? ORDER BY name`, c.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if len(users) > 0 {
 		id := resource.Last(users[0])
-		return nil, fault.New(fault.Conflict, "report-scheduled", "the schedule %s runs this report", id).
+		return fault.New(fault.Conflict, "report-scheduled", "the schedule %s runs this report", id).
 			Do("delete it first with `csm report schedule delete %s`", id)
 	}
-	return &clusterv1.Empty{}, remove(a, "saved_reports", c.Name, reportDeleted, errNoReport(c.Name))
+	return Saved.Delete(a, stored.Change{Name: c.Name})
 }
 
-func applySaveSchedule(a *state.Apply, c *clusterv1.SaveReportSchedule) (*clusterv1.Empty, error) {
+func applySaveSchedule(a *state.Apply, c *clusterv1.SaveReportSchedule) error {
 	if c.SavedReport != "" {
-		if _, err := readSaved(a.Context(), a.Querier(), c.SavedReport); err != nil {
-			return nil, err
+		if err := Saved.Require(a, c.SavedReport); err != nil {
+			return err
 		}
 	}
-	if err := admit(a, "report_schedules", c.Name, maxSchedules, scheduleSaved, c.Body); err != nil {
-		return nil, err
-	}
-	_, err := a.Exec(`INSERT OR REPLACE INTO report_schedules (name, tenant, body, saved_report, principal, next_ms)
-		VALUES (?, ?, ?, ?, ?, ?)`, c.Name, tenantOf(c.Name), c.Body, c.SavedReport, c.Principal, c.NextMs)
-	return &clusterv1.Empty{}, err
-}
-
-func applyDeleteSchedule(a *state.Apply, c *clusterv1.DeleteReportSchedule) (*clusterv1.Empty, error) {
-	return &clusterv1.Empty{}, remove(a, "report_schedules", c.Name, scheduleDeleted, errNoSchedule(c.Name))
+	return put(a, Schedules, c.Name, c.Body,
+		stored.Columns{"saved_report": c.SavedReport, "principal": c.Principal, "next_ms": c.NextMs, "job": "", "problem": ""})
 }
 
 func applyAdvance(a *state.Apply, c *clusterv1.AdvanceReportSchedule) (*clusterv1.Empty, error) {

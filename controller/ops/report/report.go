@@ -51,10 +51,6 @@ type Report struct {
 // Name returns the full name of a tenant's report.
 func Name(tenant, id string) string { return resource.Tenant(tenant) + "/reports/" + id }
 
-func errNoReport(name string) error {
-	return fault.New(fault.NotFound, "no-report", "there is no report %.80q", resource.Last(name)).Do("see `csm report list`")
-}
-
 // scanJSON reads a row whose only column is a body.
 func scanJSON[T any](row state.Scanner) (v T, err error) {
 	body, err := state.Bytes(row)
@@ -64,23 +60,10 @@ func scanJSON[T any](row state.Scanner) (v T, err error) {
 	return v, err
 }
 
-func scanSaved(row state.Scanner) (Report, error) {
-	var body []byte
-	r := Report{Formats: documentFormats, Definition: &content.ReportDefinition{}}
-	if err := row.Scan(&r.Name, &body); err != nil {
-		return r, err
-	}
-	err := json.Unmarshal(body, r.Definition)
-	r.Title = r.Definition.Title
-	return r, err
-}
-
-func readSaved(ctx context.Context, q state.Querier, name string) (Report, error) {
-	r, err := scanSaved(q.QueryRowContext(ctx, `SELECT name, body FROM saved_reports WHERE name = ?`, name))
-	if found, err := state.Found(err); err != nil || found {
-		return r, err
-	}
-	return r, errNoReport(name)
+// completed returns a saved report with the fields that follow from its definition.
+func (r Report) completed() Report {
+	r.Title, r.Formats = r.Definition.Title, documentFormats
+	return r
 }
 
 // Get returns a report by its full name.
@@ -88,14 +71,19 @@ func (s *Reports) Get(ctx context.Context, name string) (Report, error) {
 	if b, ok := builtIns[resource.Last(name)]; ok {
 		return b.describe(name), nil
 	}
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (Report, error) { return readSaved(ctx, q, name) })
+	r, err := Saved.Get(ctx, s.Store, name)
+	if err != nil {
+		return r, err
+	}
+	return r.completed(), nil
 }
 
 // List returns the built-in and the saved reports of a tenant, by name.
 func (s *Reports) List(ctx context.Context, tenant string) ([]Report, error) {
-	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Report, error) {
-		return state.Collect(ctx, q, scanSaved, `SELECT name, body FROM saved_reports WHERE tenant = ?`, tenant)
-	})
+	all, err := Saved.List(ctx, s.Store, resource.Tenant(tenant))
+	for i, r := range all {
+		all[i] = r.completed()
+	}
 	for id, b := range builtIns {
 		all = append(all, b.describe(Name(tenant, id)))
 	}

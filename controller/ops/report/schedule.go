@@ -15,7 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -59,11 +58,6 @@ func (p ReportScheduleSpec) next(after time.Time) (time.Time, error) {
 	return schedule.Calendar{Period: p.Every, Hour: clock.Hour(), Minute: clock.Minute()}.Next(after), nil
 }
 
-func errNoSchedule(name string) error {
-	return fault.New(fault.NotFound, "no-report-schedule", "there is no schedule %.80q", resource.Last(name)).
-		Do("see `csm report schedule list`")
-}
-
 // SaveSchedule creates or replaces a schedule, which then runs with the rights of the caller.
 func (s *Reports) SaveSchedule(ctx context.Context, name string, spec ReportScheduleSpec) error {
 	spec.Every, spec.At = strings.ToLower(spec.Every), cmp.Or(spec.At, defaultTimeOfDay)
@@ -88,55 +82,24 @@ func (s *Reports) SaveSchedule(ctx context.Context, name string, spec ReportSche
 	return s.propose(ctx, name, command)
 }
 
-// DeleteSchedule deletes a schedule. A run that has started continues.
-func (s *Reports) DeleteSchedule(ctx context.Context, name string) error {
-	return s.propose(ctx, name, &clusterv1.DeleteReportSchedule{Name: name})
-}
-
-// Schedule returns a schedule by its full name.
-func (s *Reports) Schedule(ctx context.Context, name string) (ReportSchedule, error) {
-	found, err := s.schedules(ctx, `name = ?`, name)
-	if err != nil || len(found) == 0 {
-		return ReportSchedule{}, cmp.Or(err, errNoSchedule(name))
+// WithLastRun returns a schedule with the failure of its last job, if any. The job is deleted after some days, and its failure then
+// remains only in the audit log.
+func (s *Reports) WithLastRun(ctx context.Context, c ReportSchedule) (ReportSchedule, error) {
+	if c.Job == "" {
+		return c, nil
 	}
-	return found[0], nil
-}
-
-// Schedules returns the schedules of a tenant by name, or of all tenants if it is empty.
-func (s *Reports) Schedules(ctx context.Context, tenant string) ([]ReportSchedule, error) {
-	return s.schedules(ctx, `?1 IN (tenant, '')`, tenant)
-}
-
-func (s *Reports) schedules(ctx context.Context, where string, arg any) ([]ReportSchedule, error) {
-	scan := func(row state.Scanner) (c ReportSchedule, err error) {
-		var body []byte
-		var next int64
-		if err := row.Scan(&body, &c.principal, &next, &c.Job, &c.Problem); err != nil {
-			return c, err
-		}
-		err = json.Unmarshal(body, &c)
-		c.NextTime = state.Time(next)
-		return c, err
+	job, err := s.Jobs.Get(ctx, c.Job)
+	if fault.Is(err, fault.NotFound) {
+		return c, nil
+	} else if err == nil && job.Fault != nil {
+		c.Problem = job.Fault.Message
 	}
-	all, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]ReportSchedule, error) {
-		return state.Collect(ctx, q, scan,
-			`SELECT body, principal, next_ms, job, problem FROM report_schedules WHERE `+where+` ORDER BY name`, arg)
-	})
-	for i, c := range all {
-		if c.Job == "" {
-			continue
-		}
-		// The job is deleted after some days. Its failure remains in the audit log.
-		if job, err := s.Jobs.Get(ctx, c.Job); err == nil && job.Fault != nil {
-			all[i].Problem = job.Fault.Message
-		}
-	}
-	return all, err
+	return c, err
 }
 
 // StartDue starts a job for each schedule that is due. Runs that were missed in an outage become one run.
 func (s *Reports) StartDue(ctx context.Context) error {
-	due, err := s.schedules(ctx, `next_ms <= ?`, s.Clock.Now().UnixMilli())
+	due, err := Schedules.Select(ctx, s.Store, `next_ms <= ?`, s.Clock.Now().UnixMilli())
 	for _, c := range due {
 		err = errors.Join(err, s.advance(ctx, c))
 	}
@@ -178,8 +141,11 @@ func (s *Reports) startFor(ctx context.Context, c ReportSchedule) (jobs.Job, err
 
 // Conditions reports the schedules whose last run failed.
 func (s *Reports) Conditions(ctx context.Context) (out []health.Condition, err error) {
-	all, err := s.Schedules(ctx, "")
+	all, err := Schedules.All(ctx, s.Store)
 	for _, c := range all {
+		if c, err = s.WithLastRun(ctx, c); err != nil {
+			return out, err
+		}
 		if c.Problem != "" {
 			out = append(out, health.Condition{Type: "report-failing", Severity: health.Warning, Resource: c.Name,
 				Message: fmt.Sprintf("the last run of the report schedule %s failed: %s", resource.Last(c.Name), c.Problem),

@@ -52,19 +52,19 @@ func scanAccount(row state.Scanner) (c Account, err error) {
 
 // Account returns an account of a directory by its ID.
 func (r Reader) Account(ctx context.Context, directory, id string) (Account, error) {
-	found, err := collect(ctx, r, scanAccount, selectAccount+`id = ? AND directory = ?`, id, directory)
+	found, err := state.Select(ctx, r.Store, scanAccount, selectAccount+`id = ? AND directory = ?`, id, directory)
 	return one(found, err, noAccount)
 }
 
 // AccountWithKey returns an account of a directory by the thumbprint of its key.
 func (r Reader) AccountWithKey(ctx context.Context, directory, thumbprint string) (Account, error) {
-	found, err := collect(ctx, r, scanAccount, selectAccount+`directory = ? AND thumbprint = ?`, directory, thumbprint)
+	found, err := state.Select(ctx, r.Store, scanAccount, selectAccount+`directory = ? AND thumbprint = ?`, directory, thumbprint)
 	return one(found, err, noAccount)
 }
 
 // Accounts returns up to limit accounts of a directory whose IDs follow after.
 func (r Reader) Accounts(ctx context.Context, directory, after string, limit int) ([]Account, error) {
-	return collect(ctx, r, scanAccount, selectAccount+`directory = ? AND id > ? ORDER BY id LIMIT ?`, directory, after, limit)
+	return state.Select(ctx, r.Store, scanAccount, selectAccount+`directory = ? AND id > ? ORDER BY id LIMIT ?`, directory, after, limit)
 }
 
 func activeAccount(a *state.Apply, id string) (Account, error) {
@@ -82,7 +82,7 @@ func checkKeyUnused(a *state.Apply, directory, thumbprint string) error {
 }
 
 func createAccount(a *state.Apply, c *clusterv1.CreateAcmeAccount) (_ *clusterv1.Empty, err error) {
-	if err := checkDirectory(a, c.Directory); err != nil {
+	if err := Directories.Require(a, c.Directory); err != nil {
 		return nil, err
 	}
 	if err := checkKeyUnused(a, c.Directory, c.Key.GetThumbprint()); err != nil {

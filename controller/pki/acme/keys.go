@@ -44,17 +44,17 @@ func scanKey(row state.Scanner) (k Key, err error) {
 
 // Key returns one key of a directory.
 func (r Reader) Key(ctx context.Context, directory, id string) (Key, error) {
-	found, err := collect(ctx, r, scanKey, selectKey+`directory = ? AND id = ?`, directory, id)
+	found, err := state.Select(ctx, r.Store, scanKey, selectKey+`directory = ? AND id = ?`, directory, id)
 	return one(found, err, func() error { return noKey(id) })
 }
 
 // Keys returns the keys of a directory.
 func (r Reader) Keys(ctx context.Context, directory string) ([]Key, error) {
-	return collect(ctx, r, scanKey, selectKey+`directory = ?`, directory)
+	return state.Select(ctx, r.Store, scanKey, selectKey+`directory = ?`, directory)
 }
 
 func createKey(a *state.Apply, c *clusterv1.CreateAcmeKey) (*clusterv1.Empty, error) {
-	if err := checkDirectory(a, c.Directory); err != nil {
+	if err := Directories.Require(a, c.Directory); err != nil {
 		return nil, err
 	}
 	if err := checkRoom(a, "acme_keys", "directory", c.Directory, maxKeys, "binding keys in a directory"); err != nil {

@@ -7,6 +7,7 @@ package acme
 import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -101,12 +102,12 @@ var (
 
 // Module returns the tables and commands of this package.
 func Module() state.Module {
-	return state.Module{
+	return Directories.AddTo(state.Module{
 		Name:       "acme",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "the ACME server (csm acme)"}},
 		Commands: func(r *state.Registry) {
-			state.HandleSince(r, Schema, setDirectory)
-			state.HandleSince(r, Schema, deleteDirectory)
+			stored.Handle(r, Schema, directorySet, setDirectory)
+			stored.Handle(r, Schema, directoryDeleted, stored.Deleter[*clusterv1.DeleteAcmeDirectory](Directories))
 			state.HandleSince(r, Schema, createKey)
 			state.HandleSince(r, Schema, deleteKey)
 			state.HandleSince(r, Schema, createAccount)
@@ -115,8 +116,6 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, createOrder)
 			state.HandleSince(r, Schema, decideAuthorization)
 			state.HandleSince(r, Schema, prune)
-			r.Audit(&clusterv1.SetAcmeDirectory{}, directorySet)
-			r.Audit(&clusterv1.DeleteAcmeDirectory{}, directoryDeleted)
 			r.Audit(&clusterv1.CreateAcmeKey{}, keyCreated)
 			r.Audit(&clusterv1.DeleteAcmeKey{}, keyDeleted)
 			r.Audit(&clusterv1.CreateAcmeAccount{}, accountCreated)
@@ -127,14 +126,13 @@ func Module() state.Module {
 			r.Routine(&clusterv1.PruneAcme{})
 		},
 		TenantData: []state.TenantData{
-			{Tables: "acme_directories acme_keys acme_accounts", Readable: "ACME directories, and accounts with their contacts"},
 			{Tables: "acme_keys", Protected: "ACME binding keys"},
 			{Tables: "acme_orders acme_authorizations", Readable: "The states of ACME orders",
 				Protected: "Names in ACME orders after the binding, and why their challenges failed",
 				Kept:      "the next pruning deletes them"},
 		},
-		DeleteTenant: deleteTenant, DeleteOrder: 7,
-	}
+		DeleteOrder: 7,
+	})
 }
 
 // checkRoom refuses a new row if limit rows of a table have this value in a column.

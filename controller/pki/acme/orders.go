@@ -126,7 +126,7 @@ func readOrder(ctx context.Context, q state.Querier, id string) (Order, error) {
 
 // RecentOrders returns the IDs of up to limit orders of an account that have neither expired nor failed, newest first.
 func (r Reader) RecentOrders(ctx context.Context, account string, now time.Time, limit int) ([]string, error) {
-	return collect(ctx, r, state.Text, `SELECT id FROM acme_orders WHERE account = ? AND create_ms > ?
+	return state.Select(ctx, r.Store, state.Text, `SELECT id FROM acme_orders WHERE account = ? AND create_ms > ?
 		AND NOT EXISTS (SELECT 1 FROM acme_authorizations WHERE order_id = id AND status = 'invalid') ORDER BY id DESC LIMIT ?`,
 		account, now.Add(-OrderLifetime).UnixMilli(), limit)
 }

@@ -98,3 +98,8 @@ func Affected(res sql.Result, err error) (int64, error) {
 	}
 	return res.RowsAffected()
 }
+
+// Select reads every row of a query in a read transaction of its own.
+func Select[T any](ctx context.Context, v Viewer, scan func(Scanner) (T, error), query string, args ...any) ([]T, error) {
+	return Read(ctx, v, func(ctx context.Context, q Querier) ([]T, error) { return Collect(ctx, q, scan, query, args...) })
+}

@@ -104,6 +104,51 @@ func (x *CreateGateway) GetDatacenter() string {
 	return ""
 }
 
+// UpdateGateway replaces the host, the ports and the data centre of a gateway. Replies Empty.
+type UpdateGateway struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Gateway       *CreateGateway         `protobuf:"bytes,1,opt,name=gateway,proto3" json:"gateway,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateGateway) Reset() {
+	*x = UpdateGateway{}
+	mi := &file_cluster_v1_gateway_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateGateway) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateGateway) ProtoMessage() {}
+
+func (x *UpdateGateway) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_gateway_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateGateway.ProtoReflect.Descriptor instead.
+func (*UpdateGateway) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_gateway_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *UpdateGateway) GetGateway() *CreateGateway {
+	if x != nil {
+		return x.Gateway
+	}
+	return nil
+}
+
 // DeleteGateway deletes a gateway. The next certificates of the nodes lack its host. Replies Empty.
 type DeleteGateway struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -114,7 +159,7 @@ type DeleteGateway struct {
 
 func (x *DeleteGateway) Reset() {
 	*x = DeleteGateway{}
-	mi := &file_cluster_v1_gateway_proto_msgTypes[1]
+	mi := &file_cluster_v1_gateway_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -126,7 +171,7 @@ func (x *DeleteGateway) String() string {
 func (*DeleteGateway) ProtoMessage() {}
 
 func (x *DeleteGateway) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_gateway_proto_msgTypes[1]
+	mi := &file_cluster_v1_gateway_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -139,7 +184,7 @@ func (x *DeleteGateway) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGateway.ProtoReflect.Descriptor instead.
 func (*DeleteGateway) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_gateway_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_gateway_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *DeleteGateway) GetName() string {
@@ -161,7 +206,9 @@ const file_cluster_v1_gateway_proto_rawDesc = "" +
 	"\bcql_port\x18\x04 \x01(\rR\acqlPort\x12'\n" +
 	"\n" +
 	"datacenter\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\n" +
-	"datacenter\",\n" +
+	"datacenter\"H\n" +
+	"\rUpdateGateway\x127\n" +
+	"\agateway\x18\x01 \x01(\v2\x1d.csm.cluster.v1.CreateGatewayR\agateway\",\n" +
 	"\rDeleteGateway\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04nameBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
@@ -177,17 +224,19 @@ func file_cluster_v1_gateway_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_gateway_proto_rawDescData
 }
 
-var file_cluster_v1_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_cluster_v1_gateway_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_cluster_v1_gateway_proto_goTypes = []any{
 	(*CreateGateway)(nil), // 0: csm.cluster.v1.CreateGateway
-	(*DeleteGateway)(nil), // 1: csm.cluster.v1.DeleteGateway
+	(*UpdateGateway)(nil), // 1: csm.cluster.v1.UpdateGateway
+	(*DeleteGateway)(nil), // 2: csm.cluster.v1.DeleteGateway
 }
 var file_cluster_v1_gateway_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	0, // 0: csm.cluster.v1.UpdateGateway.gateway:type_name -> csm.cluster.v1.CreateGateway
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_gateway_proto_init() }
@@ -201,7 +250,7 @@ func file_cluster_v1_gateway_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_gateway_proto_rawDesc), len(file_cluster_v1_gateway_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

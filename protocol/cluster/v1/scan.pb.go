@@ -201,6 +201,86 @@ func (x *CreateScan) GetOwner() string {
 	return ""
 }
 
+// UpdateScan replaces the settings of a scan that is not running. Replies Empty.
+type UpdateScan struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The revision that the proposer has read.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// scan.Spec as JSON, which Apply stores unread.
+	Spec  []byte `protobuf:"bytes,3,opt,name=spec,proto3" json:"spec,omitempty"`
+	Owner string `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Whether the scan's runs and results are deleted.
+	DeleteResults bool `protobuf:"varint,5,opt,name=delete_results,json=deleteResults,proto3" json:"delete_results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateScan) Reset() {
+	*x = UpdateScan{}
+	mi := &file_cluster_v1_scan_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateScan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateScan) ProtoMessage() {}
+
+func (x *UpdateScan) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_scan_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateScan.ProtoReflect.Descriptor instead.
+func (*UpdateScan) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *UpdateScan) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UpdateScan) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *UpdateScan) GetSpec() []byte {
+	if x != nil {
+		return x.Spec
+	}
+	return nil
+}
+
+func (x *UpdateScan) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *UpdateScan) GetDeleteResults() bool {
+	if x != nil {
+		return x.DeleteResults
+	}
+	return false
+}
+
 // DeleteScan deletes a scan with its runs and results. Replies Empty.
 type DeleteScan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -211,7 +291,7 @@ type DeleteScan struct {
 
 func (x *DeleteScan) Reset() {
 	*x = DeleteScan{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[3]
+	mi := &file_cluster_v1_scan_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +303,7 @@ func (x *DeleteScan) String() string {
 func (*DeleteScan) ProtoMessage() {}
 
 func (x *DeleteScan) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[3]
+	mi := &file_cluster_v1_scan_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,7 +316,7 @@ func (x *DeleteScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScan.ProtoReflect.Descriptor instead.
 func (*DeleteScan) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DeleteScan) GetName() string {
@@ -251,7 +331,7 @@ type RecordScan struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Lease *JobLease              `protobuf:"bytes,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	Scan  string                 `protobuf:"bytes,2,opt,name=scan,proto3" json:"scan,omitempty"`
-	// The revision that created the scan.
+	// The revision of the scan.
 	Revision  uint64             `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Endpoints []*ScannedEndpoint `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
 	// Hosts whose results are now complete. Their endpoints from other runs are deleted.
@@ -264,7 +344,7 @@ type RecordScan struct {
 
 func (x *RecordScan) Reset() {
 	*x = RecordScan{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[4]
+	mi := &file_cluster_v1_scan_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -276,7 +356,7 @@ func (x *RecordScan) String() string {
 func (*RecordScan) ProtoMessage() {}
 
 func (x *RecordScan) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[4]
+	mi := &file_cluster_v1_scan_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -289,7 +369,7 @@ func (x *RecordScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordScan.ProtoReflect.Descriptor instead.
 func (*RecordScan) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RecordScan) GetLease() *JobLease {
@@ -349,7 +429,7 @@ type ScannedEndpoint struct {
 
 func (x *ScannedEndpoint) Reset() {
 	*x = ScannedEndpoint{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[5]
+	mi := &file_cluster_v1_scan_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -361,7 +441,7 @@ func (x *ScannedEndpoint) String() string {
 func (*ScannedEndpoint) ProtoMessage() {}
 
 func (x *ScannedEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[5]
+	mi := &file_cluster_v1_scan_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -374,7 +454,7 @@ func (x *ScannedEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScannedEndpoint.ProtoReflect.Descriptor instead.
 func (*ScannedEndpoint) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ScannedEndpoint) GetHost() string {
@@ -416,7 +496,7 @@ type ServedCertificate struct {
 
 func (x *ServedCertificate) Reset() {
 	*x = ServedCertificate{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	mi := &file_cluster_v1_scan_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +508,7 @@ func (x *ServedCertificate) String() string {
 func (*ServedCertificate) ProtoMessage() {}
 
 func (x *ServedCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	mi := &file_cluster_v1_scan_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +521,7 @@ func (x *ServedCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedCertificate.ProtoReflect.Descriptor instead.
 func (*ServedCertificate) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ServedCertificate) GetDer() []byte {
@@ -474,7 +554,14 @@ const file_cluster_v1_scan_proto_rawDesc = "" +
 	"CreateScan\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1c\n" +
 	"\x04spec\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x04spec\x12\x1d\n" +
-	"\x05owner\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\")\n" +
+	"\x05owner\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\"\xa9\x01\n" +
+	"\n" +
+	"UpdateScan\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1c\n" +
+	"\x04spec\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x04spec\x12\x1d\n" +
+	"\x05owner\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\x12%\n" +
+	"\x0edelete_results\x18\x05 \x01(\bR\rdeleteResults\")\n" +
 	"\n" +
 	"DeleteScan\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\"\x90\x02\n" +
@@ -510,21 +597,22 @@ func file_cluster_v1_scan_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_scan_proto_rawDescData
 }
 
-var file_cluster_v1_scan_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_cluster_v1_scan_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_cluster_v1_scan_proto_goTypes = []any{
 	(*AllowScanRange)(nil),    // 0: csm.cluster.v1.AllowScanRange
 	(*DisallowScanRange)(nil), // 1: csm.cluster.v1.DisallowScanRange
 	(*CreateScan)(nil),        // 2: csm.cluster.v1.CreateScan
-	(*DeleteScan)(nil),        // 3: csm.cluster.v1.DeleteScan
-	(*RecordScan)(nil),        // 4: csm.cluster.v1.RecordScan
-	(*ScannedEndpoint)(nil),   // 5: csm.cluster.v1.ScannedEndpoint
-	(*ServedCertificate)(nil), // 6: csm.cluster.v1.ServedCertificate
-	(*JobLease)(nil),          // 7: csm.cluster.v1.JobLease
+	(*UpdateScan)(nil),        // 3: csm.cluster.v1.UpdateScan
+	(*DeleteScan)(nil),        // 4: csm.cluster.v1.DeleteScan
+	(*RecordScan)(nil),        // 5: csm.cluster.v1.RecordScan
+	(*ScannedEndpoint)(nil),   // 6: csm.cluster.v1.ScannedEndpoint
+	(*ServedCertificate)(nil), // 7: csm.cluster.v1.ServedCertificate
+	(*JobLease)(nil),          // 8: csm.cluster.v1.JobLease
 }
 var file_cluster_v1_scan_proto_depIdxs = []int32{
-	7, // 0: csm.cluster.v1.RecordScan.lease:type_name -> csm.cluster.v1.JobLease
-	5, // 1: csm.cluster.v1.RecordScan.endpoints:type_name -> csm.cluster.v1.ScannedEndpoint
-	6, // 2: csm.cluster.v1.ScannedEndpoint.chain:type_name -> csm.cluster.v1.ServedCertificate
+	8, // 0: csm.cluster.v1.RecordScan.lease:type_name -> csm.cluster.v1.JobLease
+	6, // 1: csm.cluster.v1.RecordScan.endpoints:type_name -> csm.cluster.v1.ScannedEndpoint
+	7, // 2: csm.cluster.v1.ScannedEndpoint.chain:type_name -> csm.cluster.v1.ServedCertificate
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
@@ -544,7 +632,7 @@ func file_cluster_v1_scan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_scan_proto_rawDesc), len(file_cluster_v1_scan_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

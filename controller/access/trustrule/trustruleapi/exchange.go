@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"github.com/cassandra-security-manager/csm/controller/access/idtoken"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -45,7 +47,8 @@ type grant struct {
 }
 
 func (s *api) exchangeRoute() {
-	op := operation("exchangeIDToken", http.MethodPost, "/v1/auth:exchange", "Log in with the ID token of a pipeline or pod")
+	op := huma.Operation{OperationID: "exchangeIDToken", Method: http.MethodPost, Path: "/v1/auth:exchange", Tags: []string{"trustRules"},
+		Summary: "Log in with the ID token of a pipeline or pod"}
 	rest.Handle(s.API, op, rest.Public, func(ctx context.Context, in *struct{ Body TokenExchange }) (*rest.Body[ExchangedToken], error) {
 		token, err := s.exchange(ctx, in.Body)
 		if err != nil {
@@ -107,7 +110,7 @@ func (s *api) Authenticate(r *http.Request) (*rest.Principal, error) {
 	var rule trustrule.Rule
 	err := s.sealer.Open(r.Context(), purpose, sealed, &g)
 	if err == nil {
-		rule, err = s.rules.Get(r.Context(), g.Rule)
+		rule, err = trustrule.Kind.Get(r.Context(), s.env.Store, g.Rule)
 	}
 	if fault.Is(err, fault.Invalid) || fault.Is(err, fault.NotFound) || err == nil && rule.Revision != g.Revision {
 		return nil, fault.New(fault.Unauthenticated, rest.UnknownCredential, "the access token has expired, or its trust rule has changed").

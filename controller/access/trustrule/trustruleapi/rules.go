@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -54,63 +51,18 @@ type TrustRuleRole struct {
 	Scope string `json:"scope" example:"tenants/default"`
 }
 
-// TrustRulePath is the path of a rule.
-type TrustRulePath struct {
-	rest.TenantPath
-	Rule string `path:"trustRule" maxLength:"63" example:"deploy"`
-}
-
-func (p TrustRulePath) name() string { return trustrule.Name(p.Tenant, p.Rule) }
-
-type (
-	listRequest struct {
-		rest.TenantPath
-		rest.List
-	}
-	getRequest struct {
-		TrustRulePath
-		rest.Read
-	}
-	createRequest struct {
-		rest.TenantPath
-		rest.Created
-		Body NewTrustRule
-	}
-	updateRequest struct {
-		TrustRulePath
-		rest.Created
-		Body TrustRuleBody
-	}
-	deleteRequest struct {
-		TrustRulePath
-		rest.Created
-	}
-)
-
 func (s *api) ruleRoutes() {
-	const all, one = "/v1/tenants/{tenant}/trustRules", "/v1/tenants/{tenant}/trustRules/{trustRule}"
-	s.Kind("trustRules", func(ctx context.Context, name string) (any, error) { return s.read(ctx, name) })
-	rest.Handle(s.API, s.Watchable(rest.Filtered(operation("listTrustRules", http.MethodGet, all, "List trust rules"))),
-		"trustRule:list", s.list)
-	rest.Handle(s.API, operation("getTrustRule", http.MethodGet, one, "Get a trust rule"), "trustRule:get",
-		func(ctx context.Context, in *getRequest) (*rest.One[TrustRule], error) { return s.one(ctx, in.name()) })
-	op := operation("createTrustRule", http.MethodPost, all, "Create a trust rule")
-	op.DefaultStatus = http.StatusCreated
-	rest.Handle(s.API, op, "trustRule:create", s.create)
-	op = operation("updateTrustRule", http.MethodPost, one+":update", "Replace what a trust rule accepts, and end its access tokens")
-	op.Description = "The caller must hold every permission of the rule."
-	rest.Handle(s.API, op, "trustRule:update", s.update)
-	rest.Handle(s.API, operation("deleteTrustRule", http.MethodDelete, one, "Delete a trust rule"), "trustRule:delete",
-		func(ctx context.Context, in *deleteRequest) (*struct{}, error) {
-			return nil, s.propose(ctx, in.Tenant, &clusterv1.DeleteTrustRule{Name: in.name()})
+	c := &storedapi.Collection[trustrule.Rule, TrustRule]{API: s.API, Store: s.env.Store, Kind: trustrule.Kind, Parent: storedapi.Tenant,
+		Singular: "trustRule", Example: "deploy", Tag: "trustRules", View: s.view}
+	c.Serve("List trust rules", "Get a trust rule")
+	storedapi.Create(c, storedapi.Op{Summary: "Create a trust rule"}, s.create)
+	storedapi.Update(c, storedapi.Op{Summary: "Replace what a trust rule accepts, and end its access tokens",
+		Description: "The caller must hold every permission of the rule."}, s.update)
+	storedapi.Delete(c, storedapi.Op{Summary: "Delete a trust rule",
+		Danger: &rest.Danger{Effects: []string{"its access tokens stop working", "it loses its roles, groups and applications"}}},
+		func(ctx context.Context, name string) error {
+			return storedapi.Propose(ctx, s.env.Log, name, &clusterv1.DeleteTrustRule{Name: name})
 		})
-	s.Dangerous(rest.Danger{Effects: []string{"its access tokens stop working", "it loses its roles, groups and applications"}},
-		"deleteTrustRule")
-}
-
-func (s *api) propose(ctx context.Context, tenant string, command proto.Message) error {
-	_, err := s.env.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: tenant, Command: command})
-	return err
 }
 
 func (s *api) rightsOfRule(ctx context.Context, name string) (*rbac.Rights, error) {
@@ -133,42 +85,12 @@ func (s *api) view(ctx context.Context, r trustrule.Rule) (TrustRule, error) {
 	return out, nil
 }
 
-func (s *api) read(ctx context.Context, name string) (TrustRule, error) {
-	rule, err := s.rules.Get(ctx, name)
-	if err != nil {
-		return TrustRule{}, err
+func (s *api) create(ctx context.Context, name string, b NewTrustRule) error {
+	c := &clusterv1.SetTrustRule{Name: name}
+	if err := s.addRole(ctx, c, resource.Segment(name, "tenants"), b); err != nil {
+		return err
 	}
-	return s.view(ctx, rule)
-}
-
-func (s *api) one(ctx context.Context, name string) (*rest.One[TrustRule], error) {
-	v, err := s.read(ctx, name)
-	return &rest.One[TrustRule]{ETag: v.ETag, Body: v}, err
-}
-
-func (s *api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[TrustRule], error) {
-	if err := rest.PlainList(in.List, "trust rules"); err != nil {
-		return nil, err
-	}
-	all, err := s.rules.List(ctx, in.Tenant)
-	var viewErr error
-	page, err := rest.Listed(ctx, s.API, in.List, all, err, func(r trustrule.Rule) TrustRule {
-		v, err := s.view(ctx, r)
-		viewErr = cmp.Or(viewErr, err)
-		return v
-	}, func(r trustrule.Rule) string { return r.Name })
-	return page, cmp.Or(err, viewErr)
-}
-
-func (s *api) create(ctx context.Context, in *createRequest) (*rest.One[TrustRule], error) {
-	if err := cmp.Or(resource.CheckID("tenant", in.Tenant), resource.CheckID("trust rule", in.Body.ID)); err != nil {
-		return nil, err
-	}
-	c := &clusterv1.SetTrustRule{Name: trustrule.Name(in.Tenant, in.Body.ID)}
-	if err := s.addRole(ctx, c, in.Tenant, in.Body); err != nil {
-		return nil, err
-	}
-	return s.set(ctx, c, trustrule.Spec{}, in.Body.TrustRuleBody)
+	return s.set(ctx, c, trustrule.Spec{}, b.TrustRuleBody)
 }
 
 // addRole puts the requested role into the command, if the caller could also grant it by a role binding.
@@ -201,15 +123,11 @@ func (s *api) addRole(ctx context.Context, c *clusterv1.SetTrustRule, tenant str
 	return cmp.Or(rest.Authorize(ctx, "roleBinding:create", c.Scope), rights.MayPassOn(role, c.Scope))
 }
 
-func (s *api) update(ctx context.Context, in *updateRequest) (*rest.One[TrustRule], error) {
-	old, err := s.rules.Get(ctx, in.name())
-	if err != nil {
-		return nil, err
-	}
+func (s *api) update(ctx context.Context, old trustrule.Rule, b TrustRuleBody) error {
 	if err := s.checkHoldsRightsOf(ctx, old.Name); err != nil {
-		return nil, err
+		return err
 	}
-	return s.set(ctx, &clusterv1.SetTrustRule{Name: old.Name, Revision: old.Revision}, old.Spec, in.Body)
+	return s.set(ctx, &clusterv1.SetTrustRule{Name: old.Name, Revision: old.Revision}, old.Spec, b)
 }
 
 // checkHoldsRightsOf keeps a caller from gaining a rule's rights by pointing it at an issuer of their own.
@@ -230,26 +148,23 @@ func (s *api) checkHoldsRightsOf(ctx context.Context, name string) error {
 	return nil
 }
 
-func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.Spec, b TrustRuleBody) (*rest.One[TrustRule], error) {
+func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.Spec, b TrustRuleBody) error {
 	ttl, err := rest.Span("ttl", b.TTL)
 	spec := trustrule.Spec{Issuer: b.Issuer, Audience: b.Audience, Claims: b.Claims, TTL: cmp.Or(ttl, trustrule.DefaultTTL),
 		JWKS: b.JWKS, CA: b.CA}
 	if err := cmp.Or(err, spec.Check()); err != nil {
-		return nil, err
+		return err
 	}
 	if to := spec.ConnectsTo(); to.URL != "" && to != old.ConnectsTo() {
 		if err := rest.Authorize(ctx, discover, rest.SystemScope); fault.Is(err, fault.Refused) {
-			return nil, fault.New(fault.Refused, "not-allowed", "only an administrator of the system can make controllers connect to %s", to.URL).
-				Do("ask one to set the rule, or store the issuer's keys in it with --jwks")
+			return fault.New(fault.Refused, "not-allowed", "only an administrator of the system can make controllers connect to %s",
+				to.URL).Do("ask one to set the rule, or store the issuer's keys in it with --jwks")
 		} else if err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if c.Spec, err = json.Marshal(spec); err != nil {
-		return nil, err
+		return err
 	}
-	if err := s.propose(ctx, resource.Segment(c.Name, "tenants"), c); err != nil {
-		return nil, err
-	}
-	return s.one(ctx, c.Name)
+	return storedapi.Propose(ctx, s.env.Log, c.Name, c)
 }

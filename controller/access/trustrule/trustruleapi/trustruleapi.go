@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/danielgtaylor/huma/v2"
-
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -54,8 +52,4 @@ func Feature(env feature.Env, sealer Sealer) feature.Feature {
 		},
 		Metrics: []feature.Metrics{s.metrics()},
 	}
-}
-
-func operation(id, method, path, summary string) huma.Operation {
-	return huma.Operation{OperationID: id, Method: method, Path: path, Summary: summary, Tags: []string{"trustRules"}}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -24,24 +25,46 @@ import (
 
 // NewGateway is a request to create a gateway.
 type NewGateway struct {
-	ID           string `json:"id" maxLength:"63" example:"main"`
+	ID string `json:"id" maxLength:"63" example:"main"`
+	GatewaySettings
+}
+
+// GatewaySettings says where clients reach a gateway.
+type GatewaySettings struct {
 	Host         string `json:"host" maxLength:"254" example:"cql.example.com" doc:"the DNS name that clients connect to"`
 	MetadataPort int    `json:"metadataPort,omitempty" minimum:"1" maximum:"65535" default:"29080"`
 	CQLPort      int    `json:"cqlPort,omitempty" minimum:"1" maximum:"65535" default:"29042"`
 	Datacenter   string `json:"datacenter,omitempty" maxLength:"256" doc:"local for drivers; required if the ring has several"`
 }
 
-func (s *service) create(ctx context.Context, in *createRequest) (*rest.Body[Gateway], error) {
-	b := in.Body
-	host, badHost := parseHost(b.Host)
-	if err := cmp.Or(resource.CheckID("gateway", b.ID), badHost); err != nil {
+func (s *service) create(ctx context.Context, name string, b NewGateway) error {
+	c, err := s.define(ctx, name, b.GatewaySettings)
+	if err != nil {
+		return err
+	}
+	return storedapi.Propose(ctx, s.Log, name, c)
+}
+
+func (s *service) update(ctx context.Context, old gateway.Gateway, b GatewaySettings) error {
+	b.Datacenter = cmp.Or(b.Datacenter, old.Datacenter)
+	c, err := s.define(ctx, old.Name, b)
+	if err != nil {
+		return err
+	}
+	return storedapi.Propose(ctx, s.Log, old.Name, &clusterv1.UpdateGateway{Gateway: c})
+}
+
+// define checks a gateway's settings against its ring.
+func (s *service) define(ctx context.Context, name string, b GatewaySettings) (*clusterv1.CreateGateway, error) {
+	host, err := parseHost(b.Host)
+	if err != nil {
 		return nil, err
 	}
 	if b.MetadataPort == b.CQLPort {
 		return nil, fault.New(fault.Invalid, "same-ports", "the metadata service and CQL both have port %d", b.CQLPort).
 			Do("give each a port of its own")
 	}
-	g := gateway.Gateway{Name: gateway.Name(in.Name(), b.ID), Cluster: in.Name(), Host: host}
+	g := gateway.Gateway{Name: name, Cluster: resource.Parent(name), Host: host}
 	ring, err := s.readRing(ctx, g.Cluster)
 	if err != nil {
 		return nil, err
@@ -49,14 +72,8 @@ func (s *service) create(ctx context.Context, in *createRequest) (*rest.Body[Gat
 	if g.Datacenter, err = chooseDatacenter(b.Datacenter, ring.Datacenters()); err != nil {
 		return nil, err
 	}
-	if err := s.rehearse(ctx, g, ring); err != nil {
-		return nil, err
-	}
-	if _, err := s.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: in.Tenant, Command: &clusterv1.CreateGateway{
-		Name: g.Name, Host: host, MetadataPort: uint32(b.MetadataPort), CqlPort: uint32(b.CQLPort), Datacenter: g.Datacenter}}); err != nil {
-		return nil, err
-	}
-	return s.get(ctx, g.Name)
+	return &clusterv1.CreateGateway{Name: name, Host: host, MetadataPort: uint32(b.MetadataPort), CqlPort: uint32(b.CQLPort),
+		Datacenter: g.Datacenter}, s.rehearse(ctx, g, ring)
 }
 
 func parseHost(typed string) (string, error) {

@@ -15,13 +15,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
 var permissions = rest.Permissions{
-	"gateway:list gateway:get":                    rest.Readers | rest.Developer,
-	"gateway:create gateway:delete gateway:serve": rest.Operator,
+	"gateway:list gateway:get":                                   rest.Readers | rest.Developer,
+	"gateway:create gateway:update gateway:delete gateway:serve": rest.Operator,
 }
 
 // Deps are the other features that gateways use.
@@ -96,7 +95,7 @@ func (s *service) hostedConditions(context.Context) (found []health.Condition, e
 
 // diagnose reports the gateways whose clients would be refused by some node's certificate, or find no node.
 func (s *service) diagnose(ctx context.Context) (found []health.Condition, err error) {
-	all, err := state.Read(ctx, s.Store, gateway.All)
+	all, err := gateway.Kind.All(ctx, s.Store)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 // routingTable returns what a gateway process needs, from one version of the state.
 func (s *service) routingTable(ctx context.Context, name string) (proxy.RoutingTable, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (t proxy.RoutingTable, err error) {
-		g, err := gateway.Get(ctx, q, name)
+		g, err := gateway.Kind.Read(ctx, q, name)
 		if err != nil {
 			return t, err
 		}
@@ -38,7 +38,7 @@ func (s *service) routingTable(ctx context.Context, name string) (proxy.RoutingT
 // certify signs a certificate that carries the gateway's host and no other name.
 func (s *service) certify(ctx context.Context, name string, csr []byte, actor string) (proxy.MetadataCertificate, error) {
 	r, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (issuance.Request, error) {
-		g, err := gateway.Get(ctx, q, name)
+		g, err := gateway.Kind.Read(ctx, q, name)
 		if err != nil {
 			return issuance.Request{}, err
 		}

@@ -67,7 +67,7 @@ type Assessor struct {
 // stored is what the state holds before an assessment.
 type stored struct {
 	settings   compliance.Settings
-	profiles   []compliance.StoredProfile
+	profiles   []compliance.Profile
 	assessment compliance.Assessment
 	findings   []compliance.RiskFinding
 }
@@ -76,7 +76,7 @@ func (a *Assessor) read(ctx context.Context, tenant string, now time.Time) (stor
 	return state.Read(ctx, a.Store, func(ctx context.Context, q state.Querier) (s stored, _ error) {
 		var errs [4]error
 		s.settings, errs[0] = compliance.ReadSettings(ctx, q, tenant)
-		s.profiles, errs[1] = compliance.ReadProfiles(ctx, q, tenant)
+		s.profiles, errs[1] = compliance.Profiles.Where(ctx, q, `tenant = ?`, tenant)
 		s.assessment, errs[2] = compliance.ReadAssessment(ctx, q, tenant)
 		s.findings, errs[3] = compliance.ReadFindings(ctx, q, tenant, now)
 		return s, errors.Join(errs[:]...)
@@ -142,11 +142,12 @@ func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time) (*ru
 	r := &run{before: before, profiles: slices.Clone(catalog.BuiltIn()), enforced: before.settings.Enforced,
 		byKind: map[string][]*tracker{}}
 	for _, own := range before.profiles {
-		p, err := catalog.Parse(own.ID, own.ID, own.Document)
+		id := resource.Last(own.Name)
+		p, err := catalog.Parse(id, id, own.Document)
 		if err != nil {
 			return nil, err
 		}
-		r.profiles, r.enforced = append(r.profiles, p), append(r.enforced, own.ID)
+		r.profiles, r.enforced = append(r.profiles, p), append(r.enforced, id)
 	}
 	r.trackers = newTrackers(tenant, r.profiles, r.enforced, before.findings)
 	for _, t := range r.trackers {

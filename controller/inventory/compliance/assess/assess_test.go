@@ -131,7 +131,7 @@ func TestAnExceptionExpiresAndNeverMeetsTheRule(t *testing.T) {
 
 func TestAnExpensiveRuleBecomesUnknown(t *testing.T) {
 	f := newFixture(t, 4096)
-	f.apply(&clusterv1.SetComplianceProfile{Name: compliance.ProfileName("default", "ours"), Document: `title: Ours
+	f.apply(&clusterv1.SetComplianceProfile{Name: "tenants/default/complianceProfiles/ours", Document: `title: Ours
 rules: [{id: names, title: Names, subject: certificate, require: 'certificate.dns.all(n, n.endsWith(".example"))'}]`})
 	if r := f.assess().assessment.Rule("ours.names"); r.Result != compliance.Met {
 		t.Fatalf("%+v", r)

@@ -18,7 +18,7 @@ var (
 
 func metrics(store state.Viewer) feature.Metrics {
 	collect := func(ctx context.Context, to chan<- prometheus.Metric) error {
-		all, err := scan.List(ctx, store, "-")
+		all, err := scan.Scans.All(ctx, store)
 		for _, s := range all {
 			runs, err := scan.Runs(ctx, store, s.Name)
 			if err != nil {

@@ -14,9 +14,9 @@ import (
 )
 
 var permissions = rest.Permissions{
-	"scan:list scan:get scanRange:list":  rest.Readers,
-	"scan:create scan:delete scan:run":   rest.SecurityOfficer | rest.Operator,
-	"scanRange:allow scanRange:disallow": rest.AdministratorOnly,
+	"scan:list scan:get scanRange:list":            rest.Readers,
+	"scan:create scan:update scan:delete scan:run": rest.SecurityOfficer | rest.Operator,
+	"scanRange:allow scanRange:disallow":           rest.AdministratorOnly,
 }
 
 type api struct {

@@ -1,6 +1,7 @@
 package notifyapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
@@ -80,7 +81,7 @@ func (c ChannelChange) applyTo(spec *clusterv1.ChannelSpec) sender.Secrets {
 	return sender.Secrets{Secret: c.Secret, ClientKey: c.ClientKey}
 }
 
-func channelOf(c notify.Channel) Channel {
+func channelOf(_ context.Context, c notify.Channel) (Channel, error) {
 	s := c.Spec
 	out := Channel{Name: c.Name, ETag: rest.Etag(c.Revision), Revision: c.Revision, CreateTime: c.Created,
 		UpdateTime: c.Updated,
@@ -95,5 +96,5 @@ func channelOf(c notify.Channel) Channel {
 			Severity: r.Severity, Tenants: r.Tenants, Owners: r.Owners, Types: r.Types, Resources: r.Resources,
 		})
 	}
-	return out
+	return out, nil
 }

@@ -21,7 +21,7 @@ var (
 
 func metrics(n *notify.Notifier) feature.Metrics {
 	collect := func(ctx context.Context, to chan<- prometheus.Metric) error {
-		channels, err := n.List(ctx, "")
+		channels, err := notify.Channels.All(ctx, n.Store)
 		if err != nil {
 			return err
 		}

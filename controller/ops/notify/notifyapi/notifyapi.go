@@ -59,7 +59,9 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Metrics: []feature.Metrics{metrics(n)},
 		Routes: func(a *rest.API) {
 			s := &api{a, n}
-			s.channelRoutes()
+			for _, in := range scopes {
+				s.channelRoutes(in)
+			}
 			s.alertRoutes()
 			s.settingsRoutes()
 		},

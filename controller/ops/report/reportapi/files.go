@@ -1,6 +1,7 @@
 package reportapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -27,17 +28,22 @@ type download struct {
 func (s *api) fileRoutes() {
 	const one = "reportFiles/{file}"
 	s.Kind("reportFiles", func(ctx context.Context, name string) (any, error) { return s.reports.File(ctx, name) })
-	files := func(ctx context.Context, tenant string) ([]report.ReportFile, error) {
-		all, err := s.reports.Files(ctx, tenant)
-		return rest.ByName(all, newestFirst), err
-	}
 	rest.Handle(s.API, s.Watchable(get("listReportFiles", "reportFiles", "List the files of reports, newest first")), "reportFile:list",
-		list(s, "report files", files, newestFirst))
+		s.listFiles)
 	rest.Handle(s.API, get("getReportFile", one, "Describe the file of a report"), "reportFile:get", s.getFile)
 	op := get("downloadReportFile", one+":download", "Download the file of a report")
 	op.Responses = map[string]*huma.Response{"200": {Description: "the file, with the media type of its format",
 		Content: map[string]*huma.MediaType{"*/*": {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}}}
 	rest.Handle(s.API, op, "reportFile:get", s.download)
+}
+
+func (s *api) listFiles(ctx context.Context, in *struct {
+	TenantPath
+	rest.List
+}) (*rest.PageOutput[report.ReportFile], error) {
+	all, err := s.reports.Files(ctx, in.Tenant)
+	err = cmp.Or(rest.PlainList(in.List, "report files"), s.checkTenant(ctx, in.Tenant), err)
+	return rest.Listed(ctx, s.API, in.List, all, err, func(f report.ReportFile) report.ReportFile { return f }, newestFirst)
 }
 
 // newestFirst returns the key by which files are sorted and paged.

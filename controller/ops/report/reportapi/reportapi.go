@@ -28,7 +28,7 @@ type Deps struct {
 
 // An auditor may run reports, because a run changes nothing that it reports on.
 var permissions = rest.Permissions{
-	"report:list report:get reportSchedule:list reportFile:list reportFile:get " + content.ReadFigures: rest.Readers,
+	"report:list report:get reportSchedule:list reportSchedule:get reportFile:list reportFile:get " + content.ReadFigures: rest.Readers,
 
 	report.PermissionRun: rest.SecurityOfficer | rest.Operator | rest.Auditor,
 
@@ -67,12 +67,6 @@ func get(id, path, summary string) huma.Operation {
 		Tags: []string{"reports"}}
 }
 
-func post(id, path, summary string, status int) huma.Operation {
-	op := get(id, path, summary)
-	op.Method, op.DefaultStatus = http.MethodPost, status
-	return op
-}
-
 // TenantPath names one tenant. Reports do not read across tenants.
 type TenantPath struct {
 	Tenant string `path:"tenant" maxLength:"63" example:"default"`
@@ -83,24 +77,4 @@ func (s *api) checkTenant(ctx context.Context, tenant string) error {
 		return err
 	}
 	return s.Exists(ctx, tenant, nil)
-}
-
-type listRequest struct {
-	TenantPath
-	rest.List
-}
-
-// list returns the handler of a collection that is short enough to load completely. key gives the order of its items.
-func list[T any](s *api, what string, read func(ctx context.Context, tenant string) ([]T, error),
-	key func(T) string) func(context.Context, *listRequest) (*rest.PageOutput[T], error) {
-	return func(ctx context.Context, in *listRequest) (*rest.PageOutput[T], error) {
-		if err := rest.PlainList(in.List, what); err != nil {
-			return nil, err
-		}
-		if err := s.checkTenant(ctx, in.Tenant); err != nil {
-			return nil, err
-		}
-		all, err := read(ctx, in.Tenant)
-		return rest.Listed(ctx, s.API, in.List, all, err, func(item T) T { return item }, key)
-	}
 }

@@ -11,14 +11,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// ReportPath is the path of one report.
-type ReportPath struct {
-	TenantPath
-	Report string `path:"report" maxLength:"63" example:"expiry"`
-}
 
 // ReportSources lists what the report builder can read.
 type ReportSources struct {
@@ -31,28 +27,54 @@ type DailyFiguresList struct {
 }
 
 func (s *api) reportRoutes() {
-	const one = "reports/{report}"
-	s.Kind("reports", func(ctx context.Context, name string) (any, error) { return s.reports.Get(ctx, name) })
-	rest.Handle(s.API, s.Watchable(get("listReports", "reports", "List the built-in and the saved reports")), "report:list",
-		list(s, "reports", s.reports.List, func(r report.Report) string { return r.Name }))
-	rest.Handle(s.API, get("getReport", one, "Get a report's definition"), "report:get", s.getReport)
+	c := &storedapi.Collection[report.Report, report.Report]{API: s.API, Kind: report.Saved, Parent: storedapi.Tenant,
+		Singular: "report", Example: "expiry", Tag: "reports", Get: s.getReport, List: s.listReports}
+	c.Serve("List the built-in and the saved reports", "Get a report's definition")
+	storedapi.Set(c, storedapi.Op{ID: "saveReport", Summary: "Create or replace a saved report"}, inTenant(s, s.reports.Save))
+	storedapi.Delete(c, storedapi.Op{Verb: "delete", Summary: "Delete a saved report",
+		Danger: &rest.Danger{Effects: []string{"the report's definition is deleted; its files remain"}}}, s.reports.Delete)
+	storedapi.Action(c, storedapi.Op{Verb: "run", Summary: "Start a job that writes a report and sends it", Status: http.StatusAccepted},
+		func(ctx context.Context, r report.Report, in *storedapi.WriteBody[report.ReportOptions]) (*rest.One[jobsapi.Job], error) {
+			return jobsapi.One(s.reports.Start(ctx, r.Name, in.Body))
+		})
 	rest.Handle(s.API, get("listReportSources", "reports:sources", "List the sources of the report builder"), "report:list", s.sources)
 	rest.Handle(s.API, get("previewReport", "reports:preview", "Show the first rows of a report without saving it"),
 		report.PermissionRun, s.preview)
-	rest.Handle(s.API, post("saveReport", one+":set", "Create or replace a saved report", http.StatusOK), "report:set", s.saveReport)
-	rest.Handle(s.API, post("deleteReport", one+":delete", "Delete a saved report", http.StatusNoContent), "report:delete", s.deleteReport)
-	rest.Handle(s.API, post("runReport", one+":run", "Start a job that writes a report and sends it", http.StatusAccepted),
-		report.PermissionRun, s.run)
 	rest.Handle(s.API, get("listDailyFigures", "dailyFigures", "Get the figures of each day, for trends"), content.ReadFigures, s.figures)
-	s.Dangerous(rest.Danger{Effects: []string{"the report's definition is deleted; its files remain"}}, "deleteReport")
 }
 
-func (s *api) getReport(ctx context.Context, in *struct {
-	ReportPath
-	rest.Read
-}) (*rest.Body[report.Report], error) {
-	r, err := s.reports.Get(ctx, rest.Target(ctx))
-	return &rest.Body[report.Report]{Body: r}, cmp.Or(s.checkTenant(ctx, in.Tenant), err)
+func (s *api) scheduleRoutes() {
+	c := &storedapi.Collection[report.ReportSchedule, report.ReportSchedule]{API: s.API, Store: s.reports.Store, Kind: report.Schedules,
+		Parent: storedapi.Tenant, Singular: "reportSchedule", Param: "schedule", Example: "weekly-expiry", Tag: "reports",
+		View: s.reports.WithLastRun}
+	c.Serve("List the schedules of reports", "Get the schedule of a report")
+	storedapi.Set(c, storedapi.Op{ID: "saveReportSchedule", Summary: "Create or replace a schedule that runs with your rights"},
+		inTenant(s, s.reports.SaveSchedule))
+	storedapi.Delete(c, storedapi.Op{Verb: "delete", Summary: "Delete a schedule",
+		Danger: &rest.Danger{Effects: []string{"the report is no longer written or sent on this schedule"}}},
+		func(ctx context.Context, name string) error {
+			return storedapi.Propose(ctx, s.reports.Log, name, &clusterv1.DeleteReportSchedule{Name: name})
+		})
+}
+
+// inTenant makes save refuse a tenant that does not exist.
+func inTenant[B any](s *api, save func(context.Context, string, B) error) func(context.Context, string, B) error {
+	return func(ctx context.Context, name string, body B) error {
+		if err := s.checkTenant(ctx, resource.Segment(name, "tenants")); err != nil {
+			return err
+		}
+		return save(ctx, name, body)
+	}
+}
+
+func (s *api) getReport(ctx context.Context, name string) (report.Report, error) {
+	r, err := s.reports.Get(ctx, name)
+	return r, cmp.Or(s.checkTenant(ctx, resource.Segment(name, "tenants")), err)
+}
+
+func (s *api) listReports(ctx context.Context, tenant string) ([]report.Report, error) {
+	all, err := s.reports.List(ctx, resource.Last(tenant))
+	return all, cmp.Or(s.checkTenant(ctx, resource.Last(tenant)), err)
 }
 
 func (s *api) sources(context.Context, *struct {
@@ -78,39 +100,6 @@ func (s *api) preview(ctx context.Context, in *struct {
 	p, err := s.reports.Preview(ctx, in.Tenant, content.ReportDefinition{Source: in.Source, Filter: in.Filter, Columns: in.Columns,
 		GroupBy: in.GroupBy, Sum: in.Sum, Chart: in.Chart})
 	return &rest.Body[report.ReportPreview]{Body: p}, err
-}
-
-func (s *api) saveReport(ctx context.Context, in *struct {
-	ReportPath
-	rest.Created
-	Body content.ReportDefinition
-}) (*rest.Body[report.Report], error) {
-	if err := cmp.Or(s.checkTenant(ctx, in.Tenant), resource.CheckID("report", in.Report)); err != nil {
-		return nil, err
-	}
-	if err := s.reports.Save(ctx, rest.Target(ctx), in.Body); err != nil {
-		return nil, err
-	}
-	r, err := s.reports.Get(ctx, rest.Target(ctx))
-	return &rest.Body[report.Report]{Body: r}, err
-}
-
-func (s *api) deleteReport(ctx context.Context, _ *struct {
-	ReportPath
-	rest.Created
-}) (*struct{}, error) {
-	return nil, s.reports.Delete(ctx, rest.Target(ctx))
-}
-
-func (s *api) run(ctx context.Context, in *struct {
-	ReportPath
-	rest.Created
-	Body report.ReportOptions
-}) (*rest.One[jobsapi.Job], error) {
-	if err := s.checkTenant(ctx, in.Tenant); err != nil {
-		return nil, err
-	}
-	return jobsapi.One(s.reports.Start(ctx, rest.Target(ctx), in.Body))
 }
 
 func (s *api) figures(ctx context.Context, in *struct {

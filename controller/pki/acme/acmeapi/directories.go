@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"net/http"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -46,7 +46,7 @@ type AcmeDirectory struct {
 	UpdateTime time.Time `json:"updateTime"`
 }
 
-func directoryOf(d acme.Directory) AcmeDirectory {
+func directoryOf(_ context.Context, d acme.Directory) (AcmeDirectory, error) {
 	out := AcmeDirectory{Name: d.Name, Path: d.Path() + "/directory", ETag: rest.Etag(d.Revision), CreateTime: d.CreateTime,
 		UpdateTime: d.UpdateTime, AcmeDirectoryBody: AcmeDirectoryBody{Authority: d.Authority, Cluster: d.Cluster, Template: d.Template,
 			Domains: d.Domains, Wildcards: d.Wildcards, IPAddresses: d.IPAddresses, Open: d.Open, Challenges: d.Challenges,
@@ -57,7 +57,7 @@ func directoryOf(d acme.Directory) AcmeDirectory {
 	if d.Resolver.IsValid() {
 		out.Resolver = d.Resolver.String()
 	}
-	return out
+	return out, nil
 }
 
 // AcmeDirectoryPath is the path of a directory.
@@ -66,110 +66,54 @@ type AcmeDirectoryPath struct {
 	Directory string `path:"acmeDirectory" maxLength:"63" example:"server"`
 }
 
-func (p AcmeDirectoryPath) name() string { return acme.DirectoryName(p.Tenant, p.Directory) }
-
-type (
-	listRequest struct {
-		rest.TenantPath
-		rest.List
-	}
-	getRequest struct {
-		AcmeDirectoryPath
-		rest.Read
-	}
-	createRequest struct {
-		rest.TenantPath
-		rest.Created
-		Body NewAcmeDirectory
-	}
-	updateRequest struct {
-		AcmeDirectoryPath
-		rest.Created
-		Body AcmeDirectoryBody
-	}
-	deleteRequest struct {
-		AcmeDirectoryPath
-		rest.Created
-	}
-)
+func (p AcmeDirectoryPath) name() string {
+	return acme.Directories.Name(resource.Tenant(p.Tenant), p.Directory)
+}
 
 const (
-	directoriesPath = "/v1/tenants/{tenant}/acmeDirectories"
-	directoryPath   = directoriesPath + "/{acmeDirectory}"
-	whoMayAllow     = "To add a network, or to change httpPort or resolver, the caller also needs " + allowNetwork + " on the system."
+	directoryPath = storedapi.Tenant + "/acmeDirectories/{acmeDirectory}"
+	whoMayAllow   = "To add a network, or to change httpPort or resolver, the caller also needs " + allowNetwork + " on the system."
 )
 
 func (s *api) directoryRoutes() {
-	s.Kind("acmeDirectories", func(ctx context.Context, name string) (any, error) {
-		d, err := s.read.Directory(ctx, name)
-		return directoryOf(d), err
-	})
-	op := s.Watchable(rest.Filtered(operation("listAcmeDirectories", http.MethodGet, directoriesPath, "List ACME directories")))
-	rest.Handle(s.API, op, "acmeDirectory:list", func(ctx context.Context, in *listRequest) (*rest.PageOutput[AcmeDirectory], error) {
-		all, err := s.read.Directories(ctx, in.Tenant)
-		err = cmp.Or(rest.PlainList(in.List, "directories"), err)
-		return rest.Listed(ctx, s.API, in.List, all, err, directoryOf, func(d acme.Directory) string { return d.Name })
-	})
-	rest.Handle(s.API, operation("getAcmeDirectory", http.MethodGet, directoryPath, "Get an ACME directory"), "acmeDirectory:get",
-		func(ctx context.Context, in *getRequest) (*rest.One[AcmeDirectory], error) {
-			return s.oneDirectory(ctx, in.name())
+	c := &storedapi.Collection[acme.Directory, AcmeDirectory]{API: s.API, Store: s.Env.Store, Kind: acme.Directories,
+		Parent: storedapi.Tenant, Singular: "acmeDirectory", Example: "server", Tag: "acme", View: directoryOf}
+	c.Serve("List ACME directories", "Get an ACME directory")
+	storedapi.Create(c, storedapi.Op{Summary: "Create an ACME directory", Description: whoMayAllow},
+		func(ctx context.Context, name string, b NewAcmeDirectory) error {
+			empty := acme.Directory{Name: name, Tenant: resource.Segment(name, "tenants"), Spec: acme.Spec{Access: acme.DefaultAccess}}
+			return s.setDirectory(ctx, empty, b.AcmeDirectoryBody)
 		})
-
-	op = operation("createAcmeDirectory", http.MethodPost, directoriesPath, "Create an ACME directory")
-	op.DefaultStatus, op.Description = http.StatusCreated, whoMayAllow
-	rest.Handle(s.API, op, "acmeDirectory:create", func(ctx context.Context, in *createRequest) (*rest.One[AcmeDirectory], error) {
-		if err := resource.CheckID("directory", in.Body.ID); err != nil {
-			return nil, err
-		}
-		return s.setDirectory(ctx, acme.Directory{Name: acme.DirectoryName(in.Tenant, in.Body.ID), Tenant: in.Tenant,
-			Spec: acme.Spec{Access: acme.DefaultAccess}}, in.Body.AcmeDirectoryBody)
-	})
-	op = operation("updateAcmeDirectory", http.MethodPost, directoryPath+":update", "Replace the settings of an ACME directory")
-	op.Description = whoMayAllow
-	rest.Handle(s.API, op, "acmeDirectory:update", func(ctx context.Context, in *updateRequest) (*rest.One[AcmeDirectory], error) {
-		old, err := s.read.Directory(ctx, in.name())
-		if err != nil {
-			return nil, err
-		}
-		return s.setDirectory(ctx, old, in.Body)
-	})
-	rest.Handle(s.API, operation("deleteAcmeDirectory", http.MethodDelete, directoryPath, "Delete an ACME directory"),
-		"acmeDirectory:delete", func(ctx context.Context, in *deleteRequest) (*struct{}, error) {
-			return nil, s.propose(ctx, in.Tenant, &clusterv1.DeleteAcmeDirectory{Name: in.name()})
+	storedapi.Update(c, storedapi.Op{Summary: "Replace the settings of an ACME directory", Description: whoMayAllow}, s.setDirectory)
+	storedapi.Delete(c, storedapi.Op{Summary: "Delete an ACME directory", Danger: &rest.Danger{Grave: true,
+		Effects: []string{"its keys and accounts are deleted, so its clients can no longer renew",
+			"its certificates stay valid until they expire or are revoked"}}},
+		func(ctx context.Context, name string) error {
+			return storedapi.Propose(ctx, s.Env.Log, name, &clusterv1.DeleteAcmeDirectory{Name: name})
 		})
-	s.Dangerous(rest.Danger{Grave: true, Effects: []string{"its keys and accounts are deleted, so its clients can no longer renew",
-		"its certificates stay valid until they expire or are revoked"}}, "deleteAcmeDirectory")
 }
 
-func (s *api) oneDirectory(ctx context.Context, name string) (*rest.One[AcmeDirectory], error) {
-	d, err := s.read.Directory(ctx, name)
-	return &rest.One[AcmeDirectory]{ETag: rest.Etag(d.Revision), Body: directoryOf(d)}, err
-}
-
-func (s *api) setDirectory(ctx context.Context, old acme.Directory, b AcmeDirectoryBody) (*rest.One[AcmeDirectory], error) {
+func (s *api) setDirectory(ctx context.Context, old acme.Directory, b AcmeDirectoryBody) error {
 	spec, err := specOf(old.Tenant, b)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if !spec.Within(old.Access) {
 		if err := rest.Authorize(ctx, allowNetwork, rest.SystemScope); fault.Is(err, fault.Refused) {
-			return nil, fault.New(fault.Refused, "not-allowed", "only an administrator of the system can add a network, "+
+			return fault.New(fault.Refused, "not-allowed", "only an administrator of the system can add a network, "+
 				"or change the HTTP port or the resolver").Do("ask one to run `csm acme update`, or use only dns-01")
 		} else if err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := cmp.Or(s.checkSigner(ctx, spec), s.checkTemplate(ctx, old.Tenant, spec.Template)); err != nil {
-		return nil, err
+		return err
 	}
 	encoded, err := json.Marshal(spec)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if err := s.propose(ctx, old.Tenant, &clusterv1.SetAcmeDirectory{Name: old.Name, Spec: encoded, Revision: old.Revision}); err != nil {
-		return nil, err
-	}
-	return s.oneDirectory(ctx, old.Name)
+	return s.propose(ctx, old.Tenant, &clusterv1.SetAcmeDirectory{Name: old.Name, Spec: encoded, Revision: old.Revision})
 }
 
 func specOf(tenant string, b AcmeDirectoryBody) (spec acme.Spec, err error) {

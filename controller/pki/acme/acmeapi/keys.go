@@ -86,7 +86,7 @@ func (s *api) keyRoutes() {
 }
 
 func (s *api) checkList(ctx context.Context, in *listInDirectory, what string) error {
-	_, err := s.read.Directory(ctx, in.name())
+	_, err := acme.Directories.Get(ctx, s.Env.Store, in.name())
 	return cmp.Or(err, rest.PlainList(in.List, what))
 }
 
@@ -125,7 +125,7 @@ func (s *api) keyCommand(ctx context.Context, in *createKeyRequest) (*clusterv1.
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.read.Directory(ctx, in.name()); err != nil {
+	if _, err := acme.Directories.Get(ctx, s.Env.Store, in.name()); err != nil {
 		return nil, err
 	}
 	application, err := ownName(in.Tenant, "applications", in.Body.Application)

@@ -26,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const (
@@ -195,7 +196,8 @@ func (e *Endpoint) catchUp(ctx context.Context) error {
 }
 
 func (e *Endpoint) loadDirectory(ctx context.Context, q *request) (err error) {
-	if q.directory, err = e.read.Directory(ctx, acme.DirectoryName(q.PathValue("tenant"), q.PathValue("directory"))); err == nil {
+	name := acme.Directories.Name(resource.Tenant(q.PathValue("tenant")), q.PathValue("directory"))
+	if q.directory, err = acme.Directories.Get(ctx, e.read.Store, name); err == nil {
 		q.base = "https://" + q.Host + q.directory.Path()
 	}
 	return err

@@ -1,6 +1,8 @@
 package reference
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"go/ast"
 	"maps"
@@ -39,6 +41,14 @@ further codes, which their pages explain.
 
 var formatVerb = regexp.MustCompile(`%[-+#0-9.*\[\]]*[a-zA-Z]`)
 
+// storedRefusals describes the fields of stored.Reasons.
+var storedRefusals = map[string]struct{ class, message string }{
+	"Missing": {"NotFound", "there is no …"},
+	"Exists":  {"Conflict", "the … already exists"},
+	"TooMany": {"Exhausted", "… has reached its limit of …"},
+	"Changed": {"Stale", "… has changed since you read it"},
+}
+
 // Reasons returns the page that lists every reason for which the source creates a fault.
 func Reasons(root string) (string, error) {
 	classes, messages := map[string][]string{}, map[string]string{}
@@ -57,6 +67,16 @@ func Reasons(root string) (string, error) {
 			messages[reason] = message
 		}
 	})
+	err = errors.Join(err, eachNode(root, []string{"controller"}, func(_ string, declared *ast.CompositeLit) {
+		if nameOf(declared.Type) != "stored.Reasons" {
+			return
+		}
+		for _, element := range declared.Elts {
+			field := element.(*ast.KeyValueExpr)
+			reason, refusal := literal(field.Value), storedRefusals[nameOf(field.Key)]
+			classes[reason], messages[reason] = append(classes[reason], refusal.class), cmp.Or(messages[reason], refusal.message)
+		}
+	}))
 	page := reasonsIntroduction
 	for _, reason := range slices.Sorted(maps.Keys(classes)) {
 		slices.Sort(classes[reason])

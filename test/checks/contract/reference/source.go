@@ -12,6 +12,10 @@ import (
 
 // eachCall visits the function calls in the Go source below some folders of the repository, without tests.
 func eachCall(root string, folders []string, visit func(folder, function string, call *ast.CallExpr)) error {
+	return eachNode(root, folders, func(folder string, call *ast.CallExpr) { visit(folder, nameOf(call.Fun), call) })
+}
+
+func eachNode[N ast.Node](root string, folders []string, visit func(folder string, node N)) error {
 	for _, folder := range folders {
 		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
 			if err == nil && d.IsDir() && (strings.HasSuffix(path, "test") || d.Name() == "node_modules") {
@@ -25,8 +29,8 @@ func eachCall(root string, folders []string, visit func(folder, function string,
 				return err
 			}
 			ast.Inspect(file, func(n ast.Node) bool {
-				if call, ok := n.(*ast.CallExpr); ok {
-					visit(folder, nameOf(call.Fun), call)
+				if node, ok := n.(N); ok {
+					visit(folder, node)
 				}
 				return true
 			})
