@@ -50,10 +50,9 @@ func ReadApplication(ctx context.Context, q state.Querier, name string) (Applica
 
 func selectApplications(ctx context.Context, q state.Querier, clauses string, args ...any) ([]Application, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (a Application, err error) {
-		var created, updated int64
 		err = r.Scan(&a.Name, &a.Description, (*stringList)(&a.Owners), (*stringList)(&a.DNS), (*stringList)(&a.IPs),
-			(*stringList)(&a.URIs), &a.Authority, (*stringList)(&a.Templates), &created, &updated, &a.Revision)
-		a.CreateTime, a.UpdateTime = state.Time(created), state.Time(updated)
+			(*stringList)(&a.URIs), &a.Authority, (*stringList)(&a.Templates), state.Millis(&a.CreateTime), state.Millis(&a.UpdateTime),
+			&a.Revision)
 		return a, err
 	}, `SELECT name, description, owners, dns, ips, uris, authority, templates, create_time, update_time, revision
 		FROM applications `+clauses, args...)

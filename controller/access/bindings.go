@@ -59,9 +59,7 @@ func Bindings(ctx context.Context, q state.Querier) ([]Binding, error) {
 		from = "(" + holderBindings + ")"
 	}
 	return state.Collect(ctx, q, func(r state.Scanner) (b Binding, err error) {
-		var created int64
-		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, &created, &b.Inactive)
-		b.CreateTime = state.Time(created)
+		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, state.Millis(&b.CreateTime), &b.Inactive)
 		return b, err
 	}, `SELECT subject, role, scope, created_by, create_time, `+isRevoked("b.subject")+` FROM `+from+` b ORDER BY 1, 2, 3`)
 }

@@ -56,10 +56,8 @@ func customRole(ctx context.Context, q state.Querier, name string) (CustomRole, 
 
 func selectRoles(ctx context.Context, q state.Querier, clauses string, args ...any) ([]CustomRole, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (r CustomRole, err error) {
-		var updated int64
 		err = row.Scan(&r.Name, &r.Description, (*stringList)(&r.Permissions), (*stringList)(&r.OwnerPermissions),
-			&updated, &r.Revision)
-		r.UpdateTime = state.Time(updated)
+			state.Millis(&r.UpdateTime), &r.Revision)
 		return r, err
 	}, `SELECT name, description, permissions, owner_permissions, update_time, revision FROM custom_roles `+clauses, args...)
 }

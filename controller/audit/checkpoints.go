@@ -29,9 +29,7 @@ func (c Checkpoint) Signers() (names []string) {
 
 func readCheckpoints(ctx context.Context, q state.Querier, condition string, args ...any) ([]Checkpoint, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (c Checkpoint, err error) {
-		var at int64
-		err = row.Scan(&c.Size, &at, &c.Text, &c.Signatures)
-		c.Time = state.Time(at)
+		err = row.Scan(&c.Size, state.Millis(&c.Time), &c.Text, &c.Signatures)
 		return c, err
 	}, "SELECT size, time, text, signatures FROM audit_checkpoints "+condition, args...)
 }
@@ -52,9 +50,7 @@ type Key struct {
 // Keys returns all keys that ever signed a checkpoint, oldest first.
 func Keys(ctx context.Context, q state.Querier) ([]Key, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (k Key, err error) {
-		var at int64
-		err = row.Scan(&k.Verifier, &at)
-		k.Time = state.Time(at)
+		err = row.Scan(&k.Verifier, state.Millis(&k.Time))
 		return k, err
 	}, "SELECT key, time FROM audit_keys ORDER BY time, key")
 }

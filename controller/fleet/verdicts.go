@@ -174,10 +174,8 @@ func (f *Fleet) outdatedNodes(ctx context.Context, c changedNames) ([]string, er
 		}
 	}
 	for scope := range c.scopes {
-		nodes, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]string, error) {
-			return state.Collect(ctx, q, state.Text, `SELECT n.name FROM clusters c CROSS JOIN nodes n ON n.cluster = c.name
-				WHERE ?1 IN (?2, c.name, c.trust_domain) OR c.name BETWEEN ?1 || '/' AND ?1 || '0'`, scope, record.System)
-		})
+		nodes, err := state.Select(ctx, f.read, state.Text, `SELECT n.name FROM clusters c CROSS JOIN nodes n ON n.cluster = c.name
+			WHERE ?1 IN (?2, c.name, c.trust_domain) OR c.name BETWEEN ?1 || '/' AND ?1 || '0'`, scope, record.System)
 		if err != nil {
 			return nil, err
 		}

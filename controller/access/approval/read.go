@@ -19,13 +19,11 @@ const selectApprovals = `SELECT name, ` + currentState + `, requester, person, r
 
 func scanApproval(r state.Scanner) (a Approval, err error) {
 	var plan []byte
-	var created, expires, decided, used int64
 	if err := r.Scan(&a.Name, &a.State, &a.Requester, &a.person, &a.Reason, &a.Decider, &a.DecisionReason, &a.Request.Method,
-		&a.Request.Path, &a.Request.Body, &plan, &a.Begun, &a.Result, &created, &expires, &decided, &used, &a.seq,
-		&a.Revision); err != nil {
+		&a.Request.Path, &a.Request.Body, &plan, &a.Begun, &a.Result, state.Millis(&a.CreateTime), state.Millis(&a.ExpireTime),
+		state.Millis(&a.DecideTime), state.Millis(&a.UseTime), &a.seq, &a.Revision); err != nil {
 		return a, err
 	}
-	a.CreateTime, a.ExpireTime, a.DecideTime, a.UseTime = state.Time(created), state.Time(expires), state.Time(decided), state.Time(used)
 	return a, json.Unmarshal(plan, &a.Plan)
 }
 
@@ -83,12 +81,10 @@ func (s *Approvals) List(ctx context.Context, f Filter, size int, token string) 
 	if err != nil {
 		return nil, "", err
 	}
-	page, err := state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) ([]Approval, error) {
-		return state.Collect(ctx, q, scanApproval, selectApprovals+`WHERE seq < ?2 AND ?3 IN (tenant, '') AND ?4 IN (action, '')
-			AND ?5 IN (`+currentState+`, '') AND (?6 OR requester = ?7 OR tenant IN (SELECT value FROM json_each(?8)))
-			ORDER BY seq DESC LIMIT ?9`,
-			s.clock.Now().UnixMilli(), before, f.Tenant, f.Action, string(f.State), f.Everyone, f.Subject, string(reviews), size+1)
-	})
+	page, err := state.Select(ctx, s.store, scanApproval, selectApprovals+`WHERE seq < ?2 AND ?3 IN (tenant, '') AND ?4 IN (action, '')
+		AND ?5 IN (`+currentState+`, '') AND (?6 OR requester = ?7 OR tenant IN (SELECT value FROM json_each(?8)))
+		ORDER BY seq DESC LIMIT ?9`,
+		s.clock.Now().UnixMilli(), before, f.Tenant, f.Action, string(f.State), f.Everyone, f.Subject, string(reviews), size+1)
 	if len(page) <= size {
 		return page, "", err
 	}

@@ -46,11 +46,9 @@ func scanAPIKey(row state.Scanner) (APIKey, error) {
 	var k APIKey
 	u := User{Source: Local}
 	var permissions string
-	var created, expires, used int64
-	err := row.Scan(&k.ID, &k.User, &u.Username, &k.Label, &k.sha256, &permissions, &k.Scope, &created, &expires, &used,
-		&k.Revision)
+	err := row.Scan(&k.ID, &k.User, &u.Username, &k.Label, &k.sha256, &permissions, &k.Scope, state.Millis(&k.CreateTime),
+		state.Millis(&k.ExpireTime), state.Millis(&k.UseTime), &k.Revision)
 	k.Subject, k.Permissions = u.Subject(), strings.Fields(permissions)
-	k.CreateTime, k.ExpireTime, k.UseTime = state.Time(created), state.Time(expires), state.Time(used)
 	return k, err
 }
 
@@ -77,7 +75,7 @@ func (s *Service) APIKey(ctx context.Context, id string) (APIKey, error) {
 
 // APIKeys returns up to limit keys whose IDs follow after. An empty user means all users.
 func (s *Service) APIKeys(ctx context.Context, user, after string, limit int) ([]APIKey, error) {
-	return collect(ctx, s, scanAPIKey, selectAPIKey+`WHERE ?1 IN ('', user) AND k.id > ?2 ORDER BY k.id LIMIT ?3`, user,
+	return state.Select(ctx, s.env.Store, scanAPIKey, selectAPIKey+`WHERE ?1 IN ('', user) AND k.id > ?2 ORDER BY k.id LIMIT ?3`, user,
 		after, limit)
 }
 

@@ -44,15 +44,13 @@ const selectFactor = `SELECT id, kind, label, data, step, sign_count, create_tim
 
 func scanFactor(row state.Scanner) (Factor, error) {
 	var f Factor
-	var created, used int64
-	err := row.Scan(&f.ID, &f.Kind, &f.Label, &f.data, &f.step, &f.signCount, &created, &used)
-	f.CreateTime, f.UseTime = state.Time(created), state.Time(used)
+	err := row.Scan(&f.ID, &f.Kind, &f.Label, &f.data, &f.step, &f.signCount, state.Millis(&f.CreateTime), state.Millis(&f.UseTime))
 	return f, err
 }
 
 // Factors returns a user's second factors, oldest first.
 func (s *Service) Factors(ctx context.Context, user string) ([]Factor, error) {
-	return collect(ctx, s, scanFactor, selectFactor+`ORDER BY create_time, id`, user)
+	return state.Select(ctx, s.env.Store, scanFactor, selectFactor+`ORDER BY create_time, id`, user)
 }
 
 // VerifyCode finishes a login with a code of an authenticator app, or a recovery code.

@@ -257,7 +257,7 @@ func (s *Service) RedeemLink(ctx context.Context, token string, client Client) (
 	}
 	defer leave()
 	sum := digest(strings.TrimSpace(token))
-	users, err := collect(ctx, s, scanUser, selectUser+`WHERE id = (SELECT user FROM login_links WHERE sha256 = ?
+	users, err := state.Select(ctx, s.env.Store, scanUser, selectUser+`WHERE id = (SELECT user FROM login_links WHERE sha256 = ?
 		AND expire_time > ?)`,
 		sum, s.env.Clock.Now().UnixMilli())
 	if err != nil {

@@ -37,7 +37,7 @@ func pruneCutoffs(now time.Time, unusedMs int64) map[string]int64 {
 func (s *Service) Prune(ctx context.Context) error {
 	c := &clusterv1.PruneLogins{UnusedMs: s.config.DisableUnusedAfter.Milliseconds()}
 	for query, cutoff := range pruneCutoffs(s.env.Clock.Now(), c.UnusedMs) {
-		due, err := collect(ctx, s, state.Text, query, cutoff)
+		due, err := state.Select(ctx, s.env.Store, state.Text, query, cutoff)
 		if err != nil {
 			return err
 		}

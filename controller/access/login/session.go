@@ -78,11 +78,10 @@ const selectSession = `SELECT s.id, user, source, username, method, mfa, browser
 func scanSession(row state.Scanner) (Session, error) {
 	var x Session
 	var u User
-	var created, refreshed, idle, expires int64
 	err := row.Scan(&x.ID, &x.User, &u.Source, &u.Username, &x.Method, &x.MFA, &x.Browser, &x.generation, &x.retry,
-		&x.sealedState, &x.Address, &x.UserAgent, &created, &refreshed, &idle, &expires, &x.Revision)
-	x.Subject, x.CreateTime, x.RefreshTime = u.Subject(), state.Time(created), state.Time(refreshed)
-	x.IdleTime, x.ExpireTime = state.Time(idle), state.Time(expires)
+		&x.sealedState, &x.Address, &x.UserAgent, state.Millis(&x.CreateTime), state.Millis(&x.RefreshTime), state.Millis(&x.IdleTime),
+		state.Millis(&x.ExpireTime), &x.Revision)
+	x.Subject = u.Subject()
 	return x, err
 }
 
@@ -145,7 +144,7 @@ func (s *Service) Session(ctx context.Context, id string) (Session, error) {
 
 // Sessions returns up to limit open sessions whose IDs follow after. An empty user means all users.
 func (s *Service) Sessions(ctx context.Context, user, after string, limit int) ([]Session, error) {
-	return collect(ctx, s, scanSession, selectSession+`WHERE ?1 IN ('', user) AND s.id > ?2 AND idle_time > ?3
+	return state.Select(ctx, s.env.Store, scanSession, selectSession+`WHERE ?1 IN ('', user) AND s.id > ?2 AND idle_time > ?3
 		ORDER BY s.id LIMIT ?4`,
 		user, after, s.env.Clock.Now().UnixMilli(), limit)
 }

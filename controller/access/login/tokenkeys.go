@@ -65,7 +65,7 @@ func scanTokenKey(row state.Scanner) (*TokenKey, error) {
 func (s *Service) TokenKeys(ctx context.Context) (accepted []*TokenKey, err error) {
 	set, version := s.keys.Load(), s.changed().Version()
 	if set == nil || set.version != version {
-		keys, err := collect(ctx, s, scanTokenKey,
+		keys, err := state.Select(ctx, s.env.Store, scanTokenKey,
 			`SELECT id, public_key, sealed_key, create_time, retire_time, revision FROM login_token_keys ORDER BY revision DESC`)
 		if err != nil {
 			return nil, err

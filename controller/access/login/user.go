@@ -90,11 +90,10 @@ const selectUser = `SELECT id, uid, source, external_id, username, display_name,
 func scanUser(row state.Scanner) (User, error) {
 	var u User
 	var hashes string
-	var locked, login, created, updated int64
 	err := row.Scan(&u.ID, &u.UID, &u.Source, &u.externalID, &u.Username, &u.DisplayName, &u.Email, &hashes, &u.Temporary,
-		&u.DisabledBy, &u.epoch, &u.Lock.Failures, &locked, &login, &created, &updated, &u.Revision, &u.MFA)
-	u.hashes, u.Lock.Until = strings.Fields(hashes), state.Time(locked)
-	u.LoginTime, u.CreateTime, u.UpdateTime = state.Time(login), state.Time(created), state.Time(updated)
+		&u.DisabledBy, &u.epoch, &u.Lock.Failures, state.Millis(&u.Lock.Until), state.Millis(&u.LoginTime), state.Millis(&u.CreateTime),
+		state.Millis(&u.UpdateTime), &u.Revision, &u.MFA)
+	u.hashes = strings.Fields(hashes)
 	return u, err
 }
 
@@ -116,14 +115,7 @@ func (s *Service) User(ctx context.Context, id string) (User, error) {
 
 // Users returns up to limit users whose IDs follow after.
 func (s *Service) Users(ctx context.Context, after string, limit int) ([]User, error) {
-	return collect(ctx, s, scanUser, selectUser+`WHERE id > ? ORDER BY id LIMIT ?`, after, limit)
-}
-
-func collect[T any](ctx context.Context, s *Service, scan func(state.Scanner) (T, error), query string,
-	args ...any) ([]T, error) {
-	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) ([]T, error) {
-		return state.Collect(ctx, q, scan, query, args...)
-	})
+	return state.Select(ctx, s.env.Store, scanUser, selectUser+`WHERE id > ? ORDER BY id LIMIT ?`, after, limit)
 }
 
 // Groups returns the groups that the user's source reported last.

@@ -92,11 +92,9 @@ const selectTenants = `SELECT id, display_name, state, actor, reason, since_ms, 
   max_certificates_per_day, max_requests_per_second, create_ms, revision FROM tenants `
 
 func scanTenant(r state.Scanner) (t Tenant, err error) {
-	var since, created int64
 	q := &t.Quota
-	err = r.Scan(&t.ID, &t.DisplayName, &t.State, &t.Actor, &t.Reason, &since, &q.Clusters, &q.Nodes, &q.Authorities,
-		&q.CertificatesPerDay, &q.RequestsPerSecond, &created, &t.Revision)
-	t.Since, t.CreateTime = state.Time(since), state.Time(created)
+	err = r.Scan(&t.ID, &t.DisplayName, &t.State, &t.Actor, &t.Reason, state.Millis(&t.Since), &q.Clusters, &q.Nodes, &q.Authorities,
+		&q.CertificatesPerDay, &q.RequestsPerSecond, state.Millis(&t.CreateTime), &t.Revision)
 	return t, err
 }
 

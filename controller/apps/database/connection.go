@@ -76,9 +76,7 @@ func (s *Service) Connection(ctx context.Context, cluster string) (Connection, e
 
 // Connections returns the connections of all clusters.
 func (s *Service) Connections(ctx context.Context) ([]Connection, error) {
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Connection, error) {
-		return state.Collect(ctx, q, scanConnection, selectConnections+`ORDER BY cluster`)
-	})
+	return state.Select(ctx, s.Store, scanConnection, selectConnections+`ORDER BY cluster`)
 }
 
 // Connect stores the login of a cluster. It keeps the present password unless newPassword is set. No person ever sees

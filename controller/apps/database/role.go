@@ -90,13 +90,11 @@ const selectRoles = `SELECT name, source, holder, state, generation, revision, c
   revoked_by, status, spec, coalesce(last_ms, 0) FROM database_roles LEFT JOIN database_uses USING (cluster, role) WHERE `
 
 func scanRole(row state.Scanner) (r Role, err error) {
-	var created, active, expires, ended, used int64
-	if err := row.Scan(&r.FullName, &r.Source, &r.Holder, &r.phase, &r.generation, &r.Revision, &created, &active, &expires, &ended,
-		&r.EndReason, &r.RevokedBy, &r.progress, &r.spec, &used); err != nil {
+	if err := row.Scan(&r.FullName, &r.Source, &r.Holder, &r.phase, &r.generation, &r.Revision, state.Millis(&r.CreateTime),
+		state.Millis(&r.ActiveTime), state.Millis(&r.ExpireTime), state.Millis(&r.EndTime),
+		&r.EndReason, &r.RevokedBy, &r.progress, &r.spec, state.Millis(&r.LastUseTime)); err != nil {
 		return r, err
 	}
-	r.CreateTime, r.ActiveTime, r.ExpireTime = state.Time(created), state.Time(active), state.Time(expires)
-	r.EndTime, r.LastUseTime = state.Time(ended), state.Time(used)
 	if r.State = r.phase; r.phase == dropped {
 		r.State = Ending
 	}
@@ -153,9 +151,7 @@ func (s *Service) rolesIn(ctx context.Context, cluster, phase string) ([]Role, e
 }
 
 func (s *Service) roles(ctx context.Context, condition string, args ...any) ([]Role, error) {
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]Role, error) {
-		return state.Collect(ctx, q, scanRole, selectRoles+condition+` ORDER BY role`, args...)
-	})
+	return state.Select(ctx, s.Store, scanRole, selectRoles+condition+` ORDER BY role`, args...)
 }
 
 // LastUses returns when each role of a cluster last had an open session, regardless of its owner.

@@ -114,9 +114,8 @@ func NotFound(name string) error {
 func (s Service) read(ctx context.Context, condition, value string) ([]AccessRequest, error) {
 	return state.Read(ctx, s.Database.Store, func(ctx context.Context, q state.Querier) ([]AccessRequest, error) {
 		all, err := state.Collect(ctx, q, func(row state.Scanner) (r AccessRequest, err error) {
-			var created int64
-			err = row.Scan(&r.Name, &r.Requester, &r.Role, &r.LoginRole, &r.Reason, &r.Approval, &r.Bundle, &created)
-			r.CreateTime, r.State = state.Time(created), "unknown"
+			err = row.Scan(&r.Name, &r.Requester, &r.Role, &r.LoginRole, &r.Reason, &r.Approval, &r.Bundle, state.Millis(&r.CreateTime))
+			r.State = "unknown"
 			return r, err
 		}, `SELECT name, requester, role, login_role, reason, approval, bundle, create_ms FROM access_requests WHERE `+condition, value)
 		for i := range all {

@@ -57,9 +57,8 @@ const selectReviews = `SELECT name, title, state, creator, create_ms, due_ms, cl
 
 func readAll(ctx context.Context, q state.Querier, condition, value string) ([]AccessReview, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (r AccessReview, err error) {
-		var created, due, closed int64
-		err = row.Scan(&r.Name, &r.Title, &r.State, &r.Creator, &created, &due, &closed, &r.Logins, &r.Kept, &r.Revoked)
-		r.CreateTime, r.DueTime, r.CloseTime = state.Time(created), state.Time(due), state.Time(closed)
+		err = row.Scan(&r.Name, &r.Title, &r.State, &r.Creator, state.Millis(&r.CreateTime), state.Millis(&r.DueTime),
+			state.Millis(&r.CloseTime), &r.Logins, &r.Kept, &r.Revoked)
 		r.Undecided = r.Logins - r.Kept - r.Revoked
 		return r, err
 	}, selectReviews+condition+` GROUP BY name ORDER BY name`, value)
@@ -80,11 +79,9 @@ func read(ctx context.Context, q state.Querier, name string) (AccessReview, erro
 func readItems(ctx context.Context, q state.Querier, condition string, args ...any) ([]AccessReviewItem, error) {
 	return state.Collect(ctx, q, func(row state.Scanner) (item AccessReviewItem, err error) {
 		var login []byte
-		var decided int64
-		if err := row.Scan(&login, &item.Decision, &item.Decider, &item.Comment, &decided); err != nil {
+		if err := row.Scan(&login, &item.Decision, &item.Decider, &item.Comment, state.Millis(&item.DecideTime)); err != nil {
 			return item, err
 		}
-		item.DecideTime = state.Time(decided)
 		return item, json.Unmarshal(login, &item.Login)
 	}, `SELECT login, decision, decider, comment, decide_ms FROM access_review_items WHERE `+condition+` ORDER BY role`, args...)
 }

@@ -16,9 +16,7 @@ const MaxCached = 12
 // Watch advances each active rollout whose decision has changed. The leader calls it periodically, because neither the
 // passing of time nor an agent's report advances a rollout.
 func (r *Rollouts) Watch(ctx context.Context) error {
-	names, err := state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) ([]string, error) {
-		return state.Collect(ctx, q, state.Text, `SELECT name FROM rollouts WHERE end_ms = 0 ORDER BY name`)
-	})
+	names, err := state.Select(ctx, r.read, state.Text, `SELECT name FROM rollouts WHERE end_ms = 0 ORDER BY name`)
 	for _, name := range names {
 		if err == nil {
 			err = r.watchOne(ctx, name, len(names) <= MaxCached)

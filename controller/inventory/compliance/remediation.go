@@ -46,10 +46,8 @@ const remediationColumns = `SELECT name, finding, rule, action, target, automati
 	FROM compliance_remediations `
 
 func scanRemediation(s state.Scanner) (r Remediation, err error) {
-	var start, end int64
 	err = s.Scan(&r.Name, &r.Finding, &r.Rule, &r.Action, &r.Target, &r.Automatic, &r.Actor, &r.State, &r.Reference, &r.Detail,
-		&start, &end)
-	r.StartTime, r.EndTime = state.Time(start), state.Time(end)
+		state.Millis(&r.StartTime), state.Millis(&r.EndTime))
 	return r, err
 }
 

@@ -117,10 +117,8 @@ func (f *Forecaster) gaugeTrends(ctx context.Context, tenants []tenant.Tenant, i
 	}
 	all := []LimitForecast{}
 	for _, g := range gauges {
-		samples, err := state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]sample, error) {
-			return state.Collect(ctx, q, scanSample, `SELECT start_ms, value, score FROM forecast_samples
-				WHERE resource = ? AND series = ? ORDER BY start_ms`, g.resource, g.series)
-		})
+		samples, err := state.Select(ctx, f.Store, scanSample, `SELECT start_ms, value, score FROM forecast_samples
+			WHERE resource = ? AND series = ? ORDER BY start_ms`, g.resource, g.series)
 		if err != nil {
 			return nil, err
 		}

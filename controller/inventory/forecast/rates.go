@@ -47,19 +47,15 @@ type sample struct {
 }
 
 func scanSample(r state.Scanner) (s sample, err error) {
-	var ms int64
-	err = r.Scan(&ms, &s.value, &s.score)
-	s.start = state.Time(ms)
+	err = r.Scan(state.Millis(&s.start), &s.value, &s.score)
 	return s, err
 }
 
 // readRate returns a series with its zeros and without its gaps, oldest first.
 func (f *Forecaster) readRate(ctx context.Context, k seriesKey, since time.Time) ([]sample, error) {
-	return state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]sample, error) {
-		return state.Collect(ctx, q, scanSample, `SELECT i.start_ms, coalesce(s.value, 0), coalesce(s.score, 0)
-			FROM forecast_intervals i LEFT JOIN forecast_samples s ON s.resource = ? AND s.series = ? AND s.start_ms = i.start_ms
-			WHERE i.start_ms >= ? ORDER BY i.start_ms`, k.resource, k.series, since.UnixMilli())
-	})
+	return state.Select(ctx, f.Store, scanSample, `SELECT i.start_ms, coalesce(s.value, 0), coalesce(s.score, 0)
+		FROM forecast_intervals i LEFT JOIN forecast_samples s ON s.resource = ? AND s.series = ? AND s.start_ms = i.start_ms
+		WHERE i.start_ms >= ? ORDER BY i.start_ms`, k.resource, k.series, since.UnixMilli())
 }
 
 // storedRates lists the rates that have samples, sorted.

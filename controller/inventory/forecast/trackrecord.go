@@ -70,10 +70,8 @@ func (f *Forecaster) openForecasts(ctx context.Context) (map[string]*clusterv1.R
 		x := &clusterv1.RenewalForecast{}
 		return x, r.Scan(&x.Store, &x.DueMs, &x.Warned, &x.BaselineWarned)
 	}
-	all, err := state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]*clusterv1.RenewalForecast, error) {
-		return state.Collect(ctx, q, scan, `SELECT store, due_ms, warned_ms > 0, baseline_ms > 0 FROM forecast_renewals
-			WHERE failed IS NULL`)
-	})
+	all, err := state.Select(ctx, f.Store, scan, `SELECT store, due_ms, warned_ms > 0, baseline_ms > 0 FROM forecast_renewals
+		WHERE failed IS NULL`)
 	byStore := map[string]*clusterv1.RenewalForecast{}
 	for _, x := range all {
 		byStore[x.Store] = x
@@ -199,10 +197,8 @@ func (f *Forecaster) Accuracy(ctx context.Context, in Scope) (a ForecastAccuracy
 		err = r.Scan(&x.store, &x.due, &x.warned, &x.baseline, &x.failed)
 		return x, err
 	}
-	rows, err := state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]row, error) {
-		return state.Collect(ctx, q, scan, `SELECT store, due_ms, warned_ms, baseline_ms, failed FROM forecast_renewals
-			WHERE failed IS NOT NULL ORDER BY due_ms`)
-	})
+	rows, err := state.Select(ctx, f.Store, scan, `SELECT store, due_ms, warned_ms, baseline_ms, failed FROM forecast_renewals
+		WHERE failed IS NOT NULL ORDER BY due_ms`)
 	if rows = slices.DeleteFunc(rows, func(x row) bool { return !in(x.store) }); len(rows) == 0 {
 		return a, err
 	}

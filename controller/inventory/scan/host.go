@@ -150,7 +150,7 @@ func (r *runner) findRange(ctx context.Context, a netip.Addr) (Range, error) {
 
 // managedAddresses returns the addresses of the nodes that have an agent, in all tenants.
 func managedAddresses(ctx context.Context, store state.Viewer, network Network) (map[netip.Addr]bool, error) {
-	nodes, err := query(ctx, store, hostsOfNode, `SELECT n.names, n.instance FROM nodes n
+	nodes, err := state.Select(ctx, store, hostsOfNode, `SELECT n.names, n.instance FROM nodes n
 		JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation WHERE a.state <> 'revoked'`)
 	if err != nil {
 		return nil, err

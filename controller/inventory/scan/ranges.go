@@ -43,21 +43,12 @@ func (all Ranges) Find(a netip.Addr) (found Range, ok bool) {
 
 // ReadRanges returns the allowed ranges of a tenant, or of all tenants for "-".
 func ReadRanges(ctx context.Context, store state.Viewer, tenant string) (Ranges, error) {
-	return query(ctx, store, func(row state.Scanner) (r Range, err error) {
+	return state.Select(ctx, store, func(row state.Scanner) (r Range, err error) {
 		var prefix string
-		var updated int64
-		if err := row.Scan(&r.Tenant, &prefix, &r.MaxRate, &r.Actor, &updated); err != nil {
+		if err := row.Scan(&r.Tenant, &prefix, &r.MaxRate, &r.Actor, state.Millis(&r.UpdateTime)); err != nil {
 			return r, err
 		}
-		r.UpdateTime = state.Time(updated)
 		r.Prefix, err = netip.ParsePrefix(prefix)
 		return r, err
 	}, `SELECT tenant, prefix, max_rate, actor, update_ms FROM scan_ranges WHERE ?1 IN (tenant, '-')`, tenant)
-}
-
-func query[T any](ctx context.Context, store state.Viewer, scan func(state.Scanner) (T, error),
-	sql string, args ...any) ([]T, error) {
-	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]T, error) {
-		return state.Collect(ctx, q, scan, sql, args...)
-	})
 }

@@ -51,13 +51,11 @@ type Run struct {
 
 // Runs returns a scan's last runs, newest first.
 func Runs(ctx context.Context, store state.Viewer, scan string) ([]Run, error) {
-	return query(ctx, store, func(row state.Scanner) (r Run, err error) {
+	return state.Select(ctx, store, func(row state.Scanner) (r Run, err error) {
 		var tally []byte
-		var started, updated int64
-		if err := row.Scan(&r.Job, &tally, &started, &updated, &r.Active); err != nil {
+		if err := row.Scan(&r.Job, &tally, state.Millis(&r.StartTime), state.Millis(&r.UpdateTime), &r.Active); err != nil {
 			return r, err
 		}
-		r.StartTime, r.UpdateTime = state.Time(started), state.Time(updated)
 		err = json.Unmarshal(tally, &r.Tally)
 		return r, err
 	}, `SELECT job, tally, start_ms, update_ms, EXISTS (SELECT 1 FROM jobs j WHERE j.name = r.job AND j.end_ms = 0)
@@ -110,11 +108,9 @@ func Endpoints(ctx context.Context, store state.Viewer, scan, after string, limi
 
 func scanEndpoint(row state.Scanner) (e Endpoint, err error) {
 	var result []byte
-	var since, seen int64
-	if err := row.Scan(&e.Host, &e.Address, &result, &since, &seen); err != nil {
+	if err := row.Scan(&e.Host, &e.Address, &result, state.Millis(&e.Since), state.Millis(&e.SeenTime)); err != nil {
 		return e, err
 	}
-	e.Since, e.SeenTime = state.Time(since), state.Time(seen)
 	err = json.Unmarshal(result, &e.Result)
 	return e, err
 }

@@ -90,9 +90,8 @@ const selectBindings = `SELECT tenant, regions, since_ms, narrowed_ms FROM tenan
 
 func scanBinding(row state.Scanner) (b Binding, err error) {
 	var regions string
-	var since, narrowed int64
-	err = row.Scan(&b.Tenant, &regions, &since, &narrowed)
-	b.Regions, b.Since, b.Narrowed = strings.Fields(regions), state.Time(since), state.Time(narrowed)
+	err = row.Scan(&b.Tenant, &regions, state.Millis(&b.Since), state.Millis(&b.Narrowed))
+	b.Regions = strings.Fields(regions)
 	return b, err
 }
 

@@ -252,10 +252,9 @@ func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) 
 
 func scanKEK(row state.Scanner) (s KEKStatus, err error) {
 	var seals string
-	var sealed, asked, renewed int64
-	err = row.Scan(&s.Name, &s.Public, &seals, &s.Custodians, &sealed, &s.Have, &s.Need, &s.Problem, &asked, &s.AskedBy,
-		&s.AskedReason, &renewed)
-	s.Seals, s.SealedSince, s.Asked, s.Renewed = strings.Fields(seals), state.Time(sealed), state.Time(asked), state.Time(renewed)
+	err = row.Scan(&s.Name, &s.Public, &seals, &s.Custodians, state.Millis(&s.SealedSince), &s.Have, &s.Need, &s.Problem,
+		state.Millis(&s.Asked), &s.AskedBy, &s.AskedReason, state.Millis(&s.Renewed))
+	s.Seals = strings.Fields(seals)
 	return s, err
 }
 

@@ -69,13 +69,11 @@ type kekRotation struct {
 
 func (k *Keyring) readKEKRotation(ctx context.Context, recipient string) (w kekRotation, err error) {
 	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		var asked int64
 		err := q.QueryRowContext(ctx, `SELECT asked_ms, next, asked_by, asked_reason FROM keks WHERE recipient = ?`, recipient).
-			Scan(&asked, &w.next, &w.actor, &w.reason)
+			Scan(state.Millis(&w.asked), &w.next, &w.actor, &w.reason)
 		if err != nil && !errors.Is(err, sql.ErrNoRows) {
 			return err
 		}
-		w.asked = state.Time(asked)
 		w.publics, err = state.Collect(ctx, q, func(row state.Scanner) (b []byte, err error) { return b, row.Scan(&b) },
 			`SELECT DISTINCT recipient_public FROM dek_wraps WHERE recipient = ? ORDER BY recipient_public`, recipient)
 		return err

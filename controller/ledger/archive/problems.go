@@ -35,9 +35,7 @@ func (r Report) inLedger(id string) bool {
 
 // Reports returns the reports of those of the given controllers that have a problem.
 func (a *Archive) Reports(ctx context.Context, controllers ...string) ([]Report, error) {
-	all, err := state.Read(ctx, a.State, func(ctx context.Context, q state.Querier) ([]Report, error) {
-		return state.Collect(ctx, q, scanReport, `SELECT report, since_ms FROM archive_problems ORDER BY controller`)
-	})
+	all, err := state.Select(ctx, a.State, scanReport, `SELECT report, since_ms FROM archive_problems ORDER BY controller`)
 	return slices.DeleteFunc(all, func(r Report) bool { return !slices.Contains(controllers, r.Controller) }), err
 }
 

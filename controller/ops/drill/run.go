@@ -42,13 +42,11 @@ const columns = `SELECT id, revision, state, scenario, duties, coordinator, sche
 
 func scan(row state.Scanner) (r Run, err error) {
 	var scenario, do string
-	var created, ended int64
 	var report []byte
 	if err := row.Scan(&r.ID, &r.Revision, &r.State, &scenario, &do, &r.Coordinator, &r.Scheduled, &r.Actor, &r.Reason,
-		&created, &ended, &report); err != nil {
+		state.Millis(&r.CreateTime), state.Millis(&r.EndTime), &report); err != nil {
 		return r, err
 	}
-	r.CreateTime, r.EndTime = state.Time(created), state.Time(ended)
 	if err := json.Unmarshal([]byte(scenario), &r.Scenario); err != nil {
 		return r, err
 	}

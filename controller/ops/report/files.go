@@ -50,9 +50,7 @@ type ReportFile struct {
 
 // Files returns a tenant's files, newest first.
 func (s *Reports) Files(ctx context.Context, tenant string) ([]ReportFile, error) {
-	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]ReportFile, error) {
-		return state.Collect(ctx, q, scanJSON[ReportFile], `SELECT body FROM report_files WHERE tenant = ? ORDER BY revision DESC`, tenant)
-	})
+	return state.Select(ctx, s.Store, scanJSON[ReportFile], `SELECT body FROM report_files WHERE tenant = ? ORDER BY revision DESC`, tenant)
 }
 
 // File returns a file's description by its full name.
@@ -189,9 +187,7 @@ func (s *Reports) Sweep(ctx context.Context) error {
 	if err = errors.Join(err, s.Quorum.Linearize(ctx)); err != nil {
 		return err
 	}
-	recorded, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
-		return state.Collect(ctx, q, state.Text, `SELECT sha256 FROM report_files ORDER BY sha256`)
-	})
+	recorded, err := state.Select(ctx, s.Store, state.Text, `SELECT sha256 FROM report_files ORDER BY sha256`)
 	if err != nil {
 		return err
 	}

@@ -72,15 +72,11 @@ func (l Levels) Month(ctx context.Context, month string) ([]Figures, error) {
 		f.RenewalTime, f.LongestRenewal = time.Duration(took)*time.Millisecond, time.Duration(longest)*time.Millisecond
 		return f, err
 	}
-	return state.Read(ctx, l.Store, func(ctx context.Context, q state.Querier) ([]Figures, error) {
-		return state.Collect(ctx, q, scan, `SELECT cluster, measured_ms, unavailable_ms, renewals, failed_renewals, renewal_ms,
-			longest_renewal_ms FROM service_levels WHERE month = ? ORDER BY cluster`, month)
-	})
+	return state.Select(ctx, l.Store, scan, `SELECT cluster, measured_ms, unavailable_ms, renewals, failed_renewals, renewal_ms,
+		longest_renewal_ms FROM service_levels WHERE month = ? ORDER BY cluster`, month)
 }
 
 // Months returns the months that have figures, newest first.
 func (l Levels) Months(ctx context.Context) ([]string, error) {
-	return state.Read(ctx, l.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
-		return state.Collect(ctx, q, state.Text, `SELECT month FROM service_levels WHERE cluster = '' ORDER BY month DESC`)
-	})
+	return state.Select(ctx, l.Store, state.Text, `SELECT month FROM service_levels WHERE cluster = '' ORDER BY month DESC`)
 }

@@ -43,10 +43,9 @@ const selectAccount = `SELECT id, directory, jwk, thumbprint, contact, deactivat
 
 func scanAccount(row state.Scanner) (c Account, err error) {
 	var contact string
-	var created, ordered int64
 	err = row.Scan(&c.ID, &c.Directory, &c.JWK, &c.Thumbprint, &contact, &c.Deactivated, &c.BindingKey, &c.Application, &c.Client,
-		&created, &ordered)
-	c.Contact, c.CreateTime, c.OrderTime = strings.Fields(contact), state.Time(created), state.Time(ordered)
+		state.Millis(&c.CreateTime), state.Millis(&c.OrderTime))
+	c.Contact = strings.Fields(contact)
 	return c, err
 }
 

@@ -36,9 +36,8 @@ func NewID() string { return strings.ToLower(rand.Text()) }
 const selectKey = `SELECT directory, id, sealed, application, uses, actor, create_ms, expire_ms FROM acme_keys WHERE `
 
 func scanKey(row state.Scanner) (k Key, err error) {
-	var created, expires int64
-	err = row.Scan(&k.Directory, &k.ID, &k.Sealed, &k.Application, &k.Uses, &k.Actor, &created, &expires)
-	k.CreateTime, k.ExpireTime = state.Time(created), state.Time(expires)
+	err = row.Scan(&k.Directory, &k.ID, &k.Sealed, &k.Application, &k.Uses, &k.Actor, state.Millis(&k.CreateTime),
+		state.Millis(&k.ExpireTime))
 	return k, err
 }
 

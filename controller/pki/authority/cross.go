@@ -145,11 +145,10 @@ func (s *Authorities) Cross(ctx context.Context, name string) (out []CrossCertif
 		for rows.Next() {
 			var x CrossCertificate
 			var sum, pem []byte
-			var created int64
-			if err := rows.Scan(&sum, &pem, &created, &x.Revision); err != nil {
+			if err := rows.Scan(&sum, &pem, state.Millis(&x.CreateTime), &x.Revision); err != nil {
 				return err
 			}
-			x.Name, x.CreateTime = crossName(name, sum), state.Time(created)
+			x.Name = crossName(name, sum)
 			if x.Chain, err = certificate.DecodePEM(pem); err != nil {
 				return err
 			}

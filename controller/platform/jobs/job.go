@@ -135,7 +135,5 @@ func (j *Jobs) Counts(ctx context.Context) ([]Count, error) {
 		err = row.Scan(&c.Kind, &c.State, &c.Jobs)
 		return c, err
 	}
-	return state.Read(ctx, j.Store, func(ctx context.Context, q state.Querier) ([]Count, error) {
-		return state.Collect(ctx, q, scan, `SELECT kind, state, count(*) FROM jobs GROUP BY kind, state`)
-	})
+	return state.Select(ctx, j.Store, scan, `SELECT kind, state, count(*) FROM jobs GROUP BY kind, state`)
 }

@@ -105,22 +105,18 @@ const selectAlerts = `SELECT name, type, resource, severity, peak, summary, reme
 
 func scanAlert(row state.Scanner) (a Alert, err error) {
 	var items string
-	var created, announced int64
-	err = row.Scan(&a.Name, &a.Type, &a.Resource, &a.Severity, &a.Peak, &a.Summary, &a.Remedy, &items, &created, &announced,
-		&a.Revision, &a.warned)
+	err = row.Scan(&a.Name, &a.Type, &a.Resource, &a.Severity, &a.Peak, &a.Summary, &a.Remedy, &items, state.Millis(&a.Created),
+		state.Millis(&a.Announced), &a.Revision, &a.warned)
 	if items != "" {
 		a.Items = strings.Split(items, "\n")
 	}
-	a.Created, a.Announced = state.Time(created), state.Time(announced)
 	return a, err
 }
 
 // List returns the open alerts whose names begin with prefix, oldest first.
 func List(ctx context.Context, store state.Viewer, prefix string) ([]Alert, error) {
-	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]Alert, error) {
-		return state.Collect(ctx, q, scanAlert,
-			selectAlerts+`WHERE name >= ?1 AND name < ?1 || '~' ORDER BY create_ms, name`, prefix)
-	})
+	return state.Select(ctx, store, scanAlert,
+		selectAlerts+`WHERE name >= ?1 AND name < ?1 || '~' ORDER BY create_ms, name`, prefix)
 }
 
 func applyChange(a *state.Apply, c *clusterv1.ChangeAlert) (*clusterv1.Empty, error) {

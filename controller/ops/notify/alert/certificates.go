@@ -72,13 +72,6 @@ func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration) err
 // window is the range of expiry times that can cause a warning.
 type window struct{ now, from, to time.Time }
 
-func query[T any](ctx context.Context, store state.Viewer, scan func(state.Scanner) (T, error),
-	sql string, args ...any) ([]T, error) {
-	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]T, error) {
-		return state.Collect(ctx, q, scan, sql, args...)
-	})
-}
-
 // managedNode is the SQL condition that the node x.node has not been removed.
 const managedNode = `EXISTS (SELECT 1 FROM nodes n JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation
 	WHERE n.name = x.node AND a.state <> 'revoked')`
@@ -86,7 +79,7 @@ const managedNode = `EXISTS (SELECT 1 FROM nodes n JOIN agents a ON a.uid = n.ui
 // onNodes returns the certificates that CSM issued and that are installed in nodes' stores. A node's certificate counts
 // as renewed only when its successor is installed.
 func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, error) {
-	return query(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
+	return state.Select(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
 		var node, store string
 		var sum []byte
 		var notBefore, notAfter int64
@@ -103,7 +96,7 @@ func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, e
 // found returns the certificates in nodes' files, once for each cluster, and the imported ones, once for each tenant. It
 // leaves out those that CSM issued to nodes.
 func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, error) {
-	return query(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
+	return state.Select(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
 		var node, path, subject string
 		var sum, der []byte
 		var notAfter, copies int64

@@ -56,7 +56,7 @@ func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate
 func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[lineage]issuedRow, error) {
 	latest, lineages := map[lineage]issuedRow{}, map[int64]lineage{}
 	for after := (issuedRow{notAfter: w.from.UnixMilli()}); ; {
-		rows, err := query(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
+		rows, err := state.Select(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
 			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.sha256, &r.eligible)
 		}, `SELECT seq, not_before, not_after, tenant, sha256, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
 			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,

@@ -19,7 +19,7 @@ func (t *ExpiryTracker) served(ctx context.Context, w window) (out []Certificate
 		ports           int
 		der             []byte
 	}
-	rows, err := query(ctx, t.Store, func(s state.Scanner) (r row, err error) {
+	rows, err := state.Select(ctx, t.Store, func(s state.Scanner) (r row, err error) {
 		err = s.Scan(&r.tenant, &r.address, &r.ports, &r.der)
 		return r, err
 	}, `SELECT tenant, min(address), count(DISTINCT address), (SELECT der FROM served_bodies WHERE sha256 = x.sha256)

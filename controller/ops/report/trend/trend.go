@@ -68,9 +68,7 @@ func Read(ctx context.Context, store state.Viewer, tenant, from string) ([]Daily
 		err = json.Unmarshal(body, &f)
 		return f, err
 	}
-	return state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]DailyFigures, error) {
-		return state.Collect(ctx, q, scan, `SELECT body FROM daily_figures WHERE tenant = ? AND day >= ? ORDER BY day`, tenant, from)
-	})
+	return state.Select(ctx, store, scan, `SELECT body FROM daily_figures WHERE tenant = ? AND day >= ? ORDER BY day`, tenant, from)
 }
 
 // Record stores the figures of a day. It proposes nothing if they are stored already.

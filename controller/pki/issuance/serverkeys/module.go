@@ -66,11 +66,9 @@ type keyRow struct {
 
 func scanKey(s state.Scanner) (r keyRow, err error) {
 	var tenant string
-	var created, expires, taken, deleted int64
-	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, &created, &expires, &r.TakenBy, &taken, &r.DeletedBy, &deleted,
-		&r.Revision, &r.sealed)
+	err = s.Scan(&r.sum, &tenant, &r.Algorithm, &r.Actor, state.Millis(&r.CreateTime), state.Millis(&r.ExpireTime), &r.TakenBy,
+		state.Millis(&r.TakeTime), &r.DeletedBy, state.Millis(&r.DeleteTime), &r.Revision, &r.sealed)
 	r.Name = ledger.KeyName(tenant, hex.EncodeToString(r.sum))
-	r.CreateTime, r.ExpireTime, r.TakeTime, r.DeleteTime = state.Time(created), state.Time(expires), state.Time(taken), state.Time(deleted)
 	return r, err
 }
 

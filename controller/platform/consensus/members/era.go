@@ -40,13 +40,11 @@ type Era struct {
 
 // LastEra returns the newest era, or the zero Era if there is none.
 func LastEra(ctx context.Context, q state.Querier) (e Era, err error) {
-	var ms int64
 	err = q.QueryRowContext(ctx, "SELECT era, idx, cause, source, begun_ms FROM eras ORDER BY era DESC LIMIT 1").
-		Scan(&e.Number, &e.Index, &e.Cause, &e.Source, &ms)
+		Scan(&e.Number, &e.Index, &e.Cause, &e.Source, state.Millis(&e.Begun))
 	if errors.Is(err, sql.ErrNoRows) {
 		return Era{}, nil
 	}
-	e.Begun = state.Time(ms)
 	return e, err
 }
 

@@ -15,13 +15,12 @@ func scan(row interface{ Scan(...any) error }) (Member, error) {
 	var m Member
 	var key []byte
 	var st string
-	var joined, approved, unsealed int64
 	if err := row.Scan(&m.Name, &m.ID, &m.Address, &m.Region, &m.Zone, &key, &m.KEKPublic, &st, &m.Voter, &m.Version,
-		&joined, &approved, &unsealed); err != nil {
+		state.Millis(&m.Joined), state.Millis(&m.Approved), state.Millis(&m.Unsealed)); err != nil {
 		return Member{}, err
 	}
 	copy(m.Key[:], key)
-	m.State, m.Joined, m.Approved, m.Unsealed = State(st), state.Time(joined), state.Time(approved), state.Time(unsealed)
+	m.State = State(st)
 	return m, nil
 }
 
@@ -102,11 +101,10 @@ func Tokens(ctx context.Context, q state.Querier) ([]Token, error) {
 	var out []Token
 	for rows.Next() {
 		var t Token
-		var created, expires int64
-		if err := rows.Scan(&t.ID, &t.Name, &created, &expires, &t.Uses, &t.Used, &t.CreatedBy); err != nil {
+		if err := rows.Scan(&t.ID, &t.Name, state.Millis(&t.Created), state.Millis(&t.Expires), &t.Uses, &t.Used,
+			&t.CreatedBy); err != nil {
 			return nil, err
 		}
-		t.Created, t.Expires = state.Time(created), state.Time(expires)
 		out = append(out, t)
 	}
 	return out, rows.Err()
