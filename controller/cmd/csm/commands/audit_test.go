@@ -204,4 +204,5 @@ func TestMistakesWithAuditFilesAreExplained(t *testing.T) {
 	u.says(10, u.run("audit", "prove", "3", "--signatures", "2"), "only csm1")
 	u.says(2, u.run("audit", "prove"), "column SEQ")
 	u.says(4, u.run("audit", "prove", "999999"), "no event 999999")
+	u.says(0, u.run("audit", "prove", "0"), "event 0:")
 }

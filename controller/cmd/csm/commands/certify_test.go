@@ -81,7 +81,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 	if r := u.run("ca", "install", "corp", "--cross", "--chain", file); !strings.Contains(r.err, "not for the name and the key") {
 		t.Errorf("a cross-certificate of another CA: %s", r.err)
 	}
-	u.ok(u.run("ca", "cross-remove", "internal", certificate.Describe(cross[0]).SHA256[:8], "--reason", "over"))
+	u.says(0, u.run("ca", "cross-remove", "internal", certificate.Describe(cross[0]).SHA256[:8], "--reason", "over", "-o", "json"), "deleted")
 	if got := u.ok(u.run("ca", "chain", "internal", "--cross")).out; strings.TrimSpace(got) != "" {
 		t.Errorf("it was not removed: %s", got)
 	}
