@@ -20,7 +20,7 @@ const users = "system/users"
 // User returns the `csm user` command.
 func User(a *cli.App) *cobra.Command {
 	return cli.Group("user", "Local users, and the users of directories who have logged in",
-		userCreate(a), userList(a), userPassword(a), userLink(a), userDelete(a),
+		userCreate(a), userList(a), userUpdate(a), userPassword(a), userLink(a), userDelete(a),
 		onUser(a, &cobra.Command{Use: "get USER", Short: "Show a user", Example: "  csm user get ada\n  csm user get corp/ada"},
 			func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetUser(name), userView) }),
 		userAction(a, "disable", op.DisableUser, "Disable a user: sessions end, and API keys stop working", "disabled %s"),

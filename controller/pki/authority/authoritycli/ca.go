@@ -18,7 +18,7 @@ import (
 
 // Command is the noun ca.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("ca", "Certificate authorities", caList(a), caGet(a), caCreate(a), caIssuer(a), caChain(a), caExport(a),
+	return cli.Group("ca", "Certificate authorities", caList(a), caGet(a), caCreate(a), caUpdate(a), caIssuer(a), caChain(a), caExport(a),
 		caRetire(a), caRenew(a), caRekey(a), caCSR(a), caInstall(a), caImport(a), caSign(a), caCrossSign(a), caCrossRemove(a), caCRL(a))
 }
 
