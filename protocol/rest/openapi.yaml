@@ -19645,6 +19645,7 @@ paths:
       x-csm-permission: auditEntry:export
   /v1/system/authorities:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listSystemAuthorities
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -19660,13 +19661,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageAuthority'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -20355,6 +20361,7 @@ paths:
       x-csm-permission: backup:verify
   /v1/system/certificates:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listSystemCertificates
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -20370,13 +20377,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageCertificate'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -20771,6 +20783,7 @@ paths:
       x-csm-permission: channel:update
   /v1/system/controllerJoinTokens:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listControllerJoinTokens
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -20786,13 +20799,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageControllerToken'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -21242,6 +21260,7 @@ paths:
       x-csm-permission: custodians:replace
   /v1/system/deks:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listDataKeys
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -21257,13 +21276,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageDataKey'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -22841,7 +22865,10 @@ paths:
       x-csm-permission: retention:set
   /v1/system/roleBindings:
     get:
-      description: 'Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role.'
+      description: |-
+        Includes the bindings of the tenants and clusters in the scope, which a watch leaves out. Filter fields: subject, role.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listSystemRoleBindings
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -22857,13 +22884,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageRoleBinding'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -22978,6 +23010,10 @@ paths:
       x-csm-permission: roleBinding:delete
   /v1/system/roles:
     get:
+      description: |-
+        A watch shows the changes of the scope's own roles.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listSystemRoles
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -22993,13 +23029,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageRole'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -23379,6 +23420,7 @@ paths:
       x-csm-permission: session:revoke
   /v1/system/signingKeys:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listSigningKeys
       parameters:
         - $ref: '#/components/parameters/consistency'
@@ -23394,13 +23436,18 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageSigningKey'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
           $ref: '#/components/responses/Unauthenticated'
         "403":
           $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -26744,6 +26791,7 @@ paths:
       x-csm-permission: issuer:create
   /v1/tenants/{tenant}/authorities/{authority}/issuers:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listIssuers
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -26761,7 +26809,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageIssuer'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -26770,6 +26821,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -28180,6 +28233,7 @@ paths:
       x-csm-permission: forecast:get
   /v1/tenants/{tenant}/certificateKeys:
     get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
       operationId: listCertificateKeys
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -28196,7 +28250,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageCertificateKey'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -28205,6 +28262,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -33010,7 +33069,10 @@ paths:
       x-csm-permission: pushTarget:run
   /v1/tenants/{tenant}/clusters/{cluster}/roleBindings:
     get:
-      description: 'Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role.'
+      description: |-
+        Includes the bindings of the tenants and clusters in the scope, which a watch leaves out. Filter fields: subject, role.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listClusterRoleBindings
       parameters:
         - description: a tenant; - in a list reads across all
@@ -33040,7 +33102,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageRoleBinding'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -33049,6 +33114,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -37205,7 +37272,10 @@ paths:
       x-csm-permission: retention:set
   /v1/tenants/{tenant}/roleBindings:
     get:
-      description: 'Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role.'
+      description: |-
+        Includes the bindings of the tenants and clusters in the scope, which a watch leaves out. Filter fields: subject, role.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listTenantRoleBindings
       parameters:
         - description: a tenant; - in a list reads across all
@@ -37228,7 +37298,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageRoleBinding'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -37237,6 +37310,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":
@@ -37365,6 +37440,10 @@ paths:
       x-csm-permission: roleBinding:delete
   /v1/tenants/{tenant}/roles:
     get:
+      description: |-
+        A watch shows the changes of the scope's own roles.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listTenantRoles
       parameters:
         - description: a tenant; - in a list reads across all
@@ -37387,7 +37466,10 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/PageRole'
-          description: OK
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
         "400":
           $ref: '#/components/responses/Invalid'
         "401":
@@ -37396,6 +37478,8 @@ paths:
           $ref: '#/components/responses/Refused'
         "404":
           $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
         "429":
           $ref: '#/components/responses/Exhausted'
         "500":

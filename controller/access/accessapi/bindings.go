@@ -52,11 +52,12 @@ func (s *api) bindings() {
 	s.Kind("roleBindings", func(ctx context.Context, name string) (any, error) { return s.binding(ctx, name) })
 	for _, l := range []level{systemLevel, tenantLevel, clusterLevel} {
 		list := l.operation("list%sRoleBindings", http.MethodGet, "/roleBindings", "List the role bindings in a %s scope")
-		list.Description = "Includes the bindings of the tenants and clusters in the scope. Filter fields: subject, role."
+		list.Description = "Includes the bindings of the tenants and clusters in the scope, which a watch leaves out. " +
+			"Filter fields: subject, role."
 		if l != systemLevel {
 			list = rest.Filtered(list)
 		}
-		rest.Handle(s.API, list, "roleBinding:list", s.listBindings)
+		rest.Handle(s.API, s.Watchable(list), "roleBinding:list", s.listBindings)
 
 		grant := l.operation("grant%sRole", http.MethodPost, "/roleBindings", "Grant a role in a %s scope")
 		grant.Description = "The caller must hold every permission of the role in the scope. Granting twice is harmless."

@@ -83,7 +83,8 @@ func (s *api) roles() {
 		if l == tenantLevel { // the administrator of one cluster also needs to see what there is to grant
 			list, get = rest.Filtered(list), rest.Filtered(get)
 		}
-		rest.Handle(s.API, list, "role:list", s.listRoles)
+		list.Description = "A watch shows the changes of the scope's own roles."
+		rest.Handle(s.API, s.Watchable(list), "role:list", s.listRoles)
 		rest.Handle(s.API, get, "role:get", s.getRole)
 
 		create := l.operation("create%sRole", http.MethodPost, "/roles", "Create a custom %s role")

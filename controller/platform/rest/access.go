@@ -2,6 +2,7 @@ package rest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -93,7 +94,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 			return err
 		}
 	}
-	return s.scopeExists(r)
+	return cmp.Or(s.scopeExists(r), checkWatchable(r, ctx.Operation()))
 }
 
 // readBody reads the body. It gives up the admission slot meanwhile, because clients can be slow.

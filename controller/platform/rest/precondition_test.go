@@ -83,3 +83,24 @@ func TestOfConcurrentWritersWithOneETagOneWins(t *testing.T) {
 		t.Errorf("statuses: %s", all)
 	}
 }
+
+func TestARequestUnderApprovalChecksIfMatch(t *testing.T) {
+	const rules, fewer = "/v1/tenants/default/approvalRules", `{"actions":["shred"]}`
+	ada, _ := withNightRole(t)
+	bob := as(t, ada.w, new(ada.w.Admin("bob")))
+	read := ada.ok(200, ada.do("POST", rules+":set", `{"actions":["shred","sign-ca"]}`)).header.Get("ETag")
+	relax := func(etag string) answer {
+		return ada.do("POST", rules+":set", fewer, "If-Match", etag, "Idempotency-Key", etag)
+	}
+
+	if a := ada.refused(412, "etag", relax(`"1"`)); a.header.Get("CSM-Approval") != "" {
+		t.Error("a second person is asked about a request that cannot succeed")
+	}
+	approval := ada.do("POST", rules+":set", fewer, "If-Match", read).header.Get("CSM-Approval")
+	bob.ok(200, bob.do("POST", "/v1/"+approval+":approve", `{"reason":"agreed"}`))
+	ada.refused(412, "etag", relax(`"1"`))
+	written := ada.ok(200, relax(read)).header.Get("ETag")
+	if again := ada.ok(200, relax(read)).header.Get("ETag"); written == read || again != written {
+		t.Errorf("ETags: read %s, written %s, after the retry %s", read, written, again)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -103,6 +104,17 @@ func Listed[S, T any](ctx context.Context, s *API, l List, all []S, err error, e
 	return Paged(ctx, s, l, each, func(token string) ([]S, string, error) {
 		page, next := SlicePage(ByName(all, name), name, l.Size(), token)
 		return page, next, nil
+	})
+}
+
+// ListedInOrder is Listed for items that keep their order. The list may only grow at its end.
+func ListedInOrder[S, T any](ctx context.Context, s *API, l List, all []S, each func(S) T) (*PageOutput[T], error) {
+	return Paged(ctx, s, l, each, func(token string) ([]S, string, error) {
+		from, _ := strconv.ParseUint(token, 10, 31) // 0 on the first page
+		if rest := all[min(int(from), len(all)):]; len(rest) <= l.Size() {
+			return rest, "", nil
+		}
+		return all[from:][:l.Size()], strconv.Itoa(int(from) + l.Size()), nil
 	})
 }
 

@@ -233,8 +233,7 @@ var collectionSyntax = regexp.MustCompile(`^[a-zA-Z]+(/[A-Za-z0-9_-][A-Za-z0-9._
 
 // run watches until the subscription ends, and returns the error that ended it.
 func (s *subscription) run() Event {
-	notWatchable := errorEvent(0, fault.New(fault.Invalid, "not-watchable", "%.200q cannot be watched", s.request.Collection).
-		Do("name a list by its path under /v1/, such as tenants/default/clusters, or events for all changes"))
+	notWatchable := errorEvent(0, errNotWatchable(s.request.Collection))
 	path := "/v1/" + s.request.Collection
 	if !collectionSyntax.MatchString(s.request.Collection) || path == socketPath {
 		return notWatchable

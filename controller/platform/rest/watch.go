@@ -1,10 +1,12 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +47,23 @@ func (s *API) Watchable(op huma.Operation) huma.Operation {
 	op.Responses = map[string]*huma.Response{"200": {Description: "a page, or with watch=true a stream of events",
 		Content: map[string]*huma.MediaType{"application/json": {}, "text/event-stream": {Schema: &huma.Schema{Type: "string"}}}}} // huma adds the page's schema
 	op.Errors = []int{http.StatusGone}
-	return op
+	return mark(op, watchable, true)
+}
+
+// watchable is a key of an operation's metadata.
+const watchable = "csm-watchable"
+
+// checkWatchable refuses a watch of a list that has none. The client would wait for events in a page of JSON.
+func checkWatchable(r *http.Request, op *huma.Operation) error {
+	if op.Metadata[watchable] != nil || r.URL.Query().Get("watch") != "true" {
+		return nil
+	}
+	return errNotWatchable(scopeOf(r.URL.Path))
+}
+
+func errNotWatchable(collection string) error {
+	return fault.New(fault.Invalid, "not-watchable", "%.200q cannot be watched", collection).
+		Do("name a list by its path under /v1/, such as tenants/default/clusters, or events for all changes")
 }
 
 // member reports whether a changed resource belongs to the watched collection. "-" matches any tenant or cluster.
@@ -243,6 +261,19 @@ func (st *stream) change(ctx context.Context, c state.Change) error {
 // Kind registers the function that reads one resource of a collection, in the form that lists show. Watches need it.
 func (s *API) Kind(collection string, read func(ctx context.Context, name string) (any, error)) {
 	s.kinds[collection] = read
+}
+
+// KindAmong is Kind for a short collection that is read as a whole. view returns an item as lists show it, with a Name.
+func KindAmong[S, T any](s *API, collection string, all func(context.Context) ([]S, error), view func(S) T) {
+	s.Kind(collection, func(ctx context.Context, name string) (any, error) {
+		items, err := all(ctx)
+		for _, item := range items {
+			if v := view(item); textAt(reflect.ValueOf(v), "Name") == name {
+				return v, nil
+			}
+		}
+		return nil, cmp.Or(err, noSuchPath(name))
+	})
 }
 
 func (s *API) object(ctx context.Context, name string) (any, error) {

@@ -172,6 +172,13 @@ func singleRole(h harness) {
 	h.must(h.Plane.API.Do(h.t.Context(), http.MethodPost, roles, body, &r))
 	h.await("Single", is("active"))
 	h.contains(fmt.Sprint(h.Plane.API.Do(h.t.Context(), http.MethodPost, roles, body, nil)), "exists already")
+	var changed struct {
+		Owner    string
+		MemberOf []string
+	}
+	h.must(h.Plane.API.Do(h.t.Context(), http.MethodPost, "/v1/"+r.Name+":update", map[string]any{"owner": "user:ada"}, &changed))
+	h.contains(fmt.Sprint(changed), "user:ada [shop_reader]")
+	h.await("Single", is("active"))
 	h.contains(h.apply(readerOnly), "no changes")
 	h.contains(fmt.Sprint(h.Plane.API.Do(h.t.Context(), http.MethodDelete, roles+"/shop_reader", nil, nil)), "has the source file")
 	h.must(h.Plane.API.Do(h.t.Context(), http.MethodDelete, "/v1/"+r.Name, nil, nil))

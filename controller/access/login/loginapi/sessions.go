@@ -115,8 +115,8 @@ func (s *api) sessions() {
 
 func (s *api) signingKeys() {
 	op := operations("sessions")
-	rest.Handle(s.API, op(http.MethodGet, "/v1/system/signingKeys", "listSigningKeys",
-		"List the keys that sign access tokens"),
+	rest.KindAmong(s.API, "signingKeys", s.logins.TokenKeys, signingKeyOf)
+	rest.Handle(s.API, s.Watchable(op(http.MethodGet, "/v1/system/signingKeys", "listSigningKeys", "List the keys that sign access tokens")),
 		"signingKey:list", func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[SigningKey], error) {
 			if err := rest.PlainList(in.List, "signing keys"); err != nil {
 				return nil, err

@@ -16,7 +16,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest/spec"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // The caller administers the tenant own. canary is part of the other tenant's name and of all that it names itself.
@@ -29,8 +31,8 @@ const (
 type fixture struct {
 	*testing.T
 	world *resttest.World
-	doc   *document
-	ops   []*operation
+	doc   *spec.Document
+	ops   []*spec.Operation
 	// admin administers the system, and caller only the tenant own.
 	admin, caller *tls.ConnectionState
 	// names holds a tenant's resources by the path of their collection, such as /v1/tenants/{tenant}/clusters.
@@ -53,10 +55,10 @@ func newFixture(t *testing.T) *fixture {
 	f := &fixture{T: t, world: w, admin: connection(t, w.Ada), caller: connection(t, holder),
 		names: map[string]map[string][]string{}, known: map[string]map[string]any{}}
 	var err error
-	if f.doc, err = parseDocument([]byte(f.send(f.admin, "GET", "/v1/openapi.json", nil).text)); err != nil {
+	if f.doc, err = spec.Parse([]byte(f.send(f.admin, "GET", "/v1/openapi.json", nil).text)); err != nil {
 		t.Fatal(err)
 	}
-	f.ops = f.doc.operations()
+	f.ops = f.doc.Operations()
 	sink := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(sink.Close)
 	f.populate(own, "mine", sink.URL)
@@ -106,7 +108,7 @@ func (f *fixture) populate(tenant, id, url string) {
 	}
 	f.known[tenant] = fields{"id": id, "authority": id, "node": id, "csr": f.world.CSR(dns...), "text": "base: server\n",
 		"reason": id, "region": "eu", "planHash": strings.Repeat("0", 64), "url": url, "role": "viewer", "subject": "user:" + id,
-		"pem": string(certificate.EncodeDER(f.world.ForeignCA())), "expireTime": "2026-04-01T00:00:00Z"}
+		"pem": string(f.world.ForeignCA()), "expireTime": "2026-04-01T00:00:00Z"}
 	post(201, "/authorities", fields{"id": id, "regions": []string{"eu"}})
 	post(201, "/clusters", fields{"id": id, "authority": id})
 	f.world.Join("tenants/"+tenant+"/clusters/"+id, id)
@@ -119,14 +121,14 @@ func (f *fixture) populate(tenant, id, url string) {
 	// All other collections get what their examples create.
 	f.names[tenant] = map[string][]string{}
 	for _, op := range f.ops {
-		if op.method != "GET" || !op.inTenant() || !op.takes("pageSize") || strings.Contains(op.path, ":") {
+		if op.Method != "GET" || !op.InTenant() || !op.Takes("pageSize") || strings.Contains(op.Path, ":") {
 			continue
 		}
-		path := f.fill(op.path, tenant, tenant)
-		if create := f.doc.Paths[op.path]["post"]; create != nil && len(f.list(path)) == 0 {
+		path := f.fill(op.Path, tenant, tenant)
+		if create := f.doc.Paths[op.Path]["post"]; create != nil && len(f.list(path)) == 0 {
 			f.send(f.admin, "POST", path, f.body(create, tenant))
 		}
-		f.names[tenant][op.path] = f.list(path)
+		f.names[tenant][op.Path] = f.list(path)
 	}
 }
 
@@ -154,7 +156,7 @@ func (f *fixture) fill(path, in, from string) string {
 		case collection == "/v1/tenants":
 			id = in
 		case len(f.names[from][collection]) > 0:
-			id = last(f.names[from][collection][0])
+			id = resource.Last(f.names[from][collection][0])
 		case strings.HasSuffix(collection, "/versions"), strings.HasSuffix(collection, "/crls"):
 			id = "1"
 		}
@@ -164,12 +166,12 @@ func (f *fixture) fill(path, in, from string) string {
 }
 
 // body returns the smallest body of an operation, with the names of a tenant.
-func (f *fixture) body(op *operation, tenant string) any {
-	s := f.doc.bodySchema(op)
+func (f *fixture) body(op *spec.Operation, tenant string) any {
+	s := f.doc.BodySchema(op)
 	if s == nil {
 		return nil
 	}
-	body := f.doc.sample(s, "", f.known[tenant])
+	body := f.doc.Sample(s, "", f.known[tenant])
 	if object, ok := body.(map[string]any); ok && s.Properties["csr"] != nil {
 		object["csr"] = f.known[tenant]["csr"]
 	}

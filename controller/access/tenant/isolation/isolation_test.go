@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/server/resttest/spec"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // TestATenantReachesNothingOfAnother holds the API to three rules:
@@ -22,7 +25,7 @@ func TestATenantReachesNothingOfAnother(t *testing.T) {
 	}
 	// Reads come first: later requests put the other tenant's names into the caller's own resources.
 	for _, op := range f.ops {
-		if op.method == "GET" {
+		if op.Method == "GET" {
 			f.readWithoutNames(op)
 		}
 	}
@@ -89,13 +92,13 @@ func differ(a, b response) bool {
 
 // compare sends a request with a name of the other tenant, and with one that does not exist. It changes nothing if the
 // operation has a dry run. It returns the response to the first.
-func (f *fixture) compare(op *operation, name string, build func(name string) (url string, body any)) response {
+func (f *fixture) compare(op *spec.Operation, name string, build func(name string) (url string, body any)) response {
 	send := func(name string) response {
 		url, body := build(name)
-		if op.takes("validateOnly") {
+		if op.Takes("validateOnly") {
 			url += map[bool]string{false: "?", true: "&"}[strings.Contains(url, "?")] + "validateOnly=true"
 		}
-		return f.send(f.caller, op.method, url, body)
+		return f.send(f.caller, op.Method, url, body)
 	}
 	real, unreal := send(name), send(absent(name))
 	if differ(real, unreal) {
@@ -107,18 +110,18 @@ func (f *fixture) compare(op *operation, name string, build func(name string) (u
 }
 
 // homes returns the paths of an operation that the caller may try without naming the other tenant.
-func (f *fixture) homes(op *operation) []string {
-	if !op.inTenant() {
-		return []string{f.fill(op.path, own, own)}
+func (f *fixture) homes(op *spec.Operation) []string {
+	if !op.InTenant() {
+		return []string{f.fill(op.Path, own, own)}
 	}
-	anyCluster := strings.Replace(op.path, "/clusters/{cluster}/", "/clusters/-/", 1)
-	return []string{f.fill(op.path, own, own), f.fill(anyCluster, "-", own)}
+	anyCluster := strings.Replace(op.Path, "/clusters/{cluster}/", "/clusters/-/", 1)
+	return []string{f.fill(op.Path, own, own), f.fill(anyCluster, "-", own)}
 }
 
-func (f *fixture) readWithoutNames(op *operation) {
+func (f *fixture) readWithoutNames(op *spec.Operation) {
 	for _, path := range f.homes(op) {
 		responses := []response{f.send(f.caller, "GET", path, nil)}
-		if op.takes("watch") {
+		if op.Takes("watch") {
 			responses = append(responses, f.firstEvents(path))
 		}
 		for _, r := range responses {
@@ -129,26 +132,26 @@ func (f *fixture) readWithoutNames(op *operation) {
 	}
 }
 
-func (f *fixture) nameInURL(op *operation) {
-	if !op.inTenant() {
+func (f *fixture) nameInURL(op *spec.Operation) {
+	if !op.InTenant() {
 		return
 	}
-	path, body := f.fill(op.path, other, other), f.body(op, other)
+	path, body := f.fill(op.Path, other, other), f.body(op, other)
 	f.compare(op, path, func(path string) (string, any) { return path, body })
-	escaped := f.fill(op.path, own+"%2F..%2F"+other, other)
+	escaped := f.fill(op.Path, own+"%2F..%2F"+other, other)
 	for _, url := range []string{path, path + "?planOnly=true", path + "?watch=true", escaped} {
-		if r := f.send(f.caller, op.method, url, body); r.status < 400 || r.status >= 500 {
+		if r := f.send(f.caller, op.Method, url, body); r.status < 400 || r.status >= 500 {
 			f.Errorf("%s at %s: %d %.300s", op.ID, url, r.status, r.text)
 		}
 	}
 	// IDs such as fingerprints are unique in the whole system, so a handler could ignore the tenant before them.
 	for _, in := range []string{own, "-"} {
-		path := f.fill(op.path, in, other)
-		if path == f.fill(op.path, in, own) {
+		path := f.fill(op.Path, in, other)
+		if path == f.fill(op.Path, in, own) {
 			continue
 		}
 		resource, verb, hasVerb := strings.Cut(path, ":")
-		if !strings.HasSuffix(strings.TrimSuffix(op.path, ":"+verb), "}") {
+		if !strings.HasSuffix(strings.TrimSuffix(op.Path, ":"+verb), "}") {
 			resource, verb = path[:strings.LastIndexByte(path, '/')], path[strings.LastIndexByte(path, '/'):]
 		} else if hasVerb {
 			verb = ":" + verb
@@ -162,7 +165,7 @@ func (f *fixture) foreignNames(field string) []string {
 	names := []string{other, "tenants/" + other}
 	stem := strings.ToLower(field[:min(len(field), 6)])
 	for _, collection := range slices.Sorted(maps.Keys(f.names[other])) {
-		kind, all := strings.ToLower(last(collection)), f.names[other][collection]
+		kind, all := strings.ToLower(resource.Last(collection)), f.names[other][collection]
 		if len(all) == 0 {
 			continue
 		}
@@ -172,7 +175,7 @@ func (f *fixture) foreignNames(field string) []string {
 			names = append(names, all[0])
 		}
 		if kind == "certificates" || kind == "certificatekeys" {
-			names = append(names, last(all[0]))
+			names = append(names, resource.Last(all[0]))
 		}
 		if kind == "authorities" && field == "parent" {
 			names = append(names, "ca:"+all[0])
@@ -183,7 +186,7 @@ func (f *fixture) foreignNames(field string) []string {
 
 var filterFields = regexp.MustCompile(`"remedy":"filter by: ([^"]*)"`)
 
-func (f *fixture) nameInQuery(op *operation) {
+func (f *fixture) nameInQuery(op *spec.Operation) {
 	for _, path := range f.homes(op) {
 		try := func(parameter, field, prefix string) {
 			for _, name := range f.foreignNames(field) {
@@ -196,15 +199,15 @@ func (f *fixture) nameInQuery(op *operation) {
 			}
 		}
 		for _, p := range op.Parameters {
-			if p.In == "query" && p.Schema.isText() && !slices.Contains([]string{"filter", "orderBy", "pageToken"}, p.Name) {
+			if p.In == "query" && p.Schema.IsText() && !slices.Contains([]string{"filter", "orderBy", "pageToken"}, p.Name) {
 				try(p.Name, p.Name, "")
 			}
 		}
-		if !op.takes("filter") {
+		if !op.Takes("filter") {
 			continue
 		}
 		// The error for an unknown field lists the fields that the operation supports.
-		supported := filterFields.FindStringSubmatch(f.send(f.caller, op.method, path+"?filter=unknown%3D1", nil).text)
+		supported := filterFields.FindStringSubmatch(f.send(f.caller, op.Method, path+"?filter=unknown%3D1", nil).text)
 		if supported == nil {
 			try("filter", "cluster", "cluster=") // checked for all lists, before their handlers
 			continue
@@ -220,29 +223,29 @@ func (f *fixture) nameInQuery(op *operation) {
 var freeText = []string{"reason", "description", "displayName", "text", "pem", "csr", "chain", "password", "planHash"}
 
 // nameInBody returns a function for each request that its dry run accepted. It sends the request for real.
-func (f *fixture) nameInBody(op *operation) (accepted []func()) {
-	s := f.doc.bodySchema(op)
+func (f *fixture) nameInBody(op *spec.Operation) (accepted []func()) {
+	s := f.doc.BodySchema(op)
 	if s == nil || s.Properties == nil {
 		return nil
 	}
-	path := f.fill(op.path, own, own)
-	if op.takes("validateOnly") {
-		r := f.send(f.caller, op.method, path+"?validateOnly=true", f.body(op, own))
+	path := f.fill(op.Path, own, own)
+	if op.Takes("validateOnly") {
+		r := f.send(f.caller, op.Method, path+"?validateOnly=true", f.body(op, own))
 		if r.reason == "bad-request" {
 			f.Errorf("%s cannot be tested: give its required fields valid examples: %.400s", op.ID, r.text)
 		}
-		if r.reason == "not-allowed" && !op.inTenant() {
+		if r.reason == "not-allowed" && !op.InTenant() {
 			return nil // refused before its body is read
 		}
 	}
-	f.doc.textFields(s, f.body(op, own), f.known[own], 0, func(field string, put func(string) any) {
+	f.doc.TextFields(s, f.body(op, own), f.known[own], 0, func(field string, put func(string) any) {
 		if slices.Contains(freeText, field) {
 			return
 		}
 		for _, name := range f.foreignNames(field) {
 			r := f.compare(op, name, func(name string) (string, any) { return path, put(name) })
-			if r.status < 300 && op.takes("validateOnly") {
-				accepted = append(accepted, func() { f.send(f.caller, op.method, path, put(name)) })
+			if r.status < 300 && op.Takes("validateOnly") {
+				accepted = append(accepted, func() { f.send(f.caller, op.Method, path, put(name)) })
 			}
 		}
 	})

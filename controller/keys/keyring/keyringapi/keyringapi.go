@@ -81,21 +81,15 @@ type Rotated struct {
 
 func (s *api) registerDataKeys() {
 	tags := []string{"keys"}
-	rest.Handle(s.API, huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks",
-		Tags: tags, Summary: "List the data encryption keys"}, "dek:list",
+	rest.KindAmong(s.API, "deks", func(ctx context.Context) ([]keyring.DataKey, error) { return s.Keyring.DataKeys(ctx) }, keyOf)
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listDataKeys", Method: http.MethodGet, Path: "/v1/system/deks",
+		Tags: tags, Summary: "List the data encryption keys"}), "dek:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[DataKey], error) {
 			if err := rest.PlainList(in.List, "deks"); err != nil {
 				return nil, err
 			}
 			all, err := s.Keyring.DataKeys(ctx)
-			if err != nil {
-				return nil, err
-			}
-			name := func(k keyring.DataKey) string { return k.ID }
-			return rest.Paged(ctx, s.API, in.List, keyOf, func(token string) ([]keyring.DataKey, string, error) {
-				page, next := rest.SlicePage(rest.ByName(all, name), name, in.Size(), token)
-				return page, next, nil
-			})
+			return rest.Listed(ctx, s.API, in.List, all, err, keyOf, func(k keyring.DataKey) string { return k.ID })
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "rotateDataKeys", Method: http.MethodPost, Path: "/v1/system/deks:rotate", Tags: tags,
 		Summary: "Replace the data encryption keys of the system and of all tenants, or of one tenant, and re-encrypt every signing key"},

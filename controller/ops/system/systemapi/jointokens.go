@@ -42,22 +42,17 @@ func (s *api) tokenOf(t consensus.Token) ControllerToken {
 
 func (s *api) joinTokenRoutes() {
 	tags := []string{"controllers"}
-	rest.Handle(s.API, huma.Operation{OperationID: "listControllerJoinTokens", Method: http.MethodGet,
-		Path: "/v1/system/controllerJoinTokens", Tags: tags, Summary: "List join tokens of controllers"},
+	all := func(ctx context.Context) ([]consensus.Token, error) { return s.Members.JoinTokens(ctx) }
+	rest.KindAmong(s.API, "controllerJoinTokens", all, s.tokenOf)
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listControllerJoinTokens", Method: http.MethodGet,
+		Path: "/v1/system/controllerJoinTokens", Tags: tags, Summary: "List join tokens of controllers"}),
 		"controllerJoinToken:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[ControllerToken], error) {
 			if err := rest.PlainList(in.List, "join tokens"); err != nil {
 				return nil, err
 			}
-			all, err := s.Members.JoinTokens(ctx)
-			if err != nil {
-				return nil, err
-			}
-			id := func(t consensus.Token) string { return t.ID }
-			return rest.Paged(ctx, s.API, in.List, s.tokenOf, func(token string) ([]consensus.Token, string, error) {
-				page, next := rest.SlicePage(rest.ByName(all, id), id, in.Size(), token)
-				return page, next, nil
-			})
+			tokens, err := all(ctx)
+			return rest.Listed(ctx, s.API, in.List, tokens, err, s.tokenOf, func(t consensus.Token) string { return t.ID })
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "createControllerJoinToken", Method: http.MethodPost,
 		Path: "/v1/system/controllerJoinTokens", Tags: tags, DefaultStatus: http.StatusCreated,

@@ -176,8 +176,8 @@ func (s *api) authorities() {
 		}) (*rest.PageOutput[Authority], error) {
 			return list(ctx, in.List, in.Tenant)
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "listSystemAuthorities", Method: http.MethodGet,
-		Path: "/v1/system/authorities", Tags: tags, Summary: "List the CA for identities of controllers, agents and administrators"},
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listSystemAuthorities", Method: http.MethodGet,
+		Path: "/v1/system/authorities", Tags: tags, Summary: "List the CA for identities of controllers, agents and administrators"}),
 		"authority:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Authority], error) {
 			return list(ctx, in.List, "")
@@ -305,8 +305,15 @@ func (s *api) createAuthority(base string, tags []string) {
 }
 
 func (s *api) issuers(base string, tags []string) {
-	rest.Handle(s.API, huma.Operation{OperationID: "listIssuers", Method: http.MethodGet, Path: base + "/{authority}/issuers",
-		Tags: tags, Summary: "List the issuers of an authority, the root first"}, "issuer:list",
+	s.Kind("issuers", func(ctx context.Context, name string) (any, error) {
+		i, err := s.Authorities.Issuer(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		return issuerOf(*i), nil
+	})
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listIssuers", Method: http.MethodGet, Path: base + "/{authority}/issuers",
+		Tags: tags, Summary: "List the issuers of an authority, the root first"}), "issuer:list",
 		func(ctx context.Context, in *struct {
 			AuthorityPath
 			rest.List
@@ -318,7 +325,7 @@ func (s *api) issuers(base string, tags []string) {
 			if err != nil {
 				return nil, err
 			}
-			return rest.Paged(ctx, s.API, in.List, issuerOf, func(string) ([]authority.Issuer, string, error) { return a.Issuers, "", nil })
+			return rest.ListedInOrder(ctx, s.API, in.List, a.Issuers, issuerOf)
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "getIssuer", Method: http.MethodGet, Path: base + "/{authority}/issuers/{issuer}",
 		Tags: tags, Summary: "Get an issuer"}, "issuer:list", s.getIssuer)

@@ -46,12 +46,7 @@ func (s *api) cross(base string, tags []string) {
 				return nil, err
 			}
 			all, err := s.Authorities.Cross(ctx, in.name())
-			if err != nil {
-				return nil, err
-			}
-			return rest.Paged(ctx, s.API, in.List, crossOf, func(string) ([]authority.CrossCertificate, string, error) {
-				return all, "", nil
-			})
+			return rest.Listed(ctx, s.API, in.List, all, err, crossOf, func(x authority.CrossCertificate) string { return x.Name })
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "addCrossCertificate", Method: http.MethodPost, Path: base, Tags: tags,
 		DefaultStatus: http.StatusCreated,

@@ -122,9 +122,9 @@ func (s *api) certificates() {
 		}) (*rest.PageOutput[Certificate], error) {
 			return list(ctx, in.List, ledger.Filter{Tenant: anyOf(in.Tenant)})
 		})
-	rest.Handle(s.API, huma.Operation{OperationID: "listSystemCertificates", Method: http.MethodGet,
+	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listSystemCertificates", Method: http.MethodGet,
 		Path: "/v1/system/certificates", Tags: []string{"certificates"},
-		Summary: "List certificates of controllers, agents and administrators"}, "certificate:list",
+		Summary: "List certificates of controllers, agents and administrators"}), "certificate:list",
 		func(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Certificate], error) {
 			return list(ctx, in.List, ledger.Filter{System: true})
 		})

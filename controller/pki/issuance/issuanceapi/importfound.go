@@ -3,13 +3,18 @@ package issuanceapi
 import (
 	"context"
 	"net/http"
+	"strconv"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+// foundImported is recorded outside Apply, because the command is also that of agents' reports, which leave no event.
+var foundImported = events.Type{Name: "inventory.import", Doc: "Certificates of other CAs were added to the inventory."}
 
 // ImportFoundBody are certificates of other CAs.
 type ImportFoundBody struct {
@@ -58,7 +63,10 @@ func (s *api) importing() {
 			if err != nil {
 				return nil, err
 			}
-			return &rest.Body[ImportedFound]{Body: ImportedFound{Name: resource.Import(in.Tenant, in.Body.Source),
-				Certificates: n, LeftOut: len(seen) - n}}, nil
+			name := resource.Import(in.Tenant, in.Body.Source)
+			if !in.ValidateOnly {
+				s.Env.Events.Record(ctx, foundImported.On(name).With("certificates", strconv.Itoa(n)))
+			}
+			return &rest.Body[ImportedFound]{Body: ImportedFound{Name: name, Certificates: n, LeftOut: len(seen) - n}}, nil
 		})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/challenge"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -39,7 +40,7 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: d.keyLoops()}
+		Loops: d.keyLoops(), Events: []events.Type{foundImported}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -157,8 +157,9 @@ func (s *api) serverKeys() {
 		}
 		return s.certificateKeyOf(k), nil
 	})
-	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "listCertificateKeys", Method: http.MethodGet, Path: keys, Tags: tags,
-		Summary: "List the private keys that controllers made and still have"}), "certificateKey:list",
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listCertificateKeys", Method: http.MethodGet,
+		Path: keys, Tags: tags,
+		Summary: "List the private keys that controllers made and still have"})), "certificateKey:list",
 		func(ctx context.Context, in *struct {
 			rest.TenantPath
 			rest.List

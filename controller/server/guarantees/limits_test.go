@@ -1,0 +1,54 @@
+package guarantees
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// limits holds how many resources a collection takes at most, by the operation that creates one.
+var limits = map[string]int{
+	"createAuthority": quota, "createCluster": quota,
+	"createGateway": 16, "setPodRule": 32, "addAnchor": 32, "createSystemChannel": 50, "createTenantChannel": 50,
+	"createApiKey": 100, "createAcmeDirectory": 100, "createScan": 100, "placeLegalHold": 100, "placeSystemLegalHold": 100,
+	"createAcmeKey": 1000, "createTrustRule": 1000, "setPushTarget": 1000, "createBundle": 5000,
+	"createTenant": 10_000, "createUser": 10_000, "createApplication": 10_000, "createJoinToken": 10_000,
+	"createSystemRole": 10_000, "createTenantRole": 10_000,
+}
+
+// quota is what the test allows its tenant. Without a quota, a tenant's authorities and clusters are unlimited.
+const quota = 4
+
+var limitNotReached = exceptions{
+	"createOwnApiKey": "it shares the limit of createApiKey",
+	"grantSystemRole grantTenantRole grantClusterRole":             "it takes as many users as bindings; see package access",
+	"createControllerJoinToken":                                    "a World keeps them outside its state; see package members",
+	"createDatabaseRole createAccessRequest createAccessReview":    "it takes a ring; a request is limited by its database role",
+	"addCrossCertificate":                                          "it takes an external CA that signs one of ours",
+	"createIssuer":                                                 "unlimited: renewals create issuers, and must never be refused",
+	"setTemplate setPolicy":                                        "names are limited; versions are not, as certificates refer to them",
+	"startRotation startSystemRotation startDrillRun createBackup": "one runs at a time",
+}
+
+func TestEveryCreatableCollectionHasALimit(t *testing.T) {
+	f := newFixture(t)
+	f.mustCall("setTenantQuota", 1, object{"clusters": quota, "authorities": quota})
+	for _, op := range slices.Backward(f.writes()) { // parents last, so that the paths of their children stay the same
+		if !f.creates(op) {
+			continue
+		}
+		limit, limited := limits[op.ID]
+		f.demand(op, limited, limitNotReached, "has no limit")
+		if !limited || limit > 100 && os.Getenv("CSM_TEST_FULL") == "" {
+			continue
+		}
+		var r response
+		for n := 3; n <= limit+1 && r.ok(); n++ {
+			r = f.call(op, n, nil)
+		}
+		if reason, _ := r.reason().(string); r.ok() || r.status != 429 && !strings.HasPrefix(reason, "too-many") {
+			t.Errorf("%s beyond its limit of %d: %d %.300s", op.ID, limit, r.status, r.text)
+		}
+	}
+}
