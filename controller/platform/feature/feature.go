@@ -1,9 +1,14 @@
 // Package feature defines a controller feature: the state of one thing that operators manage, and the code serving it.
 //
 // A feature is one folder and one line in controller/server/features.go. The folder holds the tables and commands
-// (state.Module), the rules and their tests. Its subfolder NAMEapi holds the constructor, which takes an Env and returns
-// a Feature. NAMEcli holds the csm commands. The feature's keys in controller.yaml are a struct in its folder and one
-// field of settings.Config. docs/internals/add-a-feature.md walks through an example.
+// (state.Module), the rules and their tests. Its subfolder NAMEapi holds the constructor, and NAMEcli the csm commands.
+//
+// The constructor returns a Feature. It takes an Env, and a Deps that names the few shared services that it needs;
+// server.Wire builds those. It builds everything else itself. A feature imports only its own layer and those below
+// (docs/internals/architecture.md). What it needs from above is a function or a small interface in its Deps.
+//
+// The feature's keys in controller.yaml are a struct in its folder and one field of settings.Config.
+// docs/internals/add-a-feature.md walks through an example.
 package feature
 
 import (

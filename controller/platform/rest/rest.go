@@ -76,6 +76,9 @@ type Deps struct {
 	Limits     Limits
 	// Tracer is nil if tracing is off.
 	Tracer *tracing.Tracer
+	// Schemas may be the registry of an earlier handler with the same routes. This handler then derives no schema, and only
+	// reads the registry. If it is nil, the handler has its own.
+	Schemas huma.Registry
 }
 
 // Limits restricts requests. Zero fields take their values from DefaultLimits.
@@ -194,6 +197,9 @@ func build(d Deps, features []Routes) (http.Handler, huma.API) {
 	r.NotFound(s.notFound)
 	r.MethodNotAllowed(s.methodNotAllowed)
 	s.api = humachi.New(r, apiConfig())
+	if d.Schemas != nil { // set after humachi.New, which writes to the registry of its configuration
+		s.api.OpenAPI().Components.Schemas = d.Schemas
+	}
 	s.api.UseMiddleware(s.admit)
 	for _, add := range features {
 		add(s)

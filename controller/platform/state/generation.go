@@ -38,8 +38,10 @@ type generation struct {
 	db     *sql.DB
 	writer *session
 	check  *session
-	// free holds the idle readers. A nil entry is opened on first use.
-	free chan *session
+	// free holds a token for each reader that may still be taken, and idle the open readers that are not in use. A reader
+	// is opened only if none is idle, because it parses the whole schema and has its own caches.
+	free chan struct{}
+	idle chan *session
 	// pinned counts long-lived read transactions. The WAL cannot restart while there are any.
 	pinned atomic.Int32
 
@@ -59,9 +61,10 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 	if err != nil {
 		return nil, head{}, errors.Join(err, file.Close())
 	}
-	g := &generation{number: number, path: path, file: file, db: db, free: make(chan *session, readers)}
+	g := &generation{number: number, path: path, file: file, db: db, free: make(chan struct{}, readers),
+		idle: make(chan *session, readers)}
 	for range readers {
-		g.free <- nil
+		g.free <- struct{}{}
 	}
 	g.life, g.end = context.WithCancel(context.Background())
 	h, err := func() (h head, err error) {
@@ -136,13 +139,15 @@ func (s *Store) take(ctx context.Context) (*generation, *session, error) {
 	g.busy.Add(1)
 	s.mu.RUnlock()
 	select {
-	case r := <-g.free:
-		if r != nil {
+	case <-g.free:
+		select {
+		case r := <-g.idle:
 			return g, r, nil
+		default:
 		}
 		r, err := openSession(ctx, g.db, "query_only=1")
 		if err != nil {
-			g.free <- nil
+			g.free <- struct{}{}
 			g.busy.Done()
 			return nil, nil, fmt.Errorf("open a reader: %w", err)
 		}
@@ -157,9 +162,10 @@ func (s *Store) take(ctx context.Context) (*generation, *session, error) {
 func (g *generation) give(r *session, spoiled bool) {
 	if spoiled {
 		r.Close()
-		r = nil
+	} else {
+		g.idle <- r
 	}
-	g.free <- r
+	g.free <- struct{}{}
 	g.busy.Done()
 }
 
@@ -247,12 +253,10 @@ func (g *generation) markClean() error {
 func (g *generation) close() error {
 	g.end()
 	var errs []error
-	for range cap(g.free) {
+	for range cap(g.idle) {
 		select {
-		case r := <-g.free:
-			if r != nil {
-				errs = append(errs, r.Close())
-			}
+		case r := <-g.idle:
+			errs = append(errs, r.Close())
 		default:
 		}
 	}

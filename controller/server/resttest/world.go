@@ -13,8 +13,11 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -99,7 +102,7 @@ func Start(t testing.TB, o Options) *World {
 	if o.Change != nil {
 		o.Change(&d, &w.Services)
 	}
-	routes, features := w.API(d)
+	routes, features := w.buildAPI(d)
 	w.Handler, w.features = w.Router.API(routes), features
 	w.Server = httptest.NewUnstartedServer(w.Handler)
 	config := rest.TLSConfig(base.Identity.Certificate)
@@ -108,6 +111,21 @@ func Start(t testing.TB, o Options) *World {
 	w.Server.StartTLS()
 	t.Cleanup(w.Server.Close)
 	return w
+}
+
+// All Worlds share the schemas of requests and responses. The first World derives them, and the others only read them.
+var (
+	schemas       = huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer)
+	deriveSchemas sync.Once
+)
+
+func (w *World) buildAPI(d rest.Deps) (routes http.Handler, features []feature.Feature) {
+	d.Schemas = schemas
+	deriveSchemas.Do(func() { routes, features = w.API(d) })
+	if routes == nil {
+		return w.API(d)
+	}
+	return routes, features
 }
 
 // newBase returns the controller csm1 with the default configuration, temporary folders and the clock of the log.
