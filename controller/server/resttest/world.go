@@ -170,7 +170,8 @@ func (w *World) renewOwn() {
 	own := w.Base.Identity
 	csr, err := certificate.NewRequest(own.Key, certificate.Names{})
 	w.must(err)
-	chainDER, rootsDER, err := w.Issue.IssueIdentity(context.Background(), identity.ControllerID(TrustDomain, "csm1"), csr, "test", rand.Text())
+	id := identity.ControllerID(TrustDomain, "csm1")
+	chainDER, rootsDER, err := w.Issue.IssueIdentity(context.Background(), id, csr, "test", rand.Text())
 	w.must(err)
 	chain, err := certificate.ParseAll(chainDER)
 	w.must(err)
