@@ -1414,6 +1414,11 @@ func CertifyGateway(name string, body api.GatewayKey) Request[api.MetadataCertif
 	return request[api.MetadataCertificate]("POST", named(name, ":certify", "tenants/{tenant}/clusters/{cluster}/gateways/{gateway}"), body, nil)
 }
 
+// UpdateGateway: Replace the host, the ports and the data centre of a gateway.
+func UpdateGateway(name string, body api.GatewaySettings) Request[api.Gateway] {
+	return request[api.Gateway]("POST", named(name, ":update", "tenants/{tenant}/clusters/{cluster}/gateways/{gateway}"), body, nil)
+}
+
 // ListJoinTokens: List the join tokens of a cluster, without their secrets.
 func ListJoinTokens(name string) Request[Page[api.JoinToken]] {
 	return request[Page[api.JoinToken]]("GET", named(name, "/joinTokens", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
@@ -1973,6 +1978,11 @@ func ListReportSchedules(name string) Request[Page[api.ReportSchedule]] {
 	return request[Page[api.ReportSchedule]]("GET", named(name, "/reportSchedules", "tenants/{tenant}"), nil, nil)
 }
 
+// GetReportSchedule: Get the schedule of a report.
+func GetReportSchedule(name string) Request[api.ReportSchedule] {
+	return request[api.ReportSchedule]("GET", named(name, "", "tenants/{tenant}/reportSchedules/{schedule}"), nil, nil)
+}
+
 // DeleteReportSchedule: Delete a schedule.
 func DeleteReportSchedule(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, ":delete", "tenants/{tenant}/reportSchedules/{schedule}"), nil, nil)
@@ -2135,6 +2145,11 @@ func ListScanEndpoints(name string) Request[Page[api.ScanEndpoint]] {
 // RunScan: Run a scan as a job.
 func RunScan(name string) Request[api.Job] {
 	return request[api.Job]("POST", named(name, ":run", "tenants/{tenant}/scans/{scan}"), nil, nil)
+}
+
+// UpdateScan: Replace the settings of a scan.
+func UpdateScan(name string, body api.ScanSettings) Request[api.Scan] {
+	return request[api.Scan]("POST", named(name, ":update", "tenants/{tenant}/scans/{scan}"), body, nil)
 }
 
 // GetServiceLevelsQuery holds the query parameters of GetServiceLevels.

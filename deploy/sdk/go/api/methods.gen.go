@@ -1349,6 +1349,11 @@ func (m Methods) CertifyGateway(ctx context.Context, tenant, cluster, gateway st
 	return callJSON[MetadataCertificate](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s:certify", tenant, cluster, gateway), body, opts)
 }
 
+// UpdateGateway: Replace the host, the ports and the data centre of a gateway.
+func (m Methods) UpdateGateway(ctx context.Context, tenant, cluster, gateway string, body GatewaySettings, opts ...option.Option) (*Gateway, error) {
+	return callJSON[Gateway](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/gateways/%s:update", tenant, cluster, gateway), body, opts)
+}
+
 // ListJoinTokens: List the join tokens of a cluster, without their secrets.
 func (m Methods) ListJoinTokens(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[JoinToken, error] {
 	return callPages[JoinToken](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/joinTokens", tenant, cluster), nil, opts)
@@ -1884,6 +1889,11 @@ func (m Methods) ListReportSchedules(ctx context.Context, tenant string, opts ..
 	return callPages[ReportSchedule](ctx, m, "GET", fillPath("/v1/tenants/%s/reportSchedules", tenant), nil, opts)
 }
 
+// GetReportSchedule: Get the schedule of a report.
+func (m Methods) GetReportSchedule(ctx context.Context, tenant, schedule string, opts ...option.Option) (*ReportSchedule, error) {
+	return callJSON[ReportSchedule](ctx, m, "GET", fillPath("/v1/tenants/%s/reportSchedules/%s", tenant, schedule), nil, opts)
+}
+
 // DeleteReportSchedule: Delete a schedule.
 func (m Methods) DeleteReportSchedule(ctx context.Context, tenant, schedule string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/reportSchedules/%s:delete", tenant, schedule), nil, opts)
@@ -2037,6 +2047,11 @@ func (m Methods) ListScanEndpoints(ctx context.Context, tenant, scan string, opt
 // RunScan: Run a scan as a job.
 func (m Methods) RunScan(ctx context.Context, tenant, scan string, opts ...option.Option) (*Job, error) {
 	return callJSON[Job](ctx, m, "POST", fillPath("/v1/tenants/%s/scans/%s:run", tenant, scan), nil, opts)
+}
+
+// UpdateScan: Replace the settings of a scan.
+func (m Methods) UpdateScan(ctx context.Context, tenant, scan string, body ScanSettings, opts ...option.Option) (*Scan, error) {
+	return callJSON[Scan](ctx, m, "POST", fillPath("/v1/tenants/%s/scans/%s:update", tenant, scan), body, opts)
 }
 
 // GetServiceLevels: Get a month's availability, error budget and time to renew. For option.Query: month, objective.

@@ -1430,6 +1430,13 @@ type GatewayNode struct {
 	Running    bool   `json:"running"`
 }
 
+type GatewaySettings struct {
+	CQLPort      *int64  `json:"cqlPort,omitzero"`
+	Datacenter   *string `json:"datacenter,omitzero"` // local for drivers; required if the ring has several
+	Host         string  `json:"host"`                // the DNS name that clients connect to
+	MetadataPort *int64  `json:"metadataPort,omitzero"`
+}
+
 type Given struct {
 	Actor  string    `json:"actor"`
 	Reason string    `json:"reason"`
@@ -3396,6 +3403,16 @@ type ScanRun struct {
 	StartTime    time.Time `json:"startTime"`
 	State        string    `json:"state"` // a partial run skipped hosts (known values: running, complete, partial, interrupted)
 	UpdateTime   time.Time `json:"updateTime"`
+}
+
+type ScanSettings struct {
+	Deep    *bool    `json:"deep,omitzero"`    // list all old versions and weak suites, with up to 40 connections to an open port
+	Every   *string  `json:"every,omitzero"`   // time between two runs; default: no schedule
+	Owner   *string  `json:"owner,omitzero"`   // owns the certificates that no application claims
+	Ports   []string `json:"ports,omitzero"`   // like 443, 8440-8449 or 19042/cql; default: those of HTTPS and Cassandra
+	Rate    *int64   `json:"rate,omitzero"`    // connections per second; default 50
+	Targets []string `json:"targets"`          // ranges, addresses and DNS names
+	Timeout *string  `json:"timeout,omitzero"` // for each connection; default 5s
 }
 
 type Scenario struct {
