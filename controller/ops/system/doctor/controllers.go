@@ -24,9 +24,9 @@ func controllerProblems(f Facts, _ Limits) (out []Finding) {
 		x := Finding{Severity: Warning, Code: "problem", Check: CheckControllers, Resource: "system"}
 		x.Message, x.Next, _ = strings.Cut(p, ": ")
 		switch {
-		case strings.Contains(p, "clock"):
+		case strings.Contains(p, "the clock of "):
 			x.Runbook = Runbook("clock-wrong")
-		case strings.Contains(p, "disk"):
+		case strings.Contains(p, "the disk of "):
 			x.Severity, x.Runbook = Critical, Runbook("disk-full")
 		case strings.Contains(p, "waits for approval"):
 			x.Severity, x.Code, x.Message, x.Next = Info, "approval", p, "csm system controllers -o wide"

@@ -1,0 +1,83 @@
+package doctor
+
+import (
+	"os"
+	"path"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+)
+
+// worst returns the first finding of a healthy system after the changes.
+func worst(changes ...change) Finding {
+	f := healthy()
+	for _, change := range changes {
+		change(&f)
+	}
+	return append(Diagnose(f, DefaultLimits).Findings, Finding{})[0]
+}
+
+func TestACertificateIsAWarningAt21DaysAndCriticalAt7(t *testing.T) {
+	t.Parallel()
+	for left, want := range map[time.Duration]string{
+		21*day + 1: " ", 21 * day: "warning leaf-expires", 7*day + 1: "warning leaf-expires", 7 * day: "critical leaf-expires",
+		day + 1: "critical leaf-expires", day: "critical do-not-restart", -400 * day: "critical do-not-restart",
+	} {
+		if x := worst(expiresIn(left)); x.Severity+" "+x.Code != want {
+			t.Errorf("%s left: got %+v, want %q", left, x, want)
+		}
+	}
+}
+
+func TestTheNameOfAControllerDoesNotChangeItsProblem(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"NAME (192.0.2.1:9642) does not answer csm1: start csm-controller there": "warning controller-lost.md",
+		"the clock of NAME is off by 11m0s against csm1: set it":                 "warning clock-wrong.md",
+		"the disk of NAME has 1.0 % free: below 5.0 % it takes no writes":        "critical disk-full.md",
+		"NAME waits for approval: compare its key":                               "info .",
+	} {
+		for _, name := range []string{"csm2", "bigdisk2", "clocktower"} {
+			if x := worst(problem(strings.Replace(text, "NAME", name, 1))); x.Severity+" "+path.Base(x.Runbook) != want {
+				t.Errorf("%s: got %+v, want %q", name, x, want)
+			}
+		}
+	}
+}
+
+func TestAFreezeIsCriticalOnlyOverACertificateThatIsDue(t *testing.T) {
+	t.Parallel()
+	const prod = "tenants/default/clusters/prod"
+	for scope, want := range map[string]string{
+		"system":                       "critical csm system unfreeze",
+		"tenants/default":              "critical csm tenant unfreeze default",
+		prod:                           "critical csm cluster unfreeze prod",
+		prod + "/nodes/n1":             "critical csm node unfreeze prod/n1",
+		prod + "/nodes/n":              "warning csm node renew prod/n1",
+		"tenants/default/clusters/pro": "warning csm node renew prod/n1",
+	} {
+		x := worst(expiresIn(20*day), func(f *Facts) { f.Status.Freezes = []api.Freeze{{Scope: scope, Since: noon}} })
+		if !strings.HasPrefix(x.Severity+" "+x.Next, want+" --") {
+			t.Errorf("%s: got %+v, want %q", scope, x, want)
+		}
+	}
+}
+
+func TestANodeWithoutItsAgentIsNotToldToRenew(t *testing.T) {
+	t.Parallel()
+	x := worst(expiresIn(10*day), func(f *Facts) { f.Nodes[0].Agent.Connected = false })
+	if !strings.HasPrefix(x.Next, "csm-agent doctor") {
+		t.Errorf("%+v", x)
+	}
+}
+
+func TestEveryConditionsRunbookExists(t *testing.T) {
+	t.Parallel()
+	for kind, name := range runbooks {
+		if _, err := os.Stat("../../../../docs/runbooks/" + name + ".md"); err != nil {
+			t.Errorf("%s: %v", kind, err)
+		}
+	}
+}
