@@ -129,7 +129,7 @@ func (q *Quorum) Regions() []consensus.RegionStatus {
 func (q *Quorum) Status(context.Context) (consensus.Status, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	st := consensus.Status{ClusterID: "testcluster00000", Name: "csm1", Leader: "csm1", Term: 1,
+	st := consensus.Status{ClusterID: systemID, Name: "csm1", Leader: "csm1", Term: 1,
 		Applied: q.world.Log.Store.Applied(), Age: q.age, Quorum: q.err == nil,
 		Members: append([]consensus.MemberStatus{{Name: "csm1", Region: "eu", Zone: "a", Address: "csm1:9642", ID: "id1",
 			Voter: true, State: "leader", Reachable: true,

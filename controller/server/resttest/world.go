@@ -38,7 +38,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
-const systemID = "0123456789abcdef"
+// systemID is the ID that statetest gives its state. A controller reads only the backups that carry its own.
+const systemID = "testcluster00000"
 
 // TrustDomain is the trust domain of every World.
 const TrustDomain = systemID + ".csm"
@@ -204,15 +205,20 @@ func (w *World) BackUp() {
 // RunLoop runs the named background loop once. A World runs no loop by itself.
 func (w *World) RunLoop(name string) {
 	w.t.Helper()
+	w.must(w.loop(name).Run(w.t.Context()))
+}
+
+func (w *World) loop(name string) feature.Loop {
+	w.t.Helper()
 	for _, f := range w.features {
 		for _, l := range f.Loops {
 			if l.Name == name {
-				w.must(l.Run(w.t.Context()))
-				return
+				return l
 			}
 		}
 	}
 	w.t.Fatalf("no feature has a loop %q", name)
+	return feature.Loop{}
 }
 
 // Pass advances the clock and renews the controller's certificate, as a real controller would.
