@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -149,8 +150,16 @@ func (s *Server) serve(c net.Conn) {
 			}
 		case 0x0B: // REGISTER: drivers subscribe to events, and there are none
 			reply(c, stream, 0x02, nil)
-		case 0x07:
-			if !s.query(c, stream, b) {
+		case 0x07: // QUERY
+			n := binary.BigEndian.Uint32(b)
+			if !s.query(c, stream, string(b[4:4+n]), b[4+n:]) {
+				return
+			}
+		case 0x09: // PREPARE
+			reply(c, stream, 0x08, s.prepare(string(b[4:4+binary.BigEndian.Uint32(b)])))
+		case 0x0A: // EXECUTE: the ID is the statement. Values are ignored, and so is the paging state behind them.
+			n := binary.BigEndian.Uint16(b)
+			if !s.query(c, stream, string(b[2:2+n]), []byte{b[2+n], b[3+n], 0}) {
 				return
 			}
 		default:
@@ -159,9 +168,18 @@ func (s *Server) serve(c net.Conn) {
 	}
 }
 
-func (s *Server) query(c net.Conn, stream, b []byte) bool {
-	n := binary.BigEndian.Uint32(b)
-	statement, rest := string(b[4:4+n]), b[4+n:]
+// prepare describes a SELECT, which gocql always prepares. Each marker stands for a list of text, as in "IN ?".
+func (s *Server) prepare(statement string) []byte {
+	markers := strings.Count(statement, "?")
+	b := slices.Concat(Number(4), text(statement), Number(0), Number(markers), Number(0))
+	for range markers {
+		b = slices.Concat(b, text("ks"), text("table"), text("in"), []byte{0, 0x20}, Varchar)
+	}
+	result := Answer{Columns: s.Answer(statement, 0).Columns}.rows(0, 0)
+	return append(b, result[4:len(result)-4]...) // without the kind and the number of rows
+}
+
+func (s *Server) query(c net.Conn, stream []byte, statement string, rest []byte) bool {
 	level, flags := binary.BigEndian.Uint16(rest), rest[2]
 	skip := 0
 	if flags&0x08 != 0 {
