@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
@@ -41,6 +42,8 @@ func must(t testing.TB, err error) {
 		t.Fatal(err)
 	}
 }
+
+func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "ledger")) }
 
 func fullTier(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {

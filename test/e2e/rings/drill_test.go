@@ -10,8 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
+
+func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "rings")) }
 
 // TestADrillOnARingOfOnesOwn is `csm drill rotation` as an operator runs it: look, agree, and read what it found.
 func TestADrillOnARingOfOnesOwn(t *testing.T) {
@@ -78,17 +81,17 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 }
 
 func TestRingsOfOneAndTwoRotateAndRetireUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
+	if testing.Short() {
+		t.Skip("real programs are left out of -short runs")
 	}
-	for _, size := range []int{1, 2} {
+	for size, command := range map[int]string{1: "drill rotation", 2: "drill run rotation"} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			t.Parallel()
 			e := layRing(t, size, controllers.Options{})
 			e.equip()
 			e.csm("ca", "create", "next", "--region", "eu-west")
 			// The drill fails if a query of its load does.
-			e.planned("drill", "rotation", "--to", "next", "--bake", "0s", "--rest", "5s", "--retire", "--reason", "a test")
+			e.planned(strings.Fields(command + " --to next --bake 0s --rest 5s --retire --reason test")...)
 			for _, n := range e.r.Nodes {
 				if err := e.chainsTo(n, e.root("next")); err != nil {
 					t.Errorf("%s: %v", n.Name, err)

@@ -28,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/workload"
+	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -187,7 +188,9 @@ func (e *deployment) run(args ...string) (out, said string, err error) {
 	c.Env = append(os.Environ(), "HOME="+e.dir)
 	var o, s bytes.Buffer
 	c.Stdout, c.Stderr = &o, &s
-	err = c.Run()
+	if err = c.Run(); err == nil {
+		commandcheck.Record(args)
+	}
 	return o.String(), s.String(), err
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
+	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 )
 
 // folder holds the programs of all tests of this package.
@@ -19,7 +20,7 @@ func TestMain(m *testing.M) {
 	if folder, err = os.MkdirTemp("", "csm-runbooks-"); err != nil {
 		panic(err)
 	}
-	code := m.Run()
+	code := commandcheck.RunSuite(m, "runbooks")
 	os.RemoveAll(folder)
 	os.Exit(code)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 )
 
 // patience bounds one block of commands, and how long a block is repeated.
@@ -60,7 +62,19 @@ func (s Shell) Try(t testing.TB, script string) (out string, code int) {
 	if err != nil && !errors.As(err, &exit) {
 		t.Fatalf("%v\n%s", err, script)
 	}
+	if err == nil {
+		recordCommands(script)
+	}
 	return string(printed), c.ProcessState.ExitCode()
+}
+
+// recordCommands takes a script that has succeeded under sh -e. In a pipe or a list, csm may have failed unnoticed.
+func recordCommands(script string) {
+	for line := range strings.Lines(script) {
+		if args, ok := strings.CutPrefix(line, "csm "); ok && !strings.ContainsAny(args, `|&\`) {
+			commandcheck.Record(strings.Fields(args))
+		}
+	}
 }
 
 // Run is Try for commands that must succeed.

@@ -15,24 +15,13 @@ import (
 // holderWithoutRole returns a second user of the same controller.
 func (u user) holderWithoutRole(name string) user {
 	_, cert, key := u.w.Holder(name, "")
-	other := user{u.t, u.w, map[string]string{"HOME": u.t.TempDir()}}
+	other := user{t: u.t, w: u.w, env: map[string]string{"HOME": u.t.TempDir()}}
 	other.ok(other.run("context", "set", "test", "--server", u.w.Server.URL, "--ca-pin", u.w.Pin, "--cert", cert, "--key", key))
 	return other
 }
 
-// prints runs a command line, and checks its exit code and parts of its output.
-func (u user) prints(code int, line string, parts ...string) string {
-	u.t.Helper()
-	r := u.exits(code, u.run(strings.Fields(line)...))
-	for _, part := range parts {
-		if !strings.Contains(r.out+r.err, part) {
-			u.t.Errorf("csm %s does not print %q:\n%s%s", line, part, r.out, r.err)
-		}
-	}
-	return r.out
-}
-
 func TestRolesAreGrantedExplainedAndRevoked(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	ada.w.Cluster("prod")
 	ada.w.Cluster("test")
@@ -74,6 +63,7 @@ func TestRolesAreGrantedExplainedAndRevoked(t *testing.T) {
 }
 
 func TestADeveloperGetsRenewsAndRevokesACertificate(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	dora := ada.holderWithoutRole("dora")
 	ada.prints(0, "app register orders --owner certificate:dora --dns orders.example,*.orders.test",

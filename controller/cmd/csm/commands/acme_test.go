@@ -1,11 +1,18 @@
 package commands_test
 
 import (
+	"crypto/rand"
+	"errors"
 	"strings"
 	"testing"
+
+	"golang.org/x/crypto/acme"
+
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
 func TestACMEDirectoriesAndKeysAreManaged(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	const create = "acme create web --ca internal --domain *.Apps.test "
@@ -30,4 +37,21 @@ func TestACMEDirectoriesAndKeysAreManaged(t *testing.T) {
 	u.prints(4, "acme key delete web "+id)
 	u.prints(0, "acme account list web", "none")
 	u.prints(0, "acme delete web --dry-run", "can no longer renew")
+}
+
+func TestAnACMEAccountIsDeleted(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "acme create web --ca internal --domain *.apps.test --open")
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	u.must(err)
+	client := acme.Client{Key: key, HTTPClient: u.w.Client(nil), DirectoryURL: u.find(`(https://\S+)`, u.prints(0, "acme get web"))}
+	_, err = client.Register(t.Context(), &acme.Account{}, acme.AcceptTOS)
+	u.must(err)
+	u.prints(0, "acme account delete web --yes "+u.onlyID("acme account list web"))
+	if _, err := client.GetReg(t.Context(), ""); !errors.Is(err, acme.ErrNoAccount) {
+		t.Errorf("the client still has its account: %v", err)
+	}
+	u.confirms("acme delete web")
+	u.prints(4, "acme get web")
 }

@@ -32,6 +32,7 @@ func (u user) leaves(template string) int {
 }
 
 func TestADeveloperGetsACertificateAfterItsApproval(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--template", "server")
 	dana, eve := ada.holding("dana", "developer", "tenants/default"), ada.holding("eve", "developer", "tenants/default")
 	ada.ok(ada.run("app", "register", "orders", "--owner", "certificate:dana", "--dns", "orders.example"))
@@ -82,6 +83,7 @@ func TestADeveloperGetsACertificateAfterItsApproval(t *testing.T) {
 }
 
 func TestAnApprovalHoldsForOneRequestAndExpires(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*", "--expire-after", "1h")
 	issue := []string{"certificate", "issue", "--ca", "internal", "--csr", ada.csrFile("app.example")}
 	id := ada.pending(ada.run(issue...))
@@ -122,6 +124,7 @@ func TestAnApprovalHoldsForOneRequestAndExpires(t *testing.T) {
 }
 
 func TestALostAnswerDoesNotCostTheApprovalOrRepeatItsEffect(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*")
 	for lost := 1; lost <= 4; lost++ { // begin, key, certificate, finish
 		issue := []string{"certificate", "issue", "--ca", "internal", "--server-key", "P-384", "--dns", "app.example"}
@@ -139,6 +142,7 @@ func TestALostAnswerDoesNotCostTheApprovalOrRepeatItsEffect(t *testing.T) {
 }
 
 func TestDangerousActionsNeedASecondPerson(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--action", "change-policy,export-key,retire-root,shred")
 	ada.says(2, ada.run("approval", "require", "--action", "shread", "--yes"), "no action")
 	ada.exits(4, ada.run("approval", "require", "--template", "sever", "--yes"))
@@ -184,6 +188,7 @@ func TestDangerousActionsNeedASecondPerson(t *testing.T) {
 }
 
 func TestACommandWaitsForItsApproval(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*")
 	issue := []string{"certificate", "issue", "--ca", "internal", "--csr", ada.csrFile("app.example"), "--wait"}
 	ada.says(9, ada.run(append(issue, "--timeout", "2s")...), "still pending", "csm approval fetch")
@@ -197,11 +202,12 @@ func TestACommandWaitsForItsApproval(t *testing.T) {
 }
 
 func TestAnAPIKeyRequestsButNeverApproves(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--template", "*")
 	withKey := func(name string) user {
 		ada.ok(ada.run("user", "create", name, "--no-password"))
 		ada.ok(ada.run("access", "grant", "administrator", name))
-		u := user{t, ada.w, maps.Clone(ada.env)}
+		u := user{t: t, w: ada.w, env: maps.Clone(ada.env)}
 		u.env["CSM_API_KEY"] = ada.ok(ada.run("apikey", "create", "ci", "--user", name)).out
 		return u
 	}
@@ -213,4 +219,10 @@ func TestAnAPIKeyRequestsButNeverApproves(t *testing.T) {
 	}
 	sam.ok(sam.run("approval", "approve", id, "--yes"))
 	adasKey.says(0, adasKey.run("approval", "fetch", id), "BEGIN CERTIFICATE")
+}
+
+func TestTheRulesOfApprovalAreShown(t *testing.T) {
+	t.Parallel()
+	ada, _ := withApprover(t, "--template", "application")
+	ada.prints(0, "approval rules", "application")
 }

@@ -46,6 +46,7 @@ func (u user) oneAuditEntry(args ...string) auditapi.AuditEntry {
 }
 
 func TestTheAuditLogSaysWhoTriedWhatAndWhatChanged(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	certificate, _, _ := u.w.Viewer("watcher")
 	u.exits(3, u.as(certificate).run("cluster", "create", "forbidden", "--ca", "internal"))
@@ -103,6 +104,7 @@ func TestTheAuditLogSaysWhoTriedWhatAndWhatChanged(t *testing.T) {
 }
 
 func TestATenantsAuditorSeesOnlyThatTenant(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("tenant", "create", "rival"))
 	u.ok(u.run("ca", "create", "hidden", "-T", "rival"))
@@ -139,6 +141,7 @@ func TestATenantsAuditorSeesOnlyThatTenant(t *testing.T) {
 }
 
 func TestCustodyTellsTheLifeOfAKeyAndOfANodesCertificate(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	steps := func(name string) string {
 		t.Helper()
@@ -186,6 +189,7 @@ func TestCustodyTellsTheLifeOfAKeyAndOfANodesCertificate(t *testing.T) {
 }
 
 func TestMistakesWithAuditFilesAreExplained(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.sealAudit()
 	export := filepath.Join(t.TempDir(), "audit.jsonl")

@@ -7,6 +7,7 @@ import (
 
 // A second issuer for a region replaces the first at once. The output says so, and its command undoes the mistake.
 func TestASecondIssuerSaysWhosePlaceItTakesAndHowToGoBack(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	first := u.ok(u.run("ca", "create", "root-2028", "--region", "eu"))
 	if strings.Contains(first.err, "in the place of") {
@@ -27,6 +28,7 @@ func TestASecondIssuerSaysWhosePlaceItTakesAndHowToGoBack(t *testing.T) {
 }
 
 func TestRevocationListsAreShownAndPrintedForPrograms(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	shown := u.ok(u.run("ca", "crl", "internal")).out
 	if !strings.Contains(shown, "internal/root/0 ") || !strings.Contains(shown, "internal/eu-1/7-delta") {

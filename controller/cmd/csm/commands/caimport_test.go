@@ -57,6 +57,7 @@ func ringCA(t *testing.T, now time.Time) (dir string, key []byte) {
 }
 
 func TestTheCAOfARingIsImportedAndItsKeyIsNeverSeen(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	dir, key := ringCA(t, u.w.Log.Clock.Now())
 	args := []string{"ca", "import", "ring", "--key", filepath.Join(dir, "ca.key"), "--chain", filepath.Join(dir, "ca.pem"),
@@ -88,6 +89,7 @@ func TestTheCAOfARingIsImportedAndItsKeyIsNeverSeen(t *testing.T) {
 }
 
 func TestAnIssuingCAIsRenewedAndRekeyedByItsPlan(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	for _, x := range []struct{ verb, from, to string }{{"renew", "eu-1", "eu-1-r2"}, {"rekey", "eu-1-r2", "eu-3"}} {
 		args := []string{"ca", x.verb, "internal/" + x.from, "--reason", "audit"}

@@ -37,6 +37,7 @@ func (u user) batchIssue(requests ...issuanceapi.BatchIssueRequest) (results []i
 }
 
 func TestEachRequestOfABatchMeetsTheRulesOfASingleOne(t *testing.T) {
+	t.Parallel()
 	ada, _ := withApprover(t, "--template", "server")
 	dana := ada.holding("dana", "developer", "tenants/default")
 	ada.ok(ada.run("app", "register", "orders", "--owner", "certificate:dana", "--dns", "*.orders.example"))
@@ -70,6 +71,7 @@ func TestEachRequestOfABatchMeetsTheRulesOfASingleOne(t *testing.T) {
 }
 
 func TestIssueBatchContinuesWhereItFailed(t *testing.T) {
+	t.Parallel()
 	u, in, out := newUser(t), t.TempDir(), filepath.Join(t.TempDir(), "new")
 	line := "certificate issue-batch --ca internal --out-dir " + out
 	for i := range 103 {

@@ -21,24 +21,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
-func (u user) file(name, content string) string {
-	u.t.Helper()
-	path := filepath.Join(u.env["HOME"], name)
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		u.t.Fatal(err)
-	}
-	return path
-}
-
-func (u user) read(path string) []byte {
-	u.t.Helper()
-	b, err := os.ReadFile(path)
-	if err != nil {
-		u.t.Fatal(err)
-	}
-	return b
-}
-
 // as returns the same user with another client certificate.
 func (u user) as(c tls.Certificate) user {
 	u.t.Helper()
@@ -59,17 +41,8 @@ func (u user) as(c tls.Certificate) user {
 	return u
 }
 
-func (u user) says(code int, r result, words ...string) {
-	u.t.Helper()
-	u.exits(code, r)
-	for _, w := range words {
-		if !strings.Contains(r.out+r.err, w) {
-			u.t.Errorf("%q is not in %s%s", w, r.out, r.err)
-		}
-	}
-}
-
 func TestACertificateComesWithAKeyThatCSMMade(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	out := filepath.Join(u.env["HOME"], "app.pem")
 	issue := []string{"certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--dns", "app.example"}
@@ -106,6 +79,7 @@ func TestACertificateComesWithAKeyThatCSMMade(t *testing.T) {
 }
 
 func TestAKeyThatWaitsIsTakenByOnePerson(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	bob := u.as(u.w.Admin("bob"))
 	viewer, _, _ := u.w.Viewer("eve")
@@ -160,6 +134,7 @@ func TestAKeyThatWaitsIsTakenByOnePerson(t *testing.T) {
 }
 
 func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	out := filepath.Join(u.env["HOME"], "app.pem")
 	u.ok(u.run("certificate", "issue", "--server-key", "P-384", "--ca", "internal", "--dns", "app.example", "--validity",
@@ -215,6 +190,7 @@ func TestACertificateIsExportedForOtherSoftware(t *testing.T) {
 }
 
 func TestCertificatesOfOtherCAsAreKnown(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	out, pass := filepath.Join(u.env["HOME"], "Trust Store.p12"), u.file("pass", "changeit")
 	u.ok(u.run("ca", "export", "internal", "--format", "truststore", "--password-file", pass, "--out", out))

@@ -17,6 +17,7 @@ import (
 )
 
 func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {
+	t.Parallel()
 	u, dir := newUser(t), t.TempDir()
 	cmd := exec.Command("openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes",
 		"-keyout", "app.key", "-out", "app.csr",
@@ -66,6 +67,7 @@ func TestIssueTellsWhatChangedAndSendsTheRequestAlone(t *testing.T) {
 }
 
 func TestAKeyThatCannotSignARequestIsProvedByAChallenge(t *testing.T) {
+	t.Parallel()
 	u, dir := newUser(t), t.TempDir()
 	file := func(name string, k algorithm.Key) string {
 		key, err := algorithm.Generate(k, rand.Reader)

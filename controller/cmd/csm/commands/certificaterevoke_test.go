@@ -41,6 +41,7 @@ func (u user) reason(c map[string]any) any {
 }
 
 func TestACertificateIsRevokedBySerialThenForAGraverReason(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	_, c := u.issued(u.w.CSR("app.example"))
 	serial := c["serial"].(string)
@@ -58,6 +59,7 @@ func TestACertificateIsRevokedBySerialThenForAGraverReason(t *testing.T) {
 }
 
 func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	csr := u.w.CSR("app.example")
 	file, one := u.issued(csr)
@@ -81,6 +83,7 @@ func TestEveryCertificateOfAKeyIsRevoked(t *testing.T) {
 }
 
 func TestRevokingAllOfAnIssuerNeedsItsPlan(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	_, one := u.issued(u.w.CSR("app.example"))
 	issuer := one["issuer"].(string)
@@ -105,6 +108,7 @@ func TestRevokingAllOfAnIssuerNeedsItsPlan(t *testing.T) {
 }
 
 func TestALongListIsPrintedPageByPage(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	for range 3 {
 		u.issued(u.w.CSR("app.example"))
@@ -125,6 +129,7 @@ func TestALongListIsPrintedPageByPage(t *testing.T) {
 }
 
 func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	if err != nil {
@@ -142,6 +147,7 @@ func TestTheLengthOfACommonNameIsCountedInCharacters(t *testing.T) {
 }
 
 func TestRevokingACompromisedKeyWarnsWhileTheUpgradeIsNotFinalized(t *testing.T) {
+	t.Parallel()
 	old := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
 	for _, c := range []struct {
 		u     user

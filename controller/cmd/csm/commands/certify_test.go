@@ -1,28 +1,17 @@
 package commands_test
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// save writes a file of the user.
-func (u user) save(name, text string) string {
-	u.t.Helper()
-	path := filepath.Join(u.env["HOME"], name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		u.t.Fatal(err)
-	}
-	return path
-}
-
 func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("ca", "create", "corp", "--levels", "2"))
-	csr := u.save("prod.csr", u.ok(u.run("ca", "csr", "prod", "--region", "eu")).out)
+	csr := u.file("prod.csr", u.ok(u.run("ca", "csr", "prod", "--region", "eu")).out)
 	sign := []string{"ca", "sign", "corp", "--csr", csr, "--permit", "DNS:corp.example,IP:10.0.0.0/8"}
 	shown := u.ok(u.run(append(sign, "--dry-run")...)).out
 	for _, want := range []string{"prod eu 1", "corp/issuers/root", "DNS:corp.example, IP:10.0.0.0/8"} {
@@ -31,7 +20,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 		}
 	}
 	signed := u.ok(u.run(sign...))
-	u.ok(u.run("ca", "install", "prod", "--chain", u.save("prod.pem", signed.out)))
+	u.ok(u.run("ca", "install", "prod", "--chain", u.file("prod.pem", signed.out)))
 	_, name, _ := strings.Cut(signed.err, "recorded as ")
 	if got := u.ok(u.run("certificate", "get", strings.TrimSpace(name))).out; !strings.Contains(got, "corp") {
 		t.Errorf("the ledger says %s", got)
@@ -39,12 +28,12 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 
 	// The third level, in one step, under an issuing CA.
 	u.ok(u.run("ca", "create", "team", "--region", "eu", "--parent", "ca:prod/eu-1"))
-	leaf := u.ok(u.run("certificate", "issue", "--ca", "team", "--csr", u.save("n1.csr", u.w.CSR("n1.corp.example")))).out
+	leaf := u.ok(u.run("certificate", "issue", "--ca", "team", "--csr", u.file("n1.csr", u.w.CSR("n1.corp.example")))).out
 	chain, err := certificate.DecodePEM([]byte(leaf))
 	if err != nil || len(chain) != 3 {
 		t.Fatalf("%d certificates, %v", len(chain), err)
 	}
-	if r := u.run("certificate", "issue", "--ca", "team", "--csr", u.save("n2.csr", u.w.CSR("n2.other.example"))); r.code != 3 ||
+	if r := u.run("certificate", "issue", "--ca", "team", "--csr", u.file("n2.csr", u.w.CSR("n2.other.example"))); r.code != 3 ||
 		!strings.Contains(r.err, "does not permit") {
 		t.Errorf("a name that the second level excludes: exit %d, %s", r.code, r.err)
 	}
@@ -61,7 +50,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 		t.Errorf("the issuing CA of the other tenant: %s", got)
 	}
 
-	root := u.save("root.pem", u.ok(u.run("ca", "chain", "internal", "--anchors")).out)
+	root := u.file("root.pem", u.ok(u.run("ca", "chain", "internal", "--anchors")).out)
 	cross, err := certificate.DecodePEM([]byte(u.ok(u.run("ca", "cross-sign", "corp", "--certificate", root, "--path-length", "1")).out))
 	if err != nil || len(cross) != 2 || !strings.Contains(cross[0].Subject.CommonName, "internal") ||
 		!strings.Contains(cross[0].Issuer.CommonName, "corp") {
@@ -69,7 +58,7 @@ func TestOneAuthoritySignsAnotherByHandAndInOneStep(t *testing.T) {
 	}
 
 	// The reverse case: the CA whose root was cross-signed stores the certificate and gives it to servers.
-	file := u.save("cross.pem", string(certificate.EncodePEM(cross...)))
+	file := u.file("cross.pem", string(certificate.EncodePEM(cross...)))
 	u.ok(u.run("ca", "install", "internal", "--cross", "--chain", file, "--dry-run"))
 	if got := u.ok(u.run("ca", "chain", "internal", "--cross")).out; strings.TrimSpace(got) != "" {
 		t.Errorf("a dry run kept %s", got)

@@ -4,111 +4,19 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-var update = flag.Bool("update", false, "write the golden files")
-
-// user is a person at a shell without a terminal, with a separate home folder.
-type user struct {
-	t   *testing.T
-	w   *resttest.World
-	env map[string]string
-}
-
-type result struct {
-	code     int
-	out, err string
-}
-
-func newUser(t *testing.T) user { return newUserWith(t, nil) }
-
-// newUserWith edits the controller first.
-func newUserWith(t *testing.T, change func(*rest.Deps, *server.Services)) user {
-	return newUserOf(t, resttest.New(t, change))
-}
-
-func newUserOf(t *testing.T, w *resttest.World) user {
-	u := user{t, w, map[string]string{"HOME": t.TempDir()}}
-	u.ok(u.run("context", "set", "test", "--server", w.Server.URL, "--ca-pin", w.Pin, "--cert", w.AdaCert, "--key", w.AdaKey))
-	return u
-}
-
-func (u user) run(args ...string) result { u.t.Helper(); return u.runIn(context.Background(), args...) }
-
-func (u user) runIn(ctx context.Context, args ...string) result {
-	u.t.Helper()
-	return u.runUntil(ctx, func(string) bool { return false }, args...)
-}
-
-// runUntil runs a command and interrupts it when enough returns true for its output.
-func (u user) runUntil(ctx context.Context, enough func(printed string) bool, args ...string) result {
-	u.t.Helper()
-	ctx, interrupt := context.WithCancel(ctx)
-	defer interrupt()
-	root := commands.Root()
-	g := ui.Of(root)
-	var out, errs bytes.Buffer
-	g.In, g.Out, g.Err, g.Now = strings.NewReader(""), writer(func(b []byte) {
-		if out.Write(b); enough(out.String()) {
-			interrupt()
-		}
-	}), &errs, u.w.Log.Clock.Now
-	env := u.env // cobra keeps each command for ever, so g must not refer to u and its controller
-	g.Env = func(k string) string { return env[k] }
-	code := ui.Run(ctx, root, args)
-	return result{code, out.String(), errs.String()}
-}
-
-type writer func([]byte)
-
-func (w writer) Write(b []byte) (int, error) { w(b); return len(b), nil }
-
-func (u user) ok(r result) result { u.t.Helper(); return u.exits(0, r) }
-
-func (u user) exits(code int, r result) result {
-	u.t.Helper()
-	if r.code != code {
-		u.t.Fatalf("exit %d, want %d\nstdout: %s\nstderr: %s", r.code, code, r.out, r.err)
-	}
-	return r
-}
-
-var changing = regexp.MustCompile(`[0-9a-f]{64}|csm[tj]_[A-Za-z0-9_-]+|sha256:\S+|\b[0-9a-f]{12}\b|\b[a-z2-7]{26}\b|https://127[0-9.:]+|applied: .*|-> \d+ *`)
-
-// golden compares got with a file in testdata, after blanking values that vary between runs.
-func (u user) golden(name, got string) {
-	u.t.Helper()
-	got = changing.ReplaceAllString(got, "…")
-	path := filepath.Join("testdata", name+".golden")
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			u.t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		u.t.Fatal(err)
-	}
-	if got != string(want) {
-		u.t.Errorf("%s differs; go test ./controller/cmd/csm/commands -update writes it\ngot:\n%s\nwant:\n%s", path, got, want)
-	}
-}
-
 func TestTheFirstClusterByHand(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.golden("whoami", u.ok(u.run("whoami")).out)
 	u.golden("ca_create", u.ok(u.run("ca", "create", "main", "--region", "eu,us")).out)
@@ -133,6 +41,7 @@ func TestTheFirstClusterByHand(t *testing.T) {
 }
 
 func TestJSONIsTheResourceUnchanged(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	viaCLI := u.ok(u.run("cluster", "get", "prod", "-o", "json")).out
@@ -143,6 +52,7 @@ func TestJSONIsTheResourceUnchanged(t *testing.T) {
 }
 
 func TestExitCodesSayWhatHappened(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.exits(2, u.run("cluster", "lsit"))
@@ -167,6 +77,7 @@ func TestExitCodesSayWhatHappened(t *testing.T) {
 }
 
 func TestADegradedSystemExitsWithTen(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("status", "--verify"))
 	u.w.Quorum.Differ()
@@ -179,6 +90,7 @@ func TestADegradedSystemExitsWithTen(t *testing.T) {
 }
 
 func TestTheNextControllerIsAskedWhenOneIsAway(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	r := u.ok(u.run("whoami", "-v", "--server", "https://127.0.0.1:1,"+u.w.Server.URL))
 	if !strings.Contains(r.err, "asking the next controller") {
@@ -187,6 +99,7 @@ func TestTheNextControllerIsAskedWhenOneIsAway(t *testing.T) {
 }
 
 func TestAControllersAnswerIsToldRatherThanThatOthersAreAway(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Log.Fail(fault.New(fault.Unavailable, "no-quorum", "there is no quorum: 1 of 3 controllers answers").Do("start csm2 or csm3"))
@@ -197,6 +110,7 @@ func TestAControllersAnswerIsToldRatherThanThatOthersAreAway(t *testing.T) {
 }
 
 func TestGraveChangesNeedTheHashOfTheirPlan(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	freeze := []string{"cluster", "freeze", "prod", "--reason", "incident"}
@@ -222,6 +136,7 @@ func TestGraveChangesNeedTheHashOfTheirPlan(t *testing.T) {
 }
 
 func TestACertificateIsIssuedShownFoundAndRevoked(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	dir := t.TempDir()
 	csr := filepath.Join(dir, "app.csr")
@@ -250,37 +165,50 @@ func TestACertificateIsIssuedShownFoundAndRevoked(t *testing.T) {
 	u.golden("certificate_found_none", u.ok(u.run("certificate", "list", "--found")).out)
 }
 
-func TestARenewalIsFollowedToItsEnd(t *testing.T) {
-	u := newUser(t)
-	agent := u.w.Join(u.w.Cluster("prod"), "n1")
-	done := make(chan result)
-	go func() { done <- u.run("node", "renew", "prod/n1", "--wait", "--timeout", "20s") }()
-	ctx, stop := context.WithTimeout(context.Background(), 20*time.Second)
-	defer stop()
-	w := u.w.Log.Store.Watch("tenants/")
-	defer w.Close()
-	for asked := false; !asked; {
-		n, err := u.w.Fleet.GetNode(ctx, agent.Node)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if asked = n.Stores[0].Reason == "renewal asked for"; asked {
-			break
+// installing runs a command that renews a node, and lets the node's agent install a certificate when it is asked
+// to for this reason.
+func (u user) installing(agent *resttest.Agent, reason, line string) result {
+	u.t.Helper()
+	changes := u.w.Log.Store.Watch("tenants/")
+	defer changes.Close()
+	done := make(chan result, 1)
+	go func() { done <- u.run(u.words(line)...) }()
+	for {
+		n, err := u.w.Fleet.GetNode(u.t.Context(), agent.Node)
+		u.must(err)
+		if n.Stores[0].Reason == reason {
+			agent.Install()
+			return <-done
 		}
 		select {
-		case <-w.C():
-		case <-ctx.Done():
-			t.Fatal("no renewal was asked for")
+		case <-changes.C():
+		case r := <-done:
+			u.t.Fatalf("no renewal was asked for: %+v", r)
 		}
-	}
-	agent.Install()
-	r := u.ok(<-done)
-	if !strings.Contains(r.out, "installed-unproven") || !strings.Contains(r.err, "prod/n1:") {
-		t.Fatalf("%+v", r)
 	}
 }
 
+func TestARenewalIsFollowedToItsEnd(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	r := u.ok(u.installing(agent, "renewal asked for", "node renew prod/n1 --wait"))
+	u.wantText(r.out, "installed-unproven")
+	u.wantText(r.err, "prod/n1:")
+}
+
+func TestAnEmergencyRenewsEveryNode(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	const reissue = "emergency reissue -c prod --reason stolen --each 30s"
+	hash := u.find(planHash.String(), u.ok(u.run(u.words(reissue+" --dry-run")...)).err)
+	u.says(0, u.installing(agent, "emergency: stolen", reissue+" --plan "+hash), "1 of 1: prod/n1")
+	u.prints(0, "node moves prod/n1", "unproven")
+}
+
 func TestAnInterruptedCommandExitsWith130(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	ctx, stop := context.WithCancel(context.Background())
 	stop()
@@ -288,6 +216,7 @@ func TestAnInterruptedCommandExitsWith130(t *testing.T) {
 }
 
 func TestTheCAOfARingIsRegisteredShownAndRemoved(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.exits(3, u.run("cluster", "join-command", "prod/n7", "--method", "possession")) // no CA is registered yet
@@ -327,6 +256,7 @@ func TestTheCAOfARingIsRegisteredShownAndRemoved(t *testing.T) {
 }
 
 func TestAClusterIsLetGoWithAHandOverFile(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Join("tenants/default/clusters/prod", "n8")
@@ -369,6 +299,7 @@ func TestAClusterIsLetGoWithAHandOverFile(t *testing.T) {
 }
 
 func TestContextsAreKeptAndChosen(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("context", "set", "other", "--server", "https://csm9.example:9640", "--cluster", "prod"))
 	u.golden("context_list", u.ok(u.run("context", "list")).out)
@@ -392,6 +323,7 @@ func TestContextsAreKeptAndChosen(t *testing.T) {
 }
 
 func TestControllersJoinByTokenAndApproval(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.golden("system_join_token", u.ok(u.run("system", "join-token", "--controller", "csm4")).out)
 	u.w.Quorum.Pending("csm4", strings.Repeat("ab", 32))
@@ -404,9 +336,12 @@ func TestControllersJoinByTokenAndApproval(t *testing.T) {
 		}
 	}
 	u.ok(u.run("system", "approve", "csm4", "--fingerprint", "SHA256:"+strings.Repeat("AB:", 31)+"AB"))
+	u.confirms("system remove csm4 --reason gone")
+	u.omits("system controllers", "csm4")
 }
 
 func TestNamesAreCompleted(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	for want, args := range map[string][]string{"prod/n1": {"node", "get", ""}, "prod": {"node", "list", "-c", ""},
@@ -418,7 +353,8 @@ func TestNamesAreCompleted(t *testing.T) {
 }
 
 func TestEachCommandHasHelpWithAnExample(t *testing.T) {
-	u := newUser(t)
+	t.Parallel()
+	u := newOfflineUser(t)
 	root := commands.Root()
 	for _, noun := range root.Commands() {
 		for _, c := range append(noun.Commands(), noun) {
@@ -441,6 +377,7 @@ func TestEachCommandHasHelpWithAnExample(t *testing.T) {
 }
 
 func TestAMistypedTenantOrClusterIsNeverWell(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	for _, args := range [][]string{{"-T", "defualt"}, {"-c", "pord"}} {
@@ -456,6 +393,7 @@ func TestAMistypedTenantOrClusterIsNeverWell(t *testing.T) {
 }
 
 func TestCheckSpeaksNagiosAndNothingElse(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	if r := u.exits(0, u.run("check", "quorum", "freeze")); r.err != "" ||
 		!strings.HasPrefix(r.out, "CSM OK - all is well | voters=1;1:;1:;0;1 freezes=0") {
@@ -475,6 +413,7 @@ func TestCheckSpeaksNagiosAndNothingElse(t *testing.T) {
 }
 
 func TestTheDoctorNamesTheNextCommand(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.wantText(u.exits(10, u.run("doctor")).out, "no verified backup yet", "csm backup create")
 	u.w.BackUp()
@@ -497,6 +436,7 @@ func TestTheDoctorNamesTheNextCommand(t *testing.T) {
 }
 
 func TestAGraceIsGivenShownAndTakenBack(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.exits(2, u.run("system", "grace", "--until", "24h", "--yes"))
 	u.exits(2, u.run("system", "grace", "--until", "soon", "--reason", "x", "--yes"))
@@ -520,6 +460,7 @@ func TestAGraceIsGivenShownAndTakenBack(t *testing.T) {
 }
 
 func TestAnEmergencyNeedsThePlanAndSaysWhoIsLeftOut(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Join("tenants/default/clusters/prod", "n1")
@@ -531,4 +472,11 @@ func TestAnEmergencyNeedsThePlanAndSaysWhoIsLeftOut(t *testing.T) {
 		"1s")); !strings.Contains(r.out, "failed") || !strings.Contains(r.err, "Do NOT restart") {
 		t.Errorf("%s %s", r.out, r.err)
 	}
+}
+
+func TestTheManualIsWritten(t *testing.T) {
+	t.Parallel()
+	u := newOfflineUser(t)
+	u.prints(0, "manual ~/pages --markdown")
+	u.wantText(string(u.read(u.path("pages/csm.md"))), "### csm node renew", "Usage: csm node renew")
 }

@@ -29,6 +29,7 @@ func tells(u user, a *resttest.Agent, self byte, works ...*agentv1.Work) {
 }
 
 func TestTheRingsHealthNamesWhatHoldsANodeAndEndsWithTen(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cluster := u.w.Cluster("prod")
 	one, two := u.w.Join(cluster, "n1"), u.w.Join(cluster, "n2")
@@ -52,6 +53,7 @@ func TestTheRingsHealthNamesWhatHoldsANodeAndEndsWithTen(t *testing.T) {
 }
 
 func TestClientsThatWereSeenPlaintextFirst(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cluster := u.w.Cluster("prod")
 	one := u.w.Join(cluster, "n1")

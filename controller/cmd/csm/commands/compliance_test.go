@@ -39,6 +39,7 @@ func (u user) remediations(state string) int {
 }
 
 func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.says(4, u.run("compliance", "status"), "not been assessed")
 	cluster := u.w.Cluster("prod")
@@ -60,6 +61,7 @@ func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
 }
 
 func TestAutomaticRemediesObeyFreezesExceptionsAndTheBudget(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	found := u.withFindings(5)
 	u.oneAuditEntry("--action", "finding.open")
@@ -91,6 +93,7 @@ func TestAutomaticRemediesObeyFreezesExceptionsAndTheBudget(t *testing.T) {
 }
 
 func TestARemedyCanNeedApproval(t *testing.T) {
+	t.Parallel()
 	ada, sam := withApprover(t, "--action", "remediate")
 	finding := ada.withFindings(1)[0]
 	ada.says(0, ada.run("compliance", "configure", "--automatic", "revoke", "--yes"), "none runs automatically")
@@ -106,6 +109,7 @@ func TestARemedyCanNeedApproval(t *testing.T) {
 }
 
 func TestTheFirstFailureStopsAutomaticRemedies(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.runningRing(func(*resttest.Agent) {})
 	u.ok(u.run("compliance", "profile", "set", "ring", "--yes", "-f", u.file("ring.yaml",
@@ -133,4 +137,20 @@ func TestTheFirstFailureStopsAutomaticRemedies(t *testing.T) {
 	if step(); u.remediations("succeeded") != 1 {
 		t.Error("nothing ran after the resume")
 	}
+}
+
+func TestAProfileIsShownAndDeletedWithItsFindings(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	finding := u.withFindings(1)[0]
+	u.prints(0, "compliance profile list", "baseline", "pci-dss", "ours")
+	u.prints(0, "compliance profile get ours", "id: no-test")
+	u.prints(0, "finding accept "+finding+" --for 30d --reason pilot")
+	u.prints(0, "finding get "+finding, "accepted", "pilot", "No test names")
+	u.prints(0, "finding reopen "+finding, "open")
+	u.omits("finding get "+finding, "pilot")
+	u.prints(0, "compliance profile delete ours --yes")
+	u.prints(4, "compliance profile get ours")
+	u.prints(0, "compliance assess")
+	u.omits("finding list", "ours.no-test")
 }

@@ -6,6 +6,7 @@ import (
 )
 
 func TestADrillThatCannotBeIsRefusedBeforeAnythingIsDone(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Join("tenants/default/clusters/prod", "n1")

@@ -31,6 +31,7 @@ func (u user) installNode(cluster, node string) {
 }
 
 func TestForecastNamesAPolicyThatStartsLaterAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	u, _ := newForecastUser(t)
 	u.wantText(u.ok(u.run("forecast")).out, "within 30 days: 0")
 	u.wantText(u.ok(u.run("forecast", "capacity")).err, "No renewal is due")
@@ -43,7 +44,7 @@ func TestForecastNamesAPolicyThatStartsLaterAndChangesNothing(t *testing.T) {
 	prod := u.w.Cluster("prod")
 	u.installNode(prod, "n1")
 	u.installNode(prod, "n2")
-	u.wantText(u.ok(u.run("forecast", "--days", "90", "--all")).out, "passes   prod/n1", "Pass: 2.")
+	u.wantText(u.ok(u.run("forecast", "renewals", "--days", "90", "--all")).out, "passes   prod/n1", "Pass: 2.")
 	policy := filepath.Join(t.TempDir(), "policy.yaml")
 	text := fmt.Sprintf("rules:\n  - name: sunset\n    deny: node.name == 'n2' && now > timestamp('%s')\n"+
 		"    message: n2 is retired\n    remedy: ask the DBA\n", u.w.Log.Clock.Now().AddDate(0, 0, 20).UTC().Format(time.RFC3339))
@@ -61,6 +62,7 @@ func TestForecastNamesAPolicyThatStartsLaterAndChangesNothing(t *testing.T) {
 }
 
 func TestForecastsAreScoredWhenTheirRenewalsEnd(t *testing.T) {
+	t.Parallel()
 	u, f := newForecastUser(t)
 	prod := u.w.Cluster("prod")
 	u.installNode(prod, "frozen")
@@ -92,6 +94,7 @@ func TestForecastsAreScoredWhenTheirRenewalsEnd(t *testing.T) {
 }
 
 func TestABurstRaisesOneSecurityEventAcrossLeadersAndGaps(t *testing.T) {
+	t.Parallel()
 	u, f := newForecastUser(t)
 	u.w.Cluster("prod")
 	leader := &forecast.Monitor{Forecaster: f}

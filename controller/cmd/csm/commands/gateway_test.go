@@ -2,9 +2,14 @@ package commands_test
 
 import (
 	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -22,6 +27,7 @@ func (u user) servingNode(cluster, node, datacenter string) *resttest.Agent {
 }
 
 func TestAGatewayShowsWhatItsRingLacks(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	prod := u.w.Cluster("prod")
 	u.wantText(u.ok(u.run("gateway", "create", "prod/main", "--host", "CQL.example.com")).out, "cql.example.com:29042", "noNodes")
@@ -45,6 +51,7 @@ func TestAGatewayShowsWhatItsRingLacks(t *testing.T) {
 }
 
 func TestAGatewayThatCannotWorkIsRefused(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	prod := u.w.Cluster("prod")
 	u.servingNode(prod, "n1", "dc1")
@@ -76,3 +83,34 @@ const nodesInExample = `rules:
     require: names.dns.all(n, n.endsWith(".example"))
     message: DNS names must end in .example
 `
+
+func TestAGatewayServesUntilItIsStopped(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.servingNode(u.w.Cluster("prod"), "n1", "dc1")
+	u.prints(0, "gateway create prod/main --host cql.example")
+	metadata, cql := u.freeAddress(), u.freeAddress()
+	run := u.words(strings.ReplaceAll("gateway run prod/main --metadata-port "+metadata+" --cql-port "+cql, "127.0.0.1:", ""))
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	done := make(chan result, 1)
+	go func() { done <- u.runIn(ctx, append(run, "--bind", "127.0.0.1")...) }()
+	var served *x509.Certificate
+	client := &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(s tls.ConnectionState) error {
+		served = s.PeerCertificates[0]
+		return nil
+	}}
+	for tick := time.Tick(50 * time.Millisecond); served == nil; {
+		select {
+		case r := <-done:
+			t.Fatalf("the gateway has served no certificate: %+v", r)
+		case <-tick:
+		}
+		if conn, err := tls.Dial("tcp", metadata, client); err == nil {
+			conn.Close()
+		}
+	}
+	u.must(served.VerifyHostname("cql.example"))
+	stop()
+	u.says(0, <-done, "listening", "nodes=1")
+}

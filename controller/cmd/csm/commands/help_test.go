@@ -1,4 +1,4 @@
-package commands
+package commands_test
 
 import (
 	"regexp"
@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
 )
 
 func eachCommand(c *cobra.Command, do func(*cobra.Command)) {
@@ -17,7 +19,8 @@ func eachCommand(c *cobra.Command, do func(*cobra.Command)) {
 }
 
 func TestEveryTopLevelCommandIsInAGroup(t *testing.T) {
-	for _, c := range Root().Commands() {
+	t.Parallel()
+	for _, c := range commands.Root().Commands() {
 		if c.GroupID == "" && !c.Hidden {
 			t.Errorf("add %s to a group in groups.go", c.Name())
 		}
@@ -26,7 +29,8 @@ func TestEveryTopLevelCommandIsInAGroup(t *testing.T) {
 
 // pflag prints the first backquoted words of a flag's help as the name of its value.
 func TestNoFlagTakesACommandForTheNameOfItsValue(t *testing.T) {
-	eachCommand(Root(), func(c *cobra.Command) {
+	t.Parallel()
+	eachCommand(commands.Root(), func(c *cobra.Command) {
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if name, _ := pflag.UnquoteUsage(f); strings.Contains(name, " ") {
 				t.Errorf("%s --%s: remove the backquotes around %q", c.CommandPath(), f.Name, name)
@@ -53,13 +57,14 @@ func arguments(line string) (args []string) {
 }
 
 func TestEveryExampleNamesRealCommandsFlagsAndArguments(t *testing.T) {
-	eachCommand(Root(), func(c *cobra.Command) {
+	t.Parallel()
+	eachCommand(commands.Root(), func(c *cobra.Command) {
 		for line := range strings.Lines(strings.ReplaceAll(c.Example, "\\\n", " ")) {
 			args := arguments(line)
 			if args == nil {
 				continue
 			}
-			called, rest, err := Root().Find(args)
+			called, rest, err := commands.Root().Find(args)
 			if err == nil {
 				err = called.ParseFlags(rest)
 			}

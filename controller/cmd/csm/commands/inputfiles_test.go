@@ -36,6 +36,7 @@ func bundle(t *testing.T, n int) string {
 }
 
 func TestAnImportTakesAnyNumberOfCertificates(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	found := func() int {
 		return strings.Count(u.ok(u.run("certificate", "list", "--found", "--limit", "0", "-o", "jsonl")).out, "\n")
@@ -65,6 +66,7 @@ func TestAnImportTakesAnyNumberOfCertificates(t *testing.T) {
 }
 
 func TestAFileIsSentAsTypedOrRefused(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	set := func(text string) result { return u.run("template", "set", "t", "-f", u.file("mine.yaml", text)) }
 	u.says(2, set("base: server\nsubject: {locality: K\xf6ln}\n"), "mine.yaml:2: this line is not UTF-8")

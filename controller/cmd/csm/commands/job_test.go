@@ -9,6 +9,7 @@ import (
 )
 
 func TestAKeyRotationIsAJobWithItsResult(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	ada.prints(0, "key rotate --reason yearly", "signing keys are encrypted by new data keys")
 	name := strings.TrimSpace(ada.prints(0, "job list --kind key-rotation -o name", "system/jobs/key-rotation-"))
@@ -16,6 +17,7 @@ func TestAKeyRotationIsAJobWithItsResult(t *testing.T) {
 	ada.prints(0, "job watch "+id, "#] 100%", "succeeded", "resealed=", "yearly")
 	ada.prints(3, "job cancel "+name, "has already succeeded")
 	ada.prints(3, "job retry "+id, "only failed and cancelled jobs")
+	ada.prints(0, "job get "+id, "succeeded", "yearly")
 	ada.prints(4, "job get key-rotation-1", "csm job list")
 	ada.prints(2, "job list --state faild", "queued, running")
 	ada.prints(0, "job list -T default", "none")
@@ -26,6 +28,7 @@ func TestAKeyRotationIsAJobWithItsResult(t *testing.T) {
 }
 
 func TestAJobRunsWithTheRightsOfWhoStartedOrRetriedIt(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	otto := ada.holderWithoutRole("otto")
 	ada.prints(0, "access grant operator certificate:otto --system")
@@ -64,6 +67,7 @@ func TestAJobRunsWithTheRightsOfWhoStartedOrRetriedIt(t *testing.T) {
 }
 
 func TestRetentionPeriodsAndHoldsBelongToOneTenant(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	ada.prints(0, "tenant create acme")
 	ada.prints(2, "retention set -T acme --keep-audit 6m --yes", "400d or 7y")
@@ -82,4 +86,6 @@ func TestRetentionPeriodsAndHoldsBelongToOneTenant(t *testing.T) {
 	ada.prints(3, "tenant delete acme --reason left --dry-run", "legal hold case-14")
 	ada.prints(4, "retention hold release case-14 --reason closed --dry-run", "no legal hold")
 	ada.prints(0, "retention hold release case-14 -T acme --reason closed --dry-run", "are deleted")
+	ada.confirms("retention hold release case-14 -T acme --reason closed")
+	ada.omits("retention hold list", "case-14")
 }

@@ -7,6 +7,7 @@ import (
 )
 
 func TestKeyIsTheClientsKeyOnEveryCommand(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	request := filepath.Join(t.TempDir(), "app.csr")
 	if err := os.WriteFile(request, []byte(u.w.CSR("app.example")), 0o600); err != nil {
@@ -30,6 +31,7 @@ func TestKeyIsTheClientsKeyOnEveryCommand(t *testing.T) {
 }
 
 func TestAnUnknownKeyProtectionIsRefusedWithTheKnownOnes(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	for _, flag := range []string{"--key-protection", "--key"} {
 		u.says(2, u.run("ca", "create", "prod", flag, "pkcs11"), "hsm, vault, any")

@@ -75,6 +75,7 @@ func (u user) ring() {
 }
 
 func TestAFollowedRolloutIsToldInLinesUntilAPersonStopsIt(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ring()
 	u.begun("rollout")
@@ -111,6 +112,7 @@ func TestAFollowedRolloutIsToldInLinesUntilAPersonStopsIt(t *testing.T) {
 }
 
 func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ring()
 	u.ok(u.run("ca", "create", "root-2027", "--region", "eu"))
@@ -160,6 +162,7 @@ func (r renamed) Write(b []byte) (int, error) {
 func (r renamed) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 func TestAViewOutlivesTheControllerThatItAsked(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ring()
 	u.begun("rollout")
@@ -180,6 +183,7 @@ func TestAViewOutlivesTheControllerThatItAsked(t *testing.T) {
 }
 
 func TestAViewSaysWhenNoControllerAnswersAndWhenItIsInterrupted(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ring()
 	u.begun("rollout")

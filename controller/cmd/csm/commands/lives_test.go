@@ -1,25 +1,12 @@
 package commands_test
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 )
 
-var planHash = regexp.MustCompile(`--plan ([0-9a-f]{16})`)
-
-// planned runs a command with --dry-run, then with the hash of its plan.
-func (u user) planned(args ...string) result {
-	u.t.Helper()
-	dry := u.ok(u.run(append(args, "--dry-run")...))
-	hash := planHash.FindStringSubmatch(dry.err)
-	if hash == nil {
-		u.t.Fatalf("no plan: %s", dry.err)
-	}
-	return u.ok(u.run(append(args, "--plan", hash[1])...))
-}
-
 func TestANodeIsReplacedByItsPlanAndRejoinsByOneLine(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	again := u.ok(u.run("node", "rejoin", "prod/n1"))
@@ -46,6 +33,7 @@ func TestANodeIsReplacedByItsPlanAndRejoinsByOneLine(t *testing.T) {
 }
 
 func TestATenantIsFrozenUntilATimeAndEveryoneSeesIt(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1")
 	u.planned("tenant", "freeze", "default", "--reason", "audit", "--until", "2099-01-31T18:00:00Z")

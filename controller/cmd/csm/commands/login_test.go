@@ -50,6 +50,7 @@ func ends(t *testing.T, file string) time.Time {
 }
 
 func TestAViewerChecksAndChangesNothing(t *testing.T) {
+	t.Parallel()
 	u, _ := viewer(t)
 	if out := u.ok(u.run("whoami")).out; !strings.Contains(out, "viewer") || !strings.Contains(out, "certificate ends") {
 		t.Error(out)
@@ -74,6 +75,7 @@ func TestAViewerChecksAndChangesNothing(t *testing.T) {
 }
 
 func TestAnIdentityInUseIsRenewedInItsFile(t *testing.T) {
+	t.Parallel()
 	u, file := viewer(t)
 	first := ends(t, file)
 	u.w.BackUp()
@@ -103,6 +105,7 @@ func TestAnIdentityInUseIsRenewedInItsFile(t *testing.T) {
 }
 
 func TestARenewalThatFailsIsToldBeforeTheEnd(t *testing.T) {
+	t.Parallel()
 	u, file := viewer(t)
 	long := filepath.Join(filepath.Dir(file), strings.Repeat("n", 250)) // too long for the name of a temporary file beside it
 	if err := os.Rename(file, long); err != nil {

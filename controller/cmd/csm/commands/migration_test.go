@@ -13,6 +13,7 @@ import (
 )
 
 func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")
 	migration := func(args ...string) []string { return append(append([]string{"migration"}, args...), "-c", "prod") }
@@ -47,6 +48,10 @@ func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
 	u.ok(u.run(migration("pause", "--reason", "pager")...))
 	u.exits(9, u.run(migration("status", "--wait")...))
 	u.exits(3, u.run(migration("back", "--reason", "test")...)) // not confirmed
+	u.prints(0, "migration resume -c prod --reason over --yes")
+	u.prints(0, "migration status -c prod", "running")
+	u.prints(0, "migration back -c prod --reason latency --yes")
+	u.prints(0, "migration status -c prod", "back")
 	u.ok(u.run(migration("abort", "--reason", "enough", "--yes")...))
 	if list := u.ok(u.run("migration", "list")).out; !strings.Contains(list, "aborted") {
 		t.Errorf("list prints %s", list)

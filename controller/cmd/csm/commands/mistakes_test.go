@@ -8,16 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func (u user) wantText(got string, words ...string) {
-	u.t.Helper()
-	for _, word := range words {
-		if !strings.Contains(got, word) {
-			u.t.Errorf("%q is not in:\n%s", word, got)
-		}
-	}
-}
-
 func TestAClusterUsesOnlyCAsOfItsTenant(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.ok(u.run("ca", "create", "own", "-T", "acme"))
@@ -30,6 +22,7 @@ func TestAClusterUsesOnlyCAsOfItsTenant(t *testing.T) {
 }
 
 func TestARequestThatCannotBeSentIsNoOutage(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("cluster", "create", "prod", "--ca", "internal", "--reason", "INC-4711\nswitch swap\n"))
 	u.wantText(u.ok(u.run("audit", "search", "-o", "json")).out, `"INC-4711 switch swap"`)
@@ -41,6 +34,7 @@ func TestARequestThatCannotBeSentIsNoOutage(t *testing.T) {
 }
 
 func TestThousandsOfMistakesAreCountedNotListed(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	for body, want := range map[string]string{
 		`{"csr":"x","authority":"internal","dns":[1` + strings.Repeat(",1", 4999) + `]}`: "and 4991 more",
@@ -54,6 +48,7 @@ func TestThousandsOfMistakesAreCountedNotListed(t *testing.T) {
 }
 
 func TestTheDoctorNamesTheRunbookOfEachMishap(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	trouble := fault.New(fault.Unavailable, "trouble", "something is wrong").Do("mend it")
 	u.w.Quorum.SetHealth(consensus.Health{DiskLow: trouble})

@@ -18,6 +18,7 @@ import (
 )
 
 func TestNotifyExplainsMistakesAndNeverShowsASecret(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	const secret = "http://127.0.0.1/services/very-secret" // no loop runs, so nothing connects to it
 	file := u.file("slack.url", secret+"\r\n")
@@ -83,6 +84,7 @@ func (u user) expiryAlerts(after time.Duration) string {
 }
 
 func TestARenewalResolvesTheWarningOfAnApplication(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("app", "register", "orders", "--owner", "certificate:ada", "--dns", "orders.example"))
 	issue := func(dns string) {
@@ -105,6 +107,7 @@ func TestARenewalResolvesTheWarningOfAnApplication(t *testing.T) {
 }
 
 func TestCertificatesOnNodesAndInTheirFilesWarn(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	const day = 24 * time.Hour
 	foreign := func(left time.Duration) []byte {
@@ -134,6 +137,7 @@ func TestCertificatesOnNodesAndInTheirFilesWarn(t *testing.T) {
 }
 
 func TestTheDoctorJudgesNodesItselfIfTheControllerIsOlder(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")
 	agent.Agent.Hold = "maintenance"

@@ -60,6 +60,7 @@ func (u user) explains(r result, want ...string) {
 }
 
 func TestThePlanListsLostNamesUntilTheyAreKept(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.foreignRing()
 	plan := func() result { return u.ok(u.run("rotation", "plan", "-c", "prod", "--to", "internal")) }
@@ -76,6 +77,7 @@ func TestThePlanListsLostNamesUntilTheyAreKept(t *testing.T) {
 }
 
 func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
+	t.Parallel()
 	const command = "`csm cluster onboard prod`"
 	u := newUser(t)
 	u.foreignRing()
@@ -99,6 +101,7 @@ func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
 }
 
 func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
+	t.Parallel()
 	const remedy = "add its folder to `store_roots`"
 	u := newUser(t)
 	u.runningRing(func(a *resttest.Agent) {
@@ -114,6 +117,7 @@ func TestABlockedStoreIsNamedByThePlanAndEndsTheWait(t *testing.T) {
 }
 
 func TestAWaitBehindAHoldFileSaysWhatEndsIt(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.runningRing(func(a *resttest.Agent) {
 		a.Install()
@@ -123,6 +127,7 @@ func TestAWaitBehindAHoldFileSaysWhatEndsIt(t *testing.T) {
 }
 
 func TestAPlanSaysThatTheTemplateForbidsTheKeyThatANodeNeeds(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.runningRing(func(a *resttest.Agent) {
 		a.Install()

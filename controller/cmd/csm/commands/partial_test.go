@@ -21,13 +21,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-func (u user) must(err error) {
-	u.t.Helper()
-	if err != nil {
-		u.t.Fatal(err)
-	}
-}
-
 // joined writes a new file of several parts and returns its path.
 func (u user) joined(parts ...[]byte) string {
 	u.t.Helper()
@@ -58,6 +51,7 @@ func (u user) foreignCA(padding int) (cert, key, crl []byte) {
 }
 
 func TestAnImportThatLeavesOutACertificateExitsWith8(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	small, _, _ := u.foreignCA(1)
 	large, _, _ := u.foreignCA(50 << 10)
@@ -68,6 +62,7 @@ func TestAnImportThatLeavesOutACertificateExitsWith8(t *testing.T) {
 }
 
 func TestAnImportThatStopsHalfwayExitsWith8AndCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	var certs [][]byte
 	for range 6 { // more than one request holds
@@ -85,6 +80,7 @@ func TestAnImportThatStopsHalfwayExitsWith8AndCanBeRepeated(t *testing.T) {
 }
 
 func TestAFileWithSeveralRevocationListsIsRefused(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cert, key, crl := u.foreignCA(1)
 	args := []string{"ca", "import", "ring", "--key-file", u.joined(key), "--chain", u.joined(cert), "--region", "eu", "--crl"}
@@ -96,6 +92,7 @@ func TestAFileWithSeveralRevocationListsIsRefused(t *testing.T) {
 }
 
 func TestBulkRevocationIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
+	t.Parallel()
 	u := newUserOf(t, resttest.Start(t, resttest.Options{Unfinalized: true}))
 	file, c := u.issued(u.w.CSR("app.example"))
 	for _, args := range [][]string{{"--public-key", file, "--yes"}, {"--issuer", "internal/eu-1", "--dry-run"}} {
@@ -116,6 +113,7 @@ func (cutOff) Removed() error          { return nil }
 func (cutOff) StateAge() time.Duration { return 2 * revocation.DefaultMaxStateAge }
 
 func TestCompleteListsArePrintedAfterTheDeltaListsExpired(t *testing.T) {
+	t.Parallel()
 	var publisher *revocation.Publisher
 	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { publisher = s.Publisher })
 	before := u.ok(u.run("ca", "crl", "internal", "--pem")).out

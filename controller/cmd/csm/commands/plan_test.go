@@ -42,6 +42,7 @@ func (u user) planOf(path, body string) (p plan.Plan) {
 }
 
 func TestEveryClientGetsTheSamePlan(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cluster, why := u.w.Cluster("prod"), `{"reason":"x"}`
 	applied := u.w.Log.Store.Applied()
@@ -72,6 +73,7 @@ func TestEveryClientGetsTheSamePlan(t *testing.T) {
 }
 
 func TestASettingRequiresTheHashOfGravePlans(t *testing.T) {
+	t.Parallel()
 	u := newUserWith(t, func(_ *rest.Deps, s *server.Services) { s.Config.RequirePlan = true })
 	cluster := u.w.Cluster("prod")
 	freeze := []string{"api", "POST", "/v1/" + cluster + ":freeze", "-d", `{"reason":"x"}`}

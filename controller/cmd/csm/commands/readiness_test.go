@@ -18,6 +18,7 @@ import (
 )
 
 func TestTheFirstDayReportNamesBlockersAndEndsWithTen(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cluster := u.w.Cluster("prod")
 	now := u.w.Log.Clock.Now()

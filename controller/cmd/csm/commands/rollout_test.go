@@ -17,6 +17,7 @@ func (u user) ringOf(cluster string, nodes ...string) {
 }
 
 func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ringOf("prod", "n1", "n2", "n3")
 	u.exits(2, u.run("rollout", "plan")) // no cluster
@@ -82,4 +83,13 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 		!strings.Contains(out, `"planHash"`) {
 		t.Errorf("json: %s", out)
 	}
+}
+
+func TestARolloutIsTakenBack(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.ring()
+	u.begun("rollout")
+	u.prints(0, "rollout rollback -c prod --reason complaints --yes")
+	u.prints(0, "rollout status -c prod", "rolled-back")
 }

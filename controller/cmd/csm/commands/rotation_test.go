@@ -6,6 +6,7 @@ import (
 )
 
 func TestAnEmergencyRotationSaysWhatItGivesUp(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod")
 	u.w.Join("tenants/default/clusters/prod", "n1")
@@ -29,4 +30,15 @@ func TestAnEmergencyRotationSaysWhatItGivesUp(t *testing.T) {
 	u.exits(2, u.run("rotation", "plan", "-c", "prod", "--to", "root-2028", "--keep", "seen"))
 	u.exits(3, u.run(append([]string{"rotation", "start", "--reason", "INC-4711"}, ask...)...))
 	u.exits(3, u.run("rotation", "plan", "-c", "prod", "--to", "internal", "--emergency"))
+}
+
+func TestANodeThatIsDownIsSetAside(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.ring()
+	u.prints(0, "ca create next --region eu")
+	u.wantText(u.begun("rotation", "--to", "next").out, "n3 is down")
+	u.prints(3, "rotation set-aside prod/n1 --reason broken --yes")
+	u.prints(0, "rotation set-aside prod/n3 --reason broken --yes", "n3 set-aside")
+	u.omits("rotation status -c prod", "n3 is down")
 }

@@ -7,6 +7,7 @@ import (
 )
 
 func TestTheSystemCAIsRotatedByTheSameCommands(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.exits(2, u.run("rotation", "plan", "--system", "--to", "internal"))
 	u.exits(4, u.run("rotation", "status", "--system"))
@@ -46,4 +47,14 @@ func TestTheSystemCAIsRotatedByTheSameCommands(t *testing.T) {
 	if r := u.ok(u.run("rotation", "rollback", "--system", "--reason", "enough", "--yes")); !strings.Contains(r.out, "undo-reissue") {
 		t.Errorf("%s", r.out)
 	}
+}
+
+func TestThePreviousSystemRootIsRetired(t *testing.T) {
+	t.Parallel()
+	u := startController(t, "")
+	hash := u.find(planHash.String(), u.prints(0, "rotation plan --system"))
+	u.prints(0, "rotation start --system --reason yearly --plan "+hash)
+	u.awaits("rotation status --system", "→ reissued")
+	u.prints(0, "rotation resume --system --except ada --reason left --yes")
+	u.confirms("rotation retire --system --reason yearly", "✓ reissued")
 }

@@ -28,6 +28,7 @@ func (u user) serviceLevels(args ...string) (r servicelevelapi.ServiceLevels) {
 }
 
 func TestServiceLevelsCountExpiredCertificatesAndOutages(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.wantText(u.ok(u.run("service-level")).err, "nothing was measured")
 	prod := u.w.Cluster("prod")
@@ -59,6 +60,7 @@ func TestServiceLevelsCountExpiredCertificatesAndOutages(t *testing.T) {
 }
 
 func TestAnOutageAcrossMidnightCountsInBothMonths(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	now := u.w.Log.Clock.Now().UTC()
 	midnight := time.Date(now.Year(), now.Month()+1, 1, 0, 0, 0, 0, time.UTC)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAShreddedCAIsNotReportedAsDamage(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.ok(u.run("-T", "acme", "ca", "create", "soft", "--region", "eu"))
 	before := u.run("doctor")

@@ -15,6 +15,7 @@ import (
 )
 
 func TestACertificateThatVaultDoesNotStoreIsPrintedAndExitsWith8(t *testing.T) {
+	t.Parallel()
 	v := vaulttest.Start(t)
 	v.Write("sys/mounts/secret", map[string]any{"type": "kv"})
 	cfg := vault.DefaultConfig()

@@ -18,6 +18,7 @@ func (u user) stored(c *clusterv1.SetRules) {
 }
 
 func TestDoctorNamesAMisreadPolicyUntilItIsCorrected(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.stored(&clusterv1.SetRules{Kind: "policy", Name: "first", Text: "rules:\n- name: a\n  message: no\n  deny: ! previous.exists"})
 	out := u.exits(10, u.run("doctor")).out
@@ -32,6 +33,7 @@ func TestDoctorNamesAMisreadPolicyUntilItIsCorrected(t *testing.T) {
 }
 
 func TestANodeKeepsTheCommonNameThatAnEarlierReleaseReadAsANumber(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	cluster := u.w.Cluster("prod")
 	const text = "base: node\nreplaces: {clusters: [prod]}\nnames: {dns: ['{node}.ring.example']}\nsubject: {common_name: 0042}"

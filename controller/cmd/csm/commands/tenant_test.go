@@ -22,20 +22,9 @@ import (
 // holding returns another user, who has one role in one scope.
 func (u user) holding(name, role, scope string) user {
 	_, cert, key := u.w.Holder(name, role, scope)
-	other := user{u.t, u.w, maps.Clone(u.env)}
+	other := user{t: u.t, w: u.w, env: maps.Clone(u.env)}
 	other.env["CSM_CERT"], other.env["CSM_KEY"] = cert, key
 	return other
-}
-
-// byPlan runs a command as a script does: first --dry-run, then --plan with its hash.
-func (u user) byPlan(args ...string) result {
-	u.t.Helper()
-	dry := u.ok(u.run(append(args, "--dry-run")...))
-	hash := planHash.FindStringSubmatch(dry.err)
-	if hash == nil {
-		u.t.Fatalf("no plan in %s", dry.err)
-	}
-	return u.run(append(args, "--plan", hash[1])...)
 }
 
 func (u user) csrFile(dns string) string {
@@ -51,6 +40,7 @@ func (u user) issueIn(tenant, ca string) result {
 }
 
 func TestATenantIsCreatedExportedAndDeleted(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.says(0, u.run("tenant", "create", "acme", "--display-name", "Müller's Söhne"), "acme", "Müller's Söhne")
 	u.says(3, u.run("tenant", "create", "acme"), "already exists")
@@ -70,6 +60,11 @@ func TestATenantIsCreatedExportedAndDeleted(t *testing.T) {
 	u.says(0, local.run("tenant", "export", "acme", "--out", file), "CAs: 1, clusters: 1, certificates: 3")
 	u.says(2, u.run("tenant", "export", "acme", "--out", file), "exists")
 	exported := unzip(t, file)
+	for name, text := range exported {
+		if strings.Contains(text, "PRIVATE KEY") {
+			t.Errorf("%s holds a private key", name)
+		}
+	}
 	for name, want := range map[string]string{"tenant.json": "Müller", "authorities.jsonl": "BEGIN CERTIFICATE", "clusters.jsonl": "prod",
 		"authorities/main/issuers.jsonl": "eu-1", "roleBindings.jsonl": "tina", "certificates.pem": leaf[:200]} {
 		if !strings.Contains(exported[name], want) {
@@ -111,8 +106,8 @@ func unzip(t *testing.T, file string) map[string]string {
 			t.Fatal(err)
 		}
 		text, err := io.ReadAll(r)
-		if err != nil || strings.Contains(string(text), "PRIVATE KEY") {
-			t.Fatalf("%s: %v: %s", f.Name, err, text)
+		if err != nil {
+			t.Fatal(err)
 		}
 		out[f.Name] = string(text)
 	}
@@ -120,6 +115,7 @@ func unzip(t *testing.T, file string) map[string]string {
 }
 
 func TestAWriteCreatesItsTenantUnlessThatIsTurnedOff(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.says(0, u.run("ca", "create", "main", "-T", "acme", "--dry-run"), "tenant acme does not exist and would be created")
 	u.exits(4, u.run("tenant", "get", "acme"))
@@ -140,6 +136,7 @@ func TestAWriteCreatesItsTenantUnlessThatIsTurnedOff(t *testing.T) {
 }
 
 func TestASuspensionStopsApplicationsButNotNodes(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	node := u.w.Join(u.w.Cluster("prod"), "n1")
 	var issued struct{ Name string }
@@ -171,6 +168,7 @@ func TestASuspensionStopsApplicationsButNotNodes(t *testing.T) {
 }
 
 func TestQuotasAndTheRateLimitHoldForOneTenant(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	u.exits(2, u.run("tenant", "set-quota", "default"))
 	u.exits(2, u.run("tenant", "set-quota", "default", "--max-nodes", "-1"))

@@ -15,9 +15,9 @@ import (
 func (u user) pipeline(role string) (user, *idtokentest.Issuer) {
 	issuer := idtokentest.New(u.t)
 	issuer.Now = u.w.Log.Clock.Now
-	u.prints(0, "trust-rule create deploy --issuer "+issuer.URL+" --issuer-ca "+u.save("issuer.pem", issuer.CA)+
+	u.prints(0, "trust-rule create deploy --issuer "+issuer.URL+" --issuer-ca "+u.file("issuer.pem", issuer.CA)+
 		" --claim repository=acme/orders --role "+role, "trustrule:default/deploy", role+" on tenants/default")
-	return user{u.t, u.w, map[string]string{"HOME": u.t.TempDir(), "CSM_SERVER": u.w.Server.URL, "CSM_CA_PIN": u.w.Pin}}, issuer
+	return user{t: u.t, w: u.w, env: map[string]string{"HOME": u.t.TempDir(), "CSM_SERVER": u.w.Server.URL, "CSM_CA_PIN": u.w.Pin}}, issuer
 }
 
 func pipelineClaims(repository, audience string) map[string]any {
@@ -25,11 +25,12 @@ func pipelineClaims(repository, audience string) map[string]any {
 }
 
 func TestATrustRuleAdmitsOnlyItsPipelineAndOnlyWhileUnchanged(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	job, issuer := ada.pipeline("viewer")
 	login := func(code int, rule, repository, audience string, parts ...string) {
 		t.Helper()
-		token := job.save("token", issuer.Token(t, pipelineClaims(repository, audience)))
+		token := job.file("token", issuer.Token(t, pipelineClaims(repository, audience)))
 		job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(code, "trust-rule login "+rule+" --id-token-file "+token, parts...))
 	}
 	login(7, "deploy", "acme/other", "csm", `repository="acme/other"`)
@@ -48,6 +49,7 @@ func TestATrustRuleAdmitsOnlyItsPipelineAndOnlyWhileUnchanged(t *testing.T) {
 	job.prints(7, "cluster list", "has expired")
 	login(0, "deploy", "acme/orders", "csm")
 	ada.prints(0, "trust-rule update deploy --ttl 1h", "1h0m0s", "repository=acme/orders")
+	ada.prints(0, "trust-rule get deploy", issuer.URL, "1h0m0s")
 	job.prints(7, "cluster list", "has changed")
 	login(0, "deploy", "acme/orders", "csm")
 	ada.prints(0, "trust-rule delete deploy --yes")
@@ -59,13 +61,14 @@ func TestATrustRuleAdmitsOnlyItsPipelineAndOnlyWhileUnchanged(t *testing.T) {
 }
 
 func TestATenantsAdministratorGainsNothingByATrustRule(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	_, issuer := ada.pipeline("viewer")
 	tom := ada.holderWithoutRole("tom")
 	ada.prints(0, "access grant administrator certificate:tom -T default --yes")
 	create := "trust-rule create own --claim sub=a --issuer " + issuer.URL
 	tom.prints(3, create, "only an administrator of the system")
-	tom.prints(0, create+" --jwks "+tom.save("keys.json", issuer.JWKS), "stored in the rule")
+	tom.prints(0, create+" --jwks "+tom.file("keys.json", issuer.JWKS), "stored in the rule")
 	tom.prints(0, "trust-rule update deploy --claim sub=a")
 	ada.prints(0, "access grant administrator trustrule:default/deploy --system --yes")
 	tom.prints(3, "trust-rule update deploy --claim sub=b", "cannot pass on")
@@ -74,6 +77,7 @@ func TestATenantsAdministratorGainsNothingByATrustRule(t *testing.T) {
 }
 
 func TestAPipelineRunsItsChecksBeforeItGetsACertificate(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	job, issuer := ada.pipeline("developer")
 	job.env["CSM_ID_TOKEN"] = issuer.Token(t, pipelineClaims("acme/orders", "csm"))
@@ -104,6 +108,7 @@ func TestAPipelineRunsItsChecksBeforeItGetsACertificate(t *testing.T) {
 }
 
 func TestEachRunOfAPipelineGetsItsOwnBundle(t *testing.T) {
+	t.Parallel()
 	ada := newUser(t)
 	job, issuer := ada.pipeline("developer")
 	job.env["CSM_ID_TOKEN"] = issuer.Token(t, pipelineClaims("acme/orders", "csm"))
@@ -126,6 +131,6 @@ func TestEachRunOfAPipelineGetsItsOwnBundle(t *testing.T) {
 
 	ada.prints(0, "approval require --template * --yes")
 	job.prints(3, run, "a pipeline cannot ask for")
-	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+job.save("token", job.env["CSM_ID_TOKEN"])))
+	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+job.file("token", job.env["CSM_ID_TOKEN"])))
 	job.prints(3, "api POST /v1/account/apiKeys --data {\"label\":\"mine\"}")
 }

@@ -6,6 +6,7 @@ import (
 )
 
 func TestUpdateChangesOnlyWhatItsFlagsName(t *testing.T) {
+	t.Parallel()
 	u := newUser(t)
 	for _, c := range []struct{ noun, name, create, update, want, gone string }{
 		{"tenant", "acme", "--display-name old --max-nodes 77", "--display-name new", `"new" 77`, `"old"`},

@@ -1,0 +1,36 @@
+package commands_test
+
+import (
+	"crypto/rand"
+	"encoding/pem"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+)
+
+// requestFile writes a certificate request in PEM, and returns its path.
+func (u user) requestFile(dns string) string {
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	u.must(err)
+	der, err := certificate.NewRequest(key, certificate.Names{DNS: []string{dns}})
+	u.must(err)
+	return u.file(dns+".csr", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})))
+}
+
+func TestABackupIsCreatedVerifiedAndDrilled(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	u := startController(t, "backup: {to: 'file://"+folder+"'}")
+	id := u.onlyID("backup create --wait")
+	u.prints(0, "backup list", id+" ready")
+	u.prints(0, "backup verify "+id+" --wait", id+" ready")
+	u.prints(0, "backup restore "+id, "csm-controller snapshot restore "+folder+"/"+id)
+	u.prints(0, "upgrade plan", "done Make a backup", "now Upgrade csm1")
+	u.confirms("drill run restore --reason spring --wait", "passed")
+	u.prints(0, "drill report", "restore of csm1: passed", "spring")
+	u.prints(0, "drill schedule restore --every 7d --reason weekly")
+	u.prints(0, "drill list", "passed - 168h")
+	u.prints(0, "drill schedule restore --off --reason enough")
+	u.omits("drill list", "168h")
+}

@@ -1,0 +1,51 @@
+package commands_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+)
+
+func TestASecretIsSplitAndJoinedOffline(t *testing.T) {
+	t.Parallel()
+	u := newOfflineUser(t)
+	u.typing("open sesame").prints(0, "key split --need 2 --of 3 --out-dir ~/")
+	if secret := u.prints(0, "key join ~/share-3.txt ~/share-1.txt"); strings.TrimSpace(secret) != "open sesame" {
+		t.Errorf("the shares give %q", secret)
+	}
+	u.prints(2, "key join ~/share-2.txt ~/share-2.txt")
+}
+
+func TestTheKeysThatProtectAllOthersAreReplaced(t *testing.T) {
+	t.Parallel()
+	u := startController(t, "")
+	before := u.prints(0, "key kek list -o json", "csm1")
+	u.prints(0, "key kek rotate --reason yearly --yes --wait", "csm1 open file")
+	if u.prints(0, "key kek list -o json") == before {
+		t.Error("the key-encryption key is the same")
+	}
+	u.prints(0, "key recovery check ~/recovery.key", "opens")
+	u.confirms("key recovery replace --out ~/new.key --reason left")
+	u.prints(0, "key recovery check ~/new.key", "opens")
+	u.prints(3, "key recovery check ~/recovery.key")
+	u.prints(0, "certificate issue --ca root --csr "+u.requestFile("app.example"), "BEGIN CERTIFICATE")
+}
+
+func TestTwoCustodiansUnsealAController(t *testing.T) {
+	t.Parallel()
+	ada := startController(t, "seal: {type: file, also: [{type: custodians}]}")
+	_, err := localadmin.Add(t.Context(), ada.config, "bob", "admin", ada.path("bob.pem"))
+	ada.must(err)
+	ada.prints(0, "key custodians replace --need 2 --of 3 --out-dir ~/ --yes --wait")
+	ada.prints(0, "key custodians get", "2 of 3")
+	ada.stop()
+	ada.config.Seal = settings.SealConfig{Type: "custodians"}
+	ada.must(os.Remove(ada.path("data/kek/master.key")))
+	ada.start()
+	ada.awaits("system unseal --share ~/share-1.txt", "1 of 2")
+	ada.prints(0, "system unseal --share ~/share-3.txt --cert ~/bob.pem --key ~/bob.pem", "2 of 2")
+	ada.awaits("certificate issue --ca root --csr "+ada.requestFile("app.example"), "BEGIN CERTIFICATE")
+}
