@@ -102,11 +102,11 @@ func (d handshakeQueue) handshake(c net.Conn) (net.Conn, credentials.AuthInfo, e
 	case <-d.done:
 		return nil, nil, errClosing
 	}
+	end := sync.OnceFunc(func() { <-d.slots })
+	defer end()
 	if err := c.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, nil, err
 	}
-	end := sync.OnceFunc(func() { <-d.slots })
-	defer end()
 	defer time.AfterFunc(maxSlotTime, end).Stop()
 	return d.TransportCredentials.ServerHandshake(&replayConn{Conn: c, hello: hello})
 }
