@@ -17,7 +17,7 @@ import (
 
 // Command returns the `csm gateway` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("gateway", "Let drivers reach a ring through one name", create(a), list(a), get(a), run(a), remove(a))
+	return cli.Group("gateway", "Let drivers reach a ring through one name", create(a), list(a), get(a), update(a), run(a), remove(a))
 }
 
 // withGateway resolves the argument: a full name, CLUSTER/GATEWAY, or a gateway of the context's cluster.
@@ -41,6 +41,27 @@ func withGateway(a *cli.App, c *cobra.Command, do func(s *cli.Session, name stri
 
 func shortName(name string) string {
 	return resource.Segment(name, "clusters") + "/" + resource.Last(name)
+}
+
+func update(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "update NAME", Short: "Change the host, the ports or the data centre of a gateway",
+		Long:    "Settings that you do not name stay. Bundles that name the previous host or port stop working.",
+		Example: "  csm gateway update prod-eu/main --cql-port 29142"}
+	f := c.Flags()
+	host := f.String("host", "", "DNS name that clients connect to")
+	metadataPort := f.Uint16("metadata-port", 0, "port of the metadata service, as clients see it")
+	cqlPort := f.Uint16("cql-port", 0, "port of CQL connections, as clients see it")
+	datacenter := f.String("datacenter", "", "data centre that drivers treat as local")
+	c.MarkFlagsOneRequired("host", "metadata-port", "cql-port", "datacenter")
+	return withGateway(a, c, func(s *cli.Session, name string) error {
+		old, _, err := cli.Get(s, op.GetGateway(name).Linearizable())
+		if err != nil {
+			return err
+		}
+		return cli.PrintConfirmed(s, op.UpdateGateway(name, api.GatewaySettings{Host: cmp.Or(*host, old.Host),
+			MetadataPort: cmp.Or(int(*metadataPort), old.MetadataPort), CQLPort: cmp.Or(int(*cqlPort), old.CQLPort),
+			Datacenter: cmp.Or(*datacenter, old.Datacenter)}), gatewayView)
+	})
 }
 
 func create(a *cli.App) *cobra.Command {

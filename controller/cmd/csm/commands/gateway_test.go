@@ -45,6 +45,7 @@ func TestAGatewayShowsWhatItsRingLacks(t *testing.T) {
 		t.Errorf("an address that only the agent reports has a route: %s", routes)
 	}
 
+	u.prints(0, "gateway update prod/main --cql-port 29142 --yes", "cql.example.com:29142", "cql.example.com:29080")
 	u.ok(u.run("gateway", "delete", "prod/main", "--yes"))
 	u.wantText(u.exits(4, u.run("gateway", "run", "prod/main", "--bind", "127.0.0.1")).err, "there is no gateway")
 	u.wantText(u.ok(u.run("events")).out, "gateway.create", "gateway.delete")

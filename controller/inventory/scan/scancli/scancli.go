@@ -2,6 +2,7 @@
 package scancli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -16,7 +17,7 @@ import (
 // Command returns the `csm scan` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("scan", "Find certificates on the network",
-		create(a), run(a), list(a), get(a), endpoints(a), remove(a), allow(a), disallow(a), ranges(a))
+		create(a), run(a), list(a), get(a), update(a), endpoints(a), remove(a), allow(a), disallow(a), ranges(a))
 }
 
 func withScan(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
@@ -29,18 +30,52 @@ func create(a *cli.App) *cobra.Command {
 		Example: "  csm scan create office 10.2.0.0/24 db.example.com --every 24h\n" +
 			"  csm scan create lab 10.2.1.7 --ports 443,19042/cql --deep",
 		Args: cobra.MinimumNArgs(2)}
-	f := c.Flags()
-	ports := f.StringSlice("ports", nil, "like 443, 8440-8449 or 19042/cql (default 443,7000,7001,7199,8443,9042,9142)")
-	rate := f.Int("rate", 50, "connections per second")
-	timeout := f.String("probe-timeout", "5s", "time limit of each connection")
-	every := f.String("every", "", "time between two runs, such as 24h or 7d (default: no schedule)")
-	deep := f.Bool("deep", false, "list all old versions and weak suites, with up to 40 connections to an open port")
-	owner := f.String("owner", "", "owner of the certificates that no application claims, such as group:dba")
+	var v api.ScanSettings
+	addFlags(c, &v)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		targets := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
-		return cli.PrintSend(s, op.CreateScan(s.TenantName(), api.NewScan{ID: args[0], Targets: targets, Ports: *ports, Rate: *rate,
-			Timeout: *timeout, Every: *every, Deep: *deep, Owner: *owner}), scanView)
+		return cli.PrintSend(s, op.CreateScan(s.TenantName(), api.NewScan{ID: args[0], Targets: splitTargets(args[1:]), Ports: v.Ports,
+			Rate: v.Rate, Timeout: v.Timeout, Every: v.Every, Deep: v.Deep, Owner: v.Owner}), scanView)
 	})
+}
+
+func update(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "update NAME [TARGET...]", Short: "Change the settings or the targets of a scan",
+		Long:    "Settings that you do not name stay. Other targets delete the scan's runs and results, so csm asks first.",
+		Example: "  csm scan update office --every 7d\n  csm scan update office 10.2.0.0/23", Args: cobra.MinimumNArgs(1)}
+	var v api.ScanSettings
+	addFlags(c, &v)
+	return withScan(a, c, func(s *cli.Session, name string) error {
+		old, _, err := cli.Get(s, op.GetScan(name).Linearizable())
+		if err != nil {
+			return err
+		}
+		targets := splitTargets(c.Flags().Args()[1:])
+		if len(targets) == 0 {
+			targets = old.Targets
+		} else if !slices.Equal(targets, old.Targets) {
+			if err := s.Confirm(cli.Change{Verb: "update", Name: name, Effects: []string{"its runs and results are deleted"}}); err != nil {
+				return err
+			}
+		}
+		return cli.PrintSend(s, op.UpdateScan(name, api.ScanSettings{Targets: targets, Ports: cli.Given(s, "ports", v.Ports, old.Ports),
+			Rate: cli.Given(s, "rate", v.Rate, old.Rate), Timeout: cli.Given(s, "probe-timeout", v.Timeout, old.Timeout),
+			Every: cli.Given(s, "every", v.Every, old.Every), Deep: cli.Given(s, "deep", v.Deep, old.Deep),
+			Owner: cli.Given(s, "owner", v.Owner, old.Owner)}), scanView)
+	})
+}
+
+func addFlags(c *cobra.Command, v *api.ScanSettings) {
+	f := c.Flags()
+	f.StringSliceVar(&v.Ports, "ports", nil, "like 443, 8440-8449 or 19042/cql (default 443,7000,7001,7199,8443,9042,9142)")
+	f.IntVar(&v.Rate, "rate", 50, "connections per second")
+	f.StringVar(&v.Timeout, "probe-timeout", "5s", "time limit of each connection")
+	f.StringVar(&v.Every, "every", "", "time between two runs, such as 24h or 7d (default: no schedule)")
+	f.BoolVar(&v.Deep, "deep", false, "list all old versions and weak suites, with up to 40 connections to an open port")
+	f.StringVar(&v.Owner, "owner", "", "owner of the certificates that no application claims, such as group:dba")
+}
+
+func splitTargets(args []string) []string {
+	return strings.FieldsFunc(strings.Join(args, ","), func(r rune) bool { return r == ',' })
 }
 
 func run(a *cli.App) *cobra.Command {
