@@ -23,7 +23,7 @@ const quota = 4
 var limitNotReached = exceptions{
 	"createOwnApiKey": "it shares the limit of createApiKey",
 	"grantSystemRole grantTenantRole grantClusterRole":             "it takes as many users as bindings; see package access",
-	"createControllerJoinToken":                                    "a World keeps them outside its state; see package members",
+	"createControllerJoinToken":                                    "only an administrator of the system creates them, and they expire",
 	"createDatabaseRole createAccessRequest createAccessReview":    "it takes a ring; a request is limited by its database role",
 	"addCrossCertificate":                                          "it takes an external CA that signs one of ours",
 	"createIssuer":                                                 "unlimited: renewals create issuers, and must never be refused",

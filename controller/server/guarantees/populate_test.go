@@ -63,7 +63,7 @@ func (f *fixture) body(op *spec.Operation, n int) object {
 		"createAuthority":            {"regions": []string{"eu"}},
 		"createJoinToken":            {"node": "spare", "dns": []string{"spare.example"}},
 		"createApplication":          {"dns": []string{id + ".example"}, "authority": firstID},
-		"createBundle":               {"allowUnrevocable": true},
+		"createBundle":               {"id": id, "allowUnrevocable": true},
 		"setNodeNames":               {"dns": []string{id + ".example"}},
 		"createGateway":              {"host": id + ".example"},
 		"createScan":                 {"targets": []string{"192.0.2.1"}},

@@ -3,7 +3,6 @@ package members_test
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"testing"
 	"time"
 
@@ -157,15 +156,4 @@ func TestARemovedKeyNeverComesBackAndTheLastStays(t *testing.T) {
 	w.refused("id-in-use", w.do(ask("t1", again)))
 	again.ID = "a new id"
 	w.ok(w.do(ask("t1", again)))
-}
-
-func TestOnlyUsableJoinTokensCountTowardsTheLimit(t *testing.T) {
-	w := newTable(t)
-	for i := range 100 {
-		w.token(fmt.Sprint("t", i), 1, "")
-	}
-	another := &clusterv1.CreateControllerToken{Id: "another", Hash: hash("another"), TtlMs: time.Hour.Milliseconds(), Uses: 1}
-	w.refused("too-many-tokens", w.do(another))
-	w.Clock.Advance(time.Hour)
-	w.ok(w.do(another))
 }

@@ -51,9 +51,8 @@ CREATE TABLE controller_join_tokens (
 // Module is the tables and commands of this package; migrations 100 to 199.
 func Module() state.Module {
 	return state.Module{
-		Name:        "consensus",
-		Migrations:  []state.Migration{{Number: 100, SQL: schema}, {Number: 110, SQL: eraSchema}},
-		Alterations: []state.Alteration{{Number: schemaTokenLimit, Opens: "a limit on the join tokens of controllers"}},
+		Name:       "consensus",
+		Migrations: []state.Migration{{Number: 100, SQL: schema}, {Number: 110, SQL: eraSchema}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, admitFirst)
 			state.Handle(r, requestAdmission)
@@ -289,9 +288,6 @@ func move(a *state.Apply, c *clusterv1.MoveMember) (*clusterv1.MemberReply, erro
 	return &clusterv1.MemberReply{Member: m.Proto()}, nil
 }
 
-// Since schemaTokenLimit, at most maxTokens join tokens are usable at a time.
-const schemaTokenLimit, maxTokens = 9458, 100
-
 func createToken(a *state.Apply, c *clusterv1.CreateControllerToken) (*clusterv1.ControllerToken, error) {
 	if err := resource.CheckID("join token", c.GetId()); err != nil {
 		return nil, err
@@ -319,14 +315,6 @@ func createToken(a *state.Apply, c *clusterv1.CreateControllerToken) (*clusterv1
 	}
 	if n > 0 {
 		return nil, fault.New(fault.Conflict, "token-exists", "a join token %q exists already", c.GetId()).Do("try again")
-	}
-	if err := a.QueryRow("SELECT count(*) FROM controller_join_tokens WHERE expires_ms > ? AND used < uses", out.CreatedMs).
-		Scan(&n); err != nil {
-		return nil, err
-	}
-	if n >= maxTokens && a.InForce(schemaTokenLimit) {
-		return nil, fault.New(fault.Exhausted, "too-many-tokens", "%d join tokens are usable, which is the limit", n).
-			Do("revoke some, or wait until they expire")
 	}
 	if _, err := a.Exec(`INSERT INTO controller_join_tokens (id, hash, name, created_ms, expires_ms, uses, used, created_by) VALUES (?, ?, ?, ?, ?, ?, 0, ?)`,
 		out.Id, c.GetHash(), out.Name, out.CreatedMs, out.ExpiresMs, out.Uses, out.CreatedBy); err != nil {
