@@ -110,7 +110,11 @@ func Start(t testing.TB, o Options) *World {
 	w.Server.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return config, nil }}
 	w.Server.EnableHTTP2 = true
 	w.Server.StartTLS()
-	t.Cleanup(w.Server.Close)
+	t.Cleanup(func() {
+		w.Server.Close()
+		// Package testing keeps a parallel test until all have ended. Its routes would make each collection slower.
+		w.Server, w.Handler, w.features, w.Services, w.Issue = nil, nil, nil, server.Services{}, nil
+	})
 	return w
 }
 

@@ -140,7 +140,7 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 			t.Errorf("%q is not in the picture:\n%s", want, status.out)
 		}
 	}
-	u.exits(9, u.run("rotation", "status", "-c", "prod", "--wait", "--timeout", "300ms"))
+	u.exits(9, u.run("rotation", "status", "-c", "prod", "--wait", "--timeout", "3s"))
 	if r := u.exits(0, u.run("rotation", "rollback", "-c", "prod", "--reason", "enough", "--yes")); !strings.Contains(r.out, "undo-") {
 		t.Errorf("rollback prints %s", r.out)
 	}
@@ -188,7 +188,7 @@ func TestAViewSaysWhenNoControllerAnswersAndWhenItIsInterrupted(t *testing.T) {
 	u.ring()
 	u.begun("rollout")
 	u.w.Quorum.Lose()
-	if r := u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "500ms")); !strings.Contains(r.out,
+	if r := u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "3s")); !strings.Contains(r.out,
 		"no controller answers") {
 		t.Errorf("%s", r.out)
 	}

@@ -58,7 +58,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	if !strings.Contains(explained.out, words) || !strings.Contains(why.out, words) || !strings.Contains(explained.out, "do:") {
 		t.Errorf("explain and why use other words:\n%s\n%s", explained.out, why.out)
 	}
-	u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "100ms"))
+	u.exits(9, u.run("rollout", "status", "-c", "prod", "--wait", "--timeout", "3s"))
 	u.exits(3, u.run("node", "renew", "prod/n2"))
 	u.exits(2, u.run("rollout", "pause", "-c", "prod"))
 	u.ok(u.run("rollout", "pause", "-c", "prod", "--reason", "pager"))

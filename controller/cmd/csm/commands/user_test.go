@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+	"weak"
 
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -84,7 +86,13 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 		g.In = u.stdin(&errs)
 	}
 	if u.w != nil {
-		g.Now = u.w.Log.Clock.Now
+		clock, last := weak.Make(u.w.Log.Clock), u.w.Log.Clock.Now() // its timers refer to the controller
+		g.Now = func() time.Time {
+			if c := clock.Value(); c != nil {
+				return c.Now()
+			}
+			return last
+		}
 	}
 	env := u.env // cobra keeps each command for ever, so g must not refer to u and its controller
 	g.Env = func(k string) string { return env[k] }
