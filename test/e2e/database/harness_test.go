@@ -5,6 +5,7 @@
 package database_test
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -57,7 +58,7 @@ func start(t *testing.T, version string, o rolering.Options) harness {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Dir, o.Bin, o.Distribution = t.TempDir(), programs.Dir(t), dist
+	o.Dir, o.Bin, o.Distribution = t.TempDir(), cmp.Or(o.Bin, programs.Dir(t)), dist
 	h := harness{t: t}
 	h.System, err = rolering.Start(t.Context(), o)
 	t.Cleanup(h.Stop)

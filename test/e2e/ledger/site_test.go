@@ -86,7 +86,11 @@ type certificate struct {
 }
 
 func newSite(t *testing.T, section string, regions ...string) *site {
-	bin := programs.Dir(t)
+	return newSiteOf(t, programs.Dir(t), section, regions...)
+}
+
+// newSiteOf is like newSite, with the programs in the folder bin.
+func newSiteOf(t *testing.T, bin, section string, regions ...string) *site {
 	addresses, err := process.Claim(181, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(addresses.Release)

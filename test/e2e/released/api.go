@@ -66,35 +66,29 @@ func (s *System) RequestFile(name string) (string, error) {
 	return path, os.WriteFile(path, []byte(request), 0o600)
 }
 
-// history lists what a system must still show years later.
-var history = []string{
-	"/v1/system/auditEntries?pageSize=500",
-	"/v1/system/backups",
-	"/v1/tenants/default/authorities",
-	"/v1/tenants/default/certificates?pageSize=500",
-	"/v1/tenants/default/clusters",
-	"/v1/tenants/default/clusters/idle/joinTokens",
-	"/v1/tenants/default/clusters/prod/nodes",
-	"/v1/tenants/default/clusters/prod/nodes/n00001/moves",
-	"/v1/tenants/default/clusters/prod/nodes/n00001/proofs",
-	"/v1/tenants/default/clusters/prod/rollouts",
-	"/v1/tenants/default/clusters/stage/nodes",
-	"/v1/tenants/default/clusters/stage/rollouts",
-	"/v1/tenants/default/trustDomains",
-	"/v1/tenants/default/trustDomains/prod/rotations",
-}
-
-// Answers asks for the history: each path with what the API says.
-func (s *System) Answers(ctx context.Context) (map[string]any, error) {
+// Answers returns what the API says at each path.
+func (s *System) Answers(ctx context.Context, paths []string) (map[string]any, error) {
 	all := map[string]any{}
-	for _, path := range history {
-		var answer any
-		if err := s.API.Do(ctx, http.MethodGet, path, nil, &answer); err != nil {
+	for _, path := range paths {
+		answer, err := s.readPages(ctx, path, "")
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		all[path] = answer
 	}
 	return all, nil
+}
+
+// readPages returns a response. For a list it adds the items of all further pages.
+func (s *System) readPages(ctx context.Context, path, token string) (page map[string]any, err error) {
+	if err := s.API.Do(ctx, http.MethodGet, path+token, nil, &page); err != nil || page["nextPageToken"] == nil {
+		return page, err
+	}
+	rest, err := s.readPages(ctx, path, fmt.Sprint("&pageToken=", page["nextPageToken"])) // long lists have a pageSize in their path
+	items, _ := page["items"].([]any)
+	more, _ := rest["items"].([]any)
+	page["items"] = append(items, more...)
+	return page, err
 }
 
 func (s *System) answers() string { return filepath.Join(s.Dir, "answers.json") }

@@ -36,6 +36,9 @@ func restoreBackup(t *testing.T, release released.Release) {
 	if err := e.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/later", nil, nil); err == nil {
 		t.Error("it holds what was written after the backup")
 	}
+	if release.Since(released.Third) {
+		e.readsArchive()
+	}
 	e.issuers()
 	e.signs(first, "root")
 	e.signs(first, "next")

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// passing are fields that say how far the log is, whom a controller hears just now, and in which folder the fixture lay.
-var passing = []string{"revision", "why", "configPath", "keystorePath", "truststorePath", "location"}
+// passing are fields that change by themselves: positions in the log, what a controller sees just now, and the fixture's folder.
+var passing = []string{"revision", "nextEvent", "nextPageToken", "certificatesToday", "why",
+	"configPath", "keystorePath", "truststorePath", "location"}
 
 // lost lists what an answer held before and does not hold now. What is new is welcome.
 func lost(before, after any, at string) (out []string) {
@@ -37,8 +38,12 @@ func lost(before, after any, at string) (out []string) {
 	return nil
 }
 
-// lostOf looks for one entry of a list: a resource by its name, for newer ones may stand before it, anything else by its place.
+// lostOf looks for one entry of a list: a resource by its name, for newer ones may stand before it, a text anywhere,
+// and anything else by its place.
 func lostOf(x any, i int, after []any, at string) []string {
+	if _, isText := x.(string); isText && slices.Contains(after, x) {
+		return nil
+	}
 	if named(x) == "" {
 		if i >= len(after) {
 			return []string{fmt.Sprintf("%s, %v, is gone", at, x)}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
@@ -20,11 +21,15 @@ type Release string
 const (
 	First  Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
 	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
-	Latest         = Second
+	Third  Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
+	Latest         = Third
 )
 
 // All lists the releases, oldest first.
-var All = []Release{First, Second}
+var All = []Release{First, Second, Third}
+
+// Since reports whether r is the other release or a later one.
+func (r Release) Since(other Release) bool { return slices.Index(All, r) >= slices.Index(All, other) }
 
 // Name is the short form of the commit.
 func (r Release) Name() string { return string(r[:7]) }

@@ -79,7 +79,8 @@ func (m *mixed) works() {
 	for _, c := range m.Controllers {
 		m.signs(c, "next")
 	}
-	m.csm("node", "renew", "fresh/n00031", "--wait", "--timeout", "2m", "--reason", "in between")
+	// Not n00031: it is the canary of each stage's rollout, and an agent reloads only six times an hour.
+	m.csm("node", "renew", "fresh/n00032", "--wait", "--timeout", "2m", "--reason", "in between")
 	m.changes()
 	m.csm("status", "--verify")
 	m.until("connected", released.Fresh, m.alive)

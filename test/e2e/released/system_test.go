@@ -3,9 +3,12 @@
 package released_test
 
 import (
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -61,19 +64,29 @@ func (e *deployment) goesOn() {
 		e.appliesRules()
 		e.continuesCeremony()
 	}
+	if e.release.Since(released.Third) {
+		e.admitsPeople()
+		e.readsArchive()
+		e.changesFeatures()
+	}
 	e.wake(e.Bin)
 	e.csm("rollout", "abort", "-c", released.Paused.Cluster, "--reason", "today")
 	e.consistent()
 }
+
+// housekeeping matches what controllers change soon after a start that is a year late. They disable unused users, prune
+// expired API keys, expire approvals and catch up with schedules.
+var housekeeping = regexp.MustCompile(`^//v1/\S*/(users/items/\d+/(etag|state|updateTime) |apiKeys/items/\d+, |` +
+	`approvals/items/\d+/etag |reportSchedules/items/\d+/nextTime )`)
 
 // remembers wants everything that the release told of its history.
 func (e *deployment) remembers() {
 	e.t.Helper()
 	before, err := e.Written()
 	e.must(err)
-	after, err := e.Answers(e.t.Context())
+	after, err := e.Answers(e.t.Context(), slices.Collect(maps.Keys(before)))
 	e.must(err)
-	for _, l := range lost(before, after, "") {
+	for _, l := range slices.DeleteFunc(lost(before, after, ""), housekeeping.MatchString) {
 		e.t.Errorf("told by the release, not by today's controllers: %s", l)
 	}
 }

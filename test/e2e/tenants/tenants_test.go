@@ -131,8 +131,11 @@ func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 }
 
 func TestTodaysCSMWorksBeforeDuringAndAfterAnUpgrade(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("builds an older release; runs with make test-full")
+	}
 	t.Parallel()
-	old, err := released.Latest.Programs(t.Context(), "../../..")
+	old, err := released.Second.Programs(t.Context(), "../../..")
 	must(t, err)
 	admin := start(t, old, "", "eu")
 	admin.run(0, "ca create main -T acme --region eu")

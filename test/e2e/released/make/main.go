@@ -7,14 +7,12 @@ package main
 import (
 	"bytes"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
@@ -50,7 +48,7 @@ func run(ctx context.Context, release released.Release, out string, age time.Dur
 		return err
 	}
 	defer os.RemoveAll(work)
-	bin, err := buildShifted(ctx, release, work, age)
+	bin, err := buildShifted(ctx, release, work)
 	if err != nil {
 		return err
 	}
@@ -64,8 +62,8 @@ func run(ctx context.Context, release released.Release, out string, age time.Dur
 	return released.Pack(system, filepath.Join(out, release.Name()+".tar.gz"))
 }
 
-// buildShifted builds the release with a clock that goes behind by age, and sets it.
-func buildShifted(ctx context.Context, release released.Release, work string, age time.Duration) (string, error) {
+// buildShifted builds the release with a clock that can be shifted.
+func buildShifted(ctx context.Context, release released.Release, work string) (string, error) {
 	fmt.Println("building the release with another clock")
 	source, bin := filepath.Join(work, "source"), filepath.Join(work, "bin")
 	if err := os.Mkdir(source, 0o700); err != nil {
@@ -82,8 +80,7 @@ func buildShifted(ctx context.Context, release released.Release, work string, ag
 	if err := os.Chdir(source); err != nil {
 		return "", err
 	}
-	name, value, _ := strings.Cut(clock.Shift(-age), "=")
-	return bin, errors.Join(clock.Build(bin, programs.Packages...), os.Setenv(name, value))
+	return bin, clock.Build(bin, programs.Packages...)
 }
 
 // versioned lets the release's simulated Cassandras say their version: a rotation asks for it, and those of the release had none.

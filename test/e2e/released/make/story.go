@@ -32,17 +32,22 @@ type maker struct {
 
 // tell makes a system, lets it live a little, and stops it.
 func tell(ctx context.Context, release released.Release, dir, bin string, age time.Duration) error {
-	s, err := released.New(ctx, dir, bin, func() time.Time { return time.Now().Add(-age) })
+	m := &maker{ctx: ctx, release: release}
+	if err := m.setAge(age + prologue); err != nil {
+		return err
+	}
+	s, err := released.New(ctx, dir, bin, func() time.Time { return time.Now().Add(-m.age) })
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	m := &maker{System: s, ctx: ctx, release: release, age: age}
+	m.System = s
 	for _, step := range []struct {
 		name string
 		do   func() error
 	}{
 		{"three controllers", m.begin},
+		{"a certificate expires", m.expire},
 		{"two rings join", m.join},
 		{"a rollout to its end", m.rollout},
 		{"a rotation to its end", m.rotate},
@@ -50,6 +55,7 @@ func tell(ctx context.Context, release released.Release, dir, bin string, age ti
 		{"certificates of applications, one of them revoked", m.applications},
 		{"a template, a policy and a ceremony", m.rulesAndCeremony},
 		{"what is pending and what is frozen", m.pending},
+		{"people, tenants, applications, channels, scans, reports and the archive", m.features},
 		{"a backup, and what it does not hold", m.backup},
 		{"the agents stop", m.stopAgents},
 		{"what the release says of it all", m.answers},
@@ -168,7 +174,11 @@ func (m *maker) stopAgents() error {
 }
 
 func (m *maker) answers() error {
-	all, err := m.Answers(m.ctx)
+	paths := history
+	if m.release.Since(released.Third) {
+		paths = append(paths, featureHistory...)
+	}
+	all, err := m.Answers(m.ctx, paths)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,39 @@
+//go:build linux
+
+package ledger_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("starts another Cassandra; runs with make test-full")
+	}
+	old, err := released.Third.Programs(t.Context(), "../../..")
+	must(t, err)
+	s := newSiteOf(t, old, connectionTo(startNode(t)), "eu-west")
+	s.issueMany(5)
+	s.fillAuditBlock()
+	s.awaitConnected()
+	s.follow("Migrate", "succeeded")
+	s.await("empty")
+	s.prints("csm retention segments -o wide", 0, "audit", "cassandra")
+
+	c := s.Controllers[0]
+	must(t, c.Stop(t.Context()))
+	s.Shell.Bin = programs.Dir(t)
+	c.Use(s.Shell.Bin)
+	must(t, c.Start())
+	must(t, s.Ready(t.Context()))
+	s.awaitConnected()
+	s.issueMany(5)
+	s.await("empty")
+	s.findAll()
+	s.prints("csm ledger verify --wait", 0)
+	s.prints("csm audit export > audit.jsonl && csm audit verify audit.jsonl && grep -c app1.ledger.example audit.jsonl", 0)
+}
