@@ -1,1 +1,0 @@
-import{R as e,To as t,z as r}from"./index-Dw-78SfO.js";import{n}from"./BundleTable-D16_h4zk.js";var i=t();function a(){return i.jsx(e,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{R as e,To as t,Xn as o,ha as r,i,z as a}from"./index-Dw-78SfO.js";import{n}from"./RingTable-CJRxzo2T.js";var s=t();function c(){let t=r(o,i());return s.jsx(e,{title:`Rings`,description:`The Cassandra clusters whose certificates CSM manages.`,children:s.jsx(a,{children:s.jsx(n,{clusters:t})})})}export{c as default};

@@ -1,1 +1,0 @@
-import{Co as e,To as t,Xa as n,go as r}from"./index-Dw-78SfO.js";var i=t(),a=r(t=>{let r=e([`Input`,`InputWrapper`,`TextInput`],null,t);return i.jsx(n,{component:`input`,...r,__staticSelector:`TextInput`})});a.classes=n.classes,a.displayName=`@mantine/core/TextInput`;export{a as t};
