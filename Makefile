@@ -35,7 +35,7 @@ build: programs cross ## the three programs into build/bin, and the agent for li
 
 programs: pkcs11
 	@mkdir -p $(BIN)
-	$(BUILD) -o $(BIN)/ $(PROGRAMS)
+	$(LESS_GC) $(BUILD) -o $(BIN)/ $(PROGRAMS)
 
 # The one program that needs a C compiler: it loads the PKCS#11 library of an HSM.
 pkcs11:
@@ -100,22 +100,27 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
 TIMES = build/test-times.log
-QUICK = ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... ./test/faults \
-	./test/model/placement ./test/interop/conformance $$($(GO) list ./test/checks/... | grep -v /alerts)
-# Left to test-full: fleet and install repeat what the demonstration proves, drills waits for minutes, and fips, packages
+# Tests in process that wait on real timers. test-e2e runs them.
+TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
+QUICK = $$($(GO) list ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... \
+	./test/faults ./test/model/placement ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
+# The compiler and tests in process have memory to spare. Real programs run without this setting.
+LESS_GC = GOGC=400
+# Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages
 # and tracing first build large programs of their own.
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|install|drills|fips|packages|tracing)$$')
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|drills|fips|packages|tracing)$$')
 
 test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
 	@test/setup.sh test
 	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(TEST) -short -timeout 15m -p 2 $(QUICK) | tee $(TIMES)
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(QUICK) | tee $(TIMES)
 	$(TEST) -count=1 -timeout 15m ./test/e2e/firstday | tee -a $(TIMES)
 
 # -p 1 leaves each package the whole machine.
-test-e2e: ## real programs and components, one scenario for each feature, and the demonstration (root)
+test-e2e: ## real timers, programs and components, one scenario for each feature, and the demonstration (root)
 	@test/setup.sh e2e
 	@$(GO) run ./test/harness/ring/prepare
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 	$(TEST) -count=1 -timeout 15m -p 1 $(E2E) | tee -a $(TIMES)
 	CI=true $(MAKE) run
 
@@ -179,13 +184,16 @@ test-full: setup test-packages test-integrations ## every test: fault seeds, lon
 	@$(MAKE) mutants
 	@test/fuzz.sh 30s all
 
-# Left out of `make race`: packages whose tests depend on raft's timers, and those that import SQLite, which takes
-# minutes to compile for the detector. `make race-full` runs them too; give it a quiet machine.
-RACE = ./shared/... ./protocol/bounds ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
+# SQLite is ten times slower under the detector, so `make race` takes the features that do concurrent work. `make race-full`
+# runs all packages, also those that depend on raft's timers; give it a quiet machine.
+RACE_FEATURES = platform/events platform/jobs platform/stored/... keys/tlstickets keys/hsm/hsmlog keys/keyring/localkek ledger/outbox \
+	access/login access/approval access/trustrule pki/issuance/signqueue pki/issuance/serverkeys pki/revocation/... fleet/routing \
+	apps/database apps/gateway/proxy inventory/scan/... inventory/compliance ops/notify/... ops/drill/simulate
+RACE = $(addprefix ./controller/,$(RACE_FEATURES)) ./internal/... ./shared/... ./protocol/bounds ./agent/node/... ./agent/state ./agent/connection ./agent/watch ./agent/probe ./agent/reload \
 	./controller/platform/consensus/wal
 
 race: ## the race detector over the packages that are quick under it
-	@CGO_ENABLED=1 $(GO) list -race -test -export $(RACE) >/dev/null
+	@CGO_ENABLED=1 $(LESS_GC) $(GO) list -race -test -export $(RACE) >/dev/null
 	CGO_ENABLED=1 $(TEST) -race -short -timeout 15m -p 1 $(RACE)
 
 race-full: ## the race detector over every package but the real ring (half an hour)
@@ -210,7 +218,7 @@ analyse:
 
 # The slow part of cross, lint, race and fuzz. It changes no source file, so CI runs it beside the tests.
 fill-caches: cross analyse lint-deploy proto-tools
-	CGO_ENABLED=1 $(GO) list -race -test -export $(RACE)
+	CGO_ENABLED=1 $(LESS_GC) $(GO) list -race -test -export $(RACE)
 	test/fuzz.sh compile
 
 vuln: ## known vulnerabilities of the dependencies (VULNDB=https://vuln.go.dev for today's reports)

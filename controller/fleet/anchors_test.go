@@ -48,6 +48,7 @@ func (m *member) target() *agentv1.Target {
 }
 
 func TestTheBundleGrowsAndShrinksWithoutMovingAnyStore(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
 	m := r["n1"]
@@ -79,6 +80,7 @@ func TestTheBundleGrowsAndShrinksWithoutMovingAnyStore(t *testing.T) {
 }
 
 func TestTheBundleHasAMostSize(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	var err error
 	for i := 0; err == nil && i < 100; i++ {
@@ -91,6 +93,7 @@ func TestTheBundleHasAMostSize(t *testing.T) {
 }
 
 func TestTrustShrinksOnlyWhereAnAnchorWasWithdrawn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
 	m := r["n1"]

@@ -26,6 +26,7 @@ const (
 )
 
 func TestEachGateRefusesAClaimByItsName(t *testing.T) {
+	t.Parallel()
 	ask := func(change func(*agentv1.ClaimMoveRequest)) func(*world, map[string]*member) error {
 		return func(w *world, r map[string]*member) error {
 			q := r["n1"].request(renew)
@@ -94,6 +95,7 @@ func TestEachGateRefusesAClaimByItsName(t *testing.T) {
 
 // An agent that lost its state folder reports the files as foreign, but the controllers know that they issued them.
 func TestFilesThatWereGivenAreOursWhoeverReportsThem(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
 	m.store.State, m.store.Generation = agentv1.InstallState_INSTALL_STATE_FOREIGN, 0
@@ -108,6 +110,7 @@ func TestFilesThatWereGivenAreOursWhoeverReportsThem(t *testing.T) {
 }
 
 func TestAFreezeOfEachScopeStopsAClaimUntilItIsLiftedOrEnds(t *testing.T) {
+	t.Parallel()
 	for _, scope := range []string{record.System, "tenants/default", cluster, cluster + "/nodes/n1"} {
 		w := newWorld(t)
 		m := w.ring("n1", "n2")["n1"]
@@ -133,6 +136,7 @@ func TestAFreezeOfEachScopeStopsAClaimUntilItIsLiftedOrEnds(t *testing.T) {
 }
 
 func TestAFreezeOfWhatIsNotThereIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for scope, reason := range map[string]string{cluster + "x": "no-cluster", cluster + "/nodes/x": "no-node",
 		"tenants/": "bad-scope", "x": "bad-scope", "": "bad-scope"} {
@@ -142,6 +146,7 @@ func TestAFreezeOfWhatIsNotThereIsRefused(t *testing.T) {
 }
 
 func TestARepeatedClaimIsAnsweredTheSame(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
 	q := m.request(renew)
@@ -160,6 +165,7 @@ func TestARepeatedClaimIsAnsweredTheSame(t *testing.T) {
 }
 
 func TestInstallsBeforeTheFirstStartGoSideBySide(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, n := range []string{"n1", "n2", "n3"} {
 		if _, err := w.joined(n).claim(first); err != nil {
@@ -169,6 +175,7 @@ func TestInstallsBeforeTheFirstStartGoSideBySide(t *testing.T) {
 }
 
 func TestARingThatWasOffForMonthsIsRenewedSideBySide(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2", "n3")
 	for _, m := range r {
@@ -189,6 +196,7 @@ func TestARingThatWasOffForMonthsIsRenewedSideBySide(t *testing.T) {
 }
 
 func TestACertificateThatMustGoIsReplacedOnceWhereItIsInPlace(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
 	gone := []fleet.Leaf{{Node: r["n1"].name, Store: "node", SHA256: r["n1"].store.LeafSha256},
@@ -206,6 +214,7 @@ func TestACertificateThatMustGoIsReplacedOnceWhereItIsInPlace(t *testing.T) {
 }
 
 func TestWhyTellsWhatAnAgentHoldsAgainstItsMove(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
 	request := func() {
@@ -230,6 +239,7 @@ func TestWhyTellsWhatAnAgentHoldsAgainstItsMove(t *testing.T) {
 }
 
 func TestANodeMovesOnlyWhenTheOneBeforeItIsProved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2", "n3")
 	c, err := r["n1"].claim(renew)
@@ -257,6 +267,7 @@ func TestANodeMovesOnlyWhenTheOneBeforeItIsProved(t *testing.T) {
 }
 
 func TestALapsedClaimThatWasGivenACertificateStillHoldsTheWave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
 	_, err := r["n1"].claim(renew)
@@ -279,6 +290,7 @@ func TestALapsedClaimThatWasGivenACertificateStillHoldsTheWave(t *testing.T) {
 }
 
 func TestAnAgentThatStartsAgainMayClaimAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
 	lost, err := m.claim(renew)
@@ -292,6 +304,7 @@ func TestAnAgentThatStartsAgainMayClaimAgain(t *testing.T) {
 }
 
 func TestAStoreThatFailsAgainAndAgainIsGivenUpUntilAPersonAsks(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.ring("n1", "n2")["n1"]
 	for range 5 {
@@ -310,6 +323,7 @@ func TestAStoreThatFailsAgainAndAgainIsGivenUpUntilAPersonAsks(t *testing.T) {
 }
 
 func TestTheGuardLetsOnlyTheClaimantsOwnNamesIn(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		reason string
 		change func(*world, *member, *clusterv1.RecordCertificate)
@@ -362,6 +376,7 @@ func TestTheGuardLetsOnlyTheClaimantsOwnNamesIn(t *testing.T) {
 }
 
 func TestAnAgentsIdentityIsNotRecordedOnceItIsSuspended(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.joined("n1")
 	c := &clusterv1.RecordCertificate{Identity: "spiffe://x.csm/agent/" + m.uid + "/1", Der: []byte("x")}
@@ -372,6 +387,7 @@ func TestAnAgentsIdentityIsNotRecordedOnceItIsSuspended(t *testing.T) {
 }
 
 func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.joined("n1")
 	up := true

@@ -37,6 +37,7 @@ func (w *world) seen() ring.SeenClients {
 }
 
 func TestAClientIsToldOnceWithTheNodesThatSawIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3")
 	nodes["n1"].noticed(&agentv1.ClientFacts{Seen: []*agentv1.SeenClient{client(1, "app", "TLSv1.3"), client(2, "old", "")},
@@ -72,6 +73,7 @@ func TestAClientIsToldOnceWithTheNodesThatSawIt(t *testing.T) {
 }
 
 func TestAConnectionSinceTheLeafIsRememberedByItsLeaf(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.joined("n1")
 	leaf := bytes.Repeat([]byte{7}, 32)
@@ -104,6 +106,7 @@ func TestAConnectionSinceTheLeafIsRememberedByItsLeaf(t *testing.T) {
 }
 
 func TestSeenClientsAreBounded(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.joined("n1")
 	for round := range 5 {

@@ -50,6 +50,7 @@ func (w *world) confirmation(node string) string {
 }
 
 func TestWhoComesWithATokenIsConfirmedByThePeersThatCanBeAsked(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		world  func(w *world)
 		who    *agentv1.InstanceFacts
@@ -113,6 +114,7 @@ func (w *world) queued() (joining.JoinSpec, joining.JoinRequest) {
 }
 
 func TestAnApprovedTokenJoinGoesOnEvenAfterTheTokensEnd(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s, r := w.queued()
 	before := w.log.Store.Applied()
@@ -141,6 +143,7 @@ func TestAnApprovedTokenJoinGoesOnEvenAfterTheTokensEnd(t *testing.T) {
 }
 
 func TestADeniedTokenJoinStaysDenied(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s, r := w.queued()
 	if _, err := w.DecideJoin(ctx, r.Name, false, "not ours", ann); err != nil {
@@ -155,6 +158,7 @@ func TestADeniedTokenJoinStaysDenied(t *testing.T) {
 }
 
 func TestWhoWaitsBecomesAMemberWhenItsPeersSeeIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.peers(1, 2)
 	s := w.third(running(3))
@@ -168,6 +172,7 @@ func TestWhoWaitsBecomesAMemberWhenItsPeersSeeIt(t *testing.T) {
 }
 
 func TestATokenThatOneKeyWaitsForTakesNoOther(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s, _ := w.queued()
 	thief := s
@@ -181,6 +186,7 @@ func TestATokenThatOneKeyWaitsForTakesNoOther(t *testing.T) {
 }
 
 func TestAHostIsRebuiltUnderTheHostIDThatItHad(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.peers(1, 2, 3)
 	j, err := w.Join(ctx, w.third(running(3)))

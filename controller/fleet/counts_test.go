@@ -16,6 +16,7 @@ import (
 )
 
 func TestAFleetIsCountedByClusterAndState(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2", "n3")
 	if _, _, err := w.CreateToken(ctx, cluster, joining.TokenSpec{Node: "n4", Names: nodenames.Names{DNS: []string{"n4.example"}}},
@@ -47,6 +48,7 @@ func TestAFleetIsCountedByClusterAndState(t *testing.T) {
 }
 
 func TestFailuresAreCountedOnceAndOnlyNewOnes(t *testing.T) {
+	t.Parallel()
 	w, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	none, mark, err := w.Failures(ctx, fleet.Mark{})
@@ -75,6 +77,7 @@ func TestFailuresAreCountedOnceAndOnlyNewOnes(t *testing.T) {
 }
 
 func TestANodeWhoseLastInstallWasRolledBackSaysSo(t *testing.T) {
+	t.Parallel()
 	_, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	m.must(m.report(c, rolledBack))

@@ -8,6 +8,7 @@ import (
 )
 
 func TestANodeIsForgottenAfterItWasRemovedAndAClusterAfterItsNodes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	r := w.ring("n1", "n2")
 	forget := func(name string) error { return w.Forget(ctx, name, "decommissioned", ann) }

@@ -19,6 +19,7 @@ import (
 const tenant = "tenants/default"
 
 func TestAFreezeOfEachScopeStopsClaimsIssuingAndJoins(t *testing.T) {
+	t.Parallel()
 	for _, scope := range []string{record.System, tenant, cluster, cluster + "/nodes/n1"} {
 		t.Run(scope, func(t *testing.T) {
 			w := newWorld(t)
@@ -53,6 +54,7 @@ func TestAFreezeOfEachScopeStopsClaimsIssuingAndJoins(t *testing.T) {
 }
 
 func TestAMistypedScopeIsNotFrozen(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for scope, reason := range map[string]string{"tenants/other": "no-tenant", "tenants/default/clusters/prd": "no-cluster",
 		cluster + "/nodes/n9": "no-node", "": "bad-scope", "tenants/": "bad-scope"} {
@@ -61,6 +63,7 @@ func TestAMistypedScopeIsNotFrozen(t *testing.T) {
 }
 
 func TestWhatExpiresUnderAFreezeIsSaidAtOnceAndLater(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n1, n2 := w.installed("n1"), w.installed("n2")
 	now := w.log.Clock.Now()
@@ -105,6 +108,7 @@ func TestWhatExpiresUnderAFreezeIsSaidAtOnceAndLater(t *testing.T) {
 }
 
 func TestAFreezeWithAnEndLetsThoseBeWhoLiveLonger(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.installed("n1")
 	n.store.NotAfter, n.store.Generation = timestamppb.New(w.log.Clock.Now().Add(10*24*time.Hour)), 1
@@ -124,6 +128,7 @@ func TestAFreezeWithAnEndLetsThoseBeWhoLiveLonger(t *testing.T) {
 
 // Freezes, which is read once for many names, must agree with the check of each claim.
 func TestFreezesReadOnceSayTheSame(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n1, n2 := w.joined("n1"), w.joined("n2")
 	names := []string{n1.name, n2.name, cluster, tenant, tenant + "/clusters/other", tenant + "/clusters/other/nodes/n1"}

@@ -14,6 +14,7 @@ import (
 )
 
 func TestPruningBoundsAlarmsKeepsTheirCountAndForgetsScans(t *testing.T) {
+	t.Parallel()
 	commands := state.Module{Name: "history", Commands: func(r *state.Registry) {
 		state.Handle(r, func(a *state.Apply, _ *clusterv1.TermStart) (*clusterv1.Empty, error) {
 			return &clusterv1.Empty{}, record.RaiseAlarm(a, "token-reused", cluster, "")

@@ -30,6 +30,7 @@ func condition(list []fleet.Condition, kind string) string {
 }
 
 func TestAReplacedNodeKeepsItsNameAndLosesItsIdentityAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ringOfThree()
 	old := nodes["n3"]
@@ -64,6 +65,7 @@ func TestAReplacedNodeKeepsItsNameAndLosesItsIdentityAtOnce(t *testing.T) {
 }
 
 func TestWhoRejoinsIsTheSameCassandra(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.ringOfThree()["n1"]
 	spec := w.spec(w.token("n1", joining.TokenSpec{Rejoin: true}), "key after the rebuild")
@@ -78,6 +80,7 @@ func TestWhoRejoinsIsTheSameCassandra(t *testing.T) {
 }
 
 func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ringOfThree()
 	n3 := nodes["n3"]
@@ -109,6 +112,7 @@ func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testin
 }
 
 func TestAProposedRemovalIsTakenBackWhenAPeerSeesTheNodeAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ringOfThree()
 	nodes["n3"].instance.Running = false
@@ -125,6 +129,7 @@ func TestAProposedRemovalIsTakenBackWhenAPeerSeesTheNodeAgain(t *testing.T) {
 }
 
 func TestAViewThatIsNotWholeOrNotFreshIsNoEvidence(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ringOfThree()
 	nodes["n3"].instance.Running = false
@@ -147,6 +152,7 @@ func TestAViewThatIsNotWholeOrNotFreshIsNoEvidence(t *testing.T) {
 }
 
 func TestAClonedIdentityIsPutRightByOneCommandThatNamesWhoStays(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.joined("n1")
 	n.agent.Machine, n.instance.ListenAddress = []byte("machine one"), "10.0.0.1"

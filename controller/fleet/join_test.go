@@ -13,6 +13,7 @@ import (
 )
 
 func TestTheSecretOfATokenIsNowhereInTheState(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	secret := w.token("n1", joining.TokenSpec{})
 	if !strings.HasPrefix(secret, "csmt_") || len(secret) != 48 {
@@ -25,6 +26,7 @@ func TestTheSecretOfATokenIsNowhereInTheState(t *testing.T) {
 }
 
 func TestALostReplyIsAnsweredTheSame(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.spec(w.token("n1", joining.TokenSpec{}), "key")
 	one, err := w.Join(ctx, s)
@@ -39,6 +41,7 @@ func TestALostReplyIsAnsweredTheSame(t *testing.T) {
 }
 
 func TestAUsedTokenWithAnotherKeyIsRefusedAndRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	token := w.token("n1", joining.TokenSpec{})
 	if _, err := w.Join(ctx, w.spec(token, "key")); err != nil {
@@ -56,6 +59,7 @@ func TestAUsedTokenWithAnotherKeyIsRefusedAndRaisesAnAlarm(t *testing.T) {
 }
 
 func TestEachMisuseOfATokenIsRefused(t *testing.T) {
+	t.Parallel()
 	for reason, try := range map[string]func(w *world) error{
 		"token-unknown": func(w *world) error {
 			other := newWorld(t)
@@ -133,6 +137,7 @@ func TestEachMisuseOfATokenIsRefused(t *testing.T) {
 }
 
 func TestAReplacedHostIsANewIncarnationAndTheOldIdentityEnds(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.installed("n1")
 	j, err := w.Join(ctx, w.spec(w.token("n1", joining.TokenSpec{Rejoin: true}), "new key"))
@@ -148,6 +153,7 @@ func TestAReplacedHostIsANewIncarnationAndTheOldIdentityEnds(t *testing.T) {
 }
 
 func TestATokenOfSeveralUsesMakesAnIncarnationForEachKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.joined("n1")
 	token := w.token("n1", joining.TokenSpec{Rejoin: true, Uses: 2})
@@ -163,6 +169,7 @@ func TestATokenOfSeveralUsesMakesAnIncarnationForEachKey(t *testing.T) {
 }
 
 func TestACopiedStateFolderSuspendsBothUsers(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*member){
 		"another machine":          func(m *member) { m.agent.Machine = []byte("clone") },
 		"a counter that went back": func(m *member) { m.agent.GenerationCounter = 6 },
@@ -189,6 +196,7 @@ func TestACopiedStateFolderSuspendsBothUsers(t *testing.T) {
 }
 
 func TestRevocationIsFinalAndNeedsAReason(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.joined("n1")
 	wantReason(t, w.Revoke(ctx, m.name, "", ann), "no-reason")

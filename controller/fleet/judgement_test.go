@@ -20,6 +20,7 @@ func wellNode() Node {
 }
 
 func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
+	t.Parallel()
 	away := func(d time.Duration) func(*Node) {
 		return func(n *Node) { n.Agent.Connected, n.Agent.Transition = false, judged.Add(-d) }
 	}
@@ -68,6 +69,7 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 }
 
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {
+	t.Parallel()
 	twice := Condition{Type: "leaf-expires", Severity: "warning"}
 	bad := Condition{Type: "store-failed", Severity: "error"}
 	later := Condition{Type: "leaf-expires", Severity: "warning", Message: "of the second node"}

@@ -24,6 +24,7 @@ func (m *member) cycle() (uint64, error) {
 }
 
 func TestAWishToCycleIsToldUntilItIsFulfilledOrLapses(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.joined("n1")
 	m.tellsLinks(&agentv1.LinkFacts{Old: 12, Peers: [][]byte{{10, 0, 0, 2}}})
@@ -56,6 +57,7 @@ func TestAWishToCycleIsToldUntilItIsFulfilledOrLapses(t *testing.T) {
 }
 
 func TestAWishThatCouldComeToNoGoodEndIsRefused(t *testing.T) {
+	t.Parallel()
 	known := &agentv1.LinkFacts{Old: 6}
 	for reason, change := range map[string]func(*world, *member){
 		"mode":              func(_ *world, m *member) { m.agent.Mode = agentv1.Mode_MODE_OBSERVE; m.tellsLinks(known) },
@@ -91,6 +93,7 @@ func TestAWishThatCouldComeToNoGoodEndIsRefused(t *testing.T) {
 }
 
 func TestTheLinksOfAClusterAreThereForGates(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.joined("a")
 	w.joined("b")

@@ -56,6 +56,7 @@ func (w *world) raise(g *above, request move.Request) {
 }
 
 func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	g := &above{}
 	w := newWorldWith(t, g)
 	ring := w.ring("n1", "n2")
@@ -102,6 +103,7 @@ func TestAWishIsClaimedAsItIsOrNotAtAll(t *testing.T) {
 }
 
 func TestSeveralMoveAtOnceOnlyWhereTheGatesOwnIt(t *testing.T) {
+	t.Parallel()
 	g := &above{}
 	w := newWorldWith(t, g)
 	ring := w.ring("n1", "n2", "n3")
@@ -120,6 +122,7 @@ func TestSeveralMoveAtOnceOnlyWhereTheGatesOwnIt(t *testing.T) {
 }
 
 func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
+	t.Parallel()
 	g := &above{}
 	w := newWorldWith(t, g)
 	m := w.ring("n1", "n2")["n1"]
@@ -152,6 +155,7 @@ func TestOnlyTheAuthorityOfTheWishMaySign(t *testing.T) {
 }
 
 func TestNobodyRaisesWhatTheGatesHold(t *testing.T) {
+	t.Parallel()
 	g := &above{raising: fault.New(fault.Refused, "in-rollout", "a rollout has it").Do("abort it")}
 	w := newWorldWith(t, g)
 	m := w.ring("n1", "n2")["n1"]

@@ -24,6 +24,7 @@ func (m *member) wantObstacle(t *testing.T, code, command string) fleet.Node {
 }
 
 func TestEachStepOfAnAdoptionNamesTheNextCommand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	one, two := w.foreign("n1"), w.foreign("n2")
 	if n := one.wantObstacle(t, "not-onboarded", "`csm cluster onboard prod`"); condition(n.Conditions, "not-onboarded") == "" {
@@ -41,6 +42,7 @@ func TestEachStepOfAnAdoptionNamesTheNextCommand(t *testing.T) {
 }
 
 func TestARingThatIsOnlyObservedHasNoCondition(t *testing.T) {
+	t.Parallel()
 	m := newWorld(t).foreign("n1")
 	m.agent.Mode = agentv1.Mode_MODE_OBSERVE
 	m.must(m.say())
@@ -50,6 +52,7 @@ func TestARingThatIsOnlyObservedHasNoCondition(t *testing.T) {
 }
 
 func TestAFailedReloadOfAForeignStoreIsShownUntilTheControllerGivesUp(t *testing.T) {
+	t.Parallel()
 	const cause = "the reload command failed with exit code 1: nodetool: Failed to connect"
 	w := newWorld(t)
 	m := w.foreign("n1")
@@ -71,6 +74,7 @@ func TestAFailedReloadOfAForeignStoreIsShownUntilTheControllerGivesUp(t *testing
 }
 
 func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		code, command, condition string
 		change                   func(*world, *member)

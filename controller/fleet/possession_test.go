@@ -73,6 +73,7 @@ func (w *world) member(j joining.Joined) *member {
 }
 
 func TestTwoNodesJoinByTheRuleAndTheThirdByTheirGossip(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.anchor(wide)
 	var first []*member
@@ -106,6 +107,7 @@ func TestTwoNodesJoinByTheRuleAndTheThirdByTheirGossip(t *testing.T) {
 }
 
 func TestPeersThatSeeAnotherHostThereConfirmNobody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.anchor(wide)
 	for i, n := range []string{"n1", "n2"} {
@@ -126,6 +128,7 @@ func TestPeersThatSeeAnotherHostThereConfirmNobody(t *testing.T) {
 }
 
 func TestALostReplyToAProofOfPossessionIsAnsweredTheSame(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.holder(w.anchor(wide), "n1")
 	one, err := w.JoinByPossession(ctx, s)
@@ -140,6 +143,7 @@ func TestALostReplyToAProofOfPossessionIsAnsweredTheSame(t *testing.T) {
 }
 
 func TestEachDoubtAboutAJoinIsPutToAPerson(t *testing.T) {
+	t.Parallel()
 	for doubt, change := range map[string]func(w *world, s *joining.PossessionSpec){
 		"the rule does not cover n1.elsewhere": func(_ *world, s *joining.PossessionSpec) {
 			s.Names.DNS, s.Attested.DNS = []string{"n1.elsewhere"}, []string{"n1.elsewhere"}
@@ -210,6 +214,7 @@ func (w *world) held(node string, s *joining.PossessionSpec) {
 }
 
 func TestEachMisuseOfAProofOfPossessionIsRefused(t *testing.T) {
+	t.Parallel()
 	for reason, change := range map[string]func(w *world, s *joining.PossessionSpec){
 		"evidence-replayed": func(w *world, s *joining.PossessionSpec) { w.held("n1", s); s.Key = keyOf("a thief's key") },
 		"leaf-expired":      func(_ *world, s *joining.PossessionSpec) { s.NotAfter = statetest.Start },
@@ -243,6 +248,7 @@ func TestEachMisuseOfAProofOfPossessionIsRefused(t *testing.T) {
 }
 
 func TestOfTwoDecisionsTheSecondIsToldTheFirst(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.holder(w.anchor(nodenames.Rule{}), "n1")
 	_, err := w.JoinByPossession(ctx, s)
@@ -266,6 +272,7 @@ func TestOfTwoDecisionsTheSecondIsToldTheFirst(t *testing.T) {
 }
 
 func TestAnApprovalCoversWhatWasAskedAndEnds(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(w *world, s *joining.PossessionSpec){
 		"other names":       func(_ *world, s *joining.PossessionSpec) { s.Names.DNS = append(s.Names.DNS, "more.example") },
 		"another node":      func(_ *world, s *joining.PossessionSpec) { s.Node = "n2" },
@@ -292,6 +299,7 @@ func TestAnApprovalCoversWhatWasAskedAndEnds(t *testing.T) {
 }
 
 func TestWhoWaitsCostsNoCommand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	s := w.holder(w.anchor(nodenames.Rule{}), "n1")
 	_, err := w.JoinByPossession(ctx, s)
@@ -305,6 +313,7 @@ func TestWhoWaitsCostsNoCommand(t *testing.T) {
 }
 
 func TestAnAnchorNeedsAnOwnerAReasonAndAnEnd(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	good := trust.AnchorSpec{Certificate: foreignCA(t), Owner: "o", Reason: "r", Expires: statetest.Start.Add(time.Hour)}
 	for reason, change := range map[string]func(*trust.AnchorSpec){

@@ -22,6 +22,7 @@ func moved(t *testing.T, nodes ...string) (*world, map[string]*member, string) {
 }
 
 func TestProvenNeedsANeighboursEyesOnEveryPort(t *testing.T) {
+	t.Parallel()
 	w, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	own := []*agentv1.Proof{accepted(m.store.Ports[0], m.store.LeafSha256), accepted(m.store.Ports[1], m.store.LeafSha256)}
@@ -48,6 +49,7 @@ func TestProvenNeedsANeighboursEyesOnEveryPort(t *testing.T) {
 }
 
 func TestOneNodeAloneProvesItself(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.installed("n1")
 	m.instance.Running = true
@@ -64,6 +66,7 @@ func TestOneNodeAloneProvesItself(t *testing.T) {
 }
 
 func TestOnlyWhatWasIssuedUnderTheClaimCountsAsInstalled(t *testing.T) {
+	t.Parallel()
 	_, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	m.store.LeafSha256 = leafOf("smuggled")
@@ -71,6 +74,7 @@ func TestOnlyWhatWasIssuedUnderTheClaimCountsAsInstalled(t *testing.T) {
 }
 
 func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
+	t.Parallel()
 	w, r, c := moved(t, "n1", "n2", "n3")
 	m := r["n1"]
 	_, one := m.ask(c)
@@ -89,6 +93,7 @@ func TestAProverThatDoesNotAnswerGetsItsTurnLast(t *testing.T) {
 }
 
 func TestWhoMayNotProveIsNotAsked(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(w *world, n2 *member) move.Present{
 		"away": func(*world, *member) move.Present { return func(string, string) bool { return false } },
 		"suspended": func(w *world, n2 *member) move.Present {
@@ -119,6 +124,7 @@ func TestWhoMayNotProveIsNotAsked(t *testing.T) {
 }
 
 func TestEachProofThatIsNoneIsRefused(t *testing.T) {
+	t.Parallel()
 	w, r, c := moved(t, "n1", "n2", "n3")
 	m := r["n1"]
 	tasks, prober := m.ask(c)
@@ -146,6 +152,7 @@ func TestEachProofThatIsNoneIsRefused(t *testing.T) {
 }
 
 func TestAnOldProofDoesNotProveANewLeaf(t *testing.T) {
+	t.Parallel()
 	_, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	m.prove(r, c)
@@ -154,6 +161,7 @@ func TestAnOldProofDoesNotProveANewLeaf(t *testing.T) {
 }
 
 func TestAReportAloneMakesNothingProven(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.installed("n1")
 	m.store.State = agentv1.InstallState_INSTALL_STATE_PROVEN
@@ -164,6 +172,7 @@ func TestAReportAloneMakesNothingProven(t *testing.T) {
 }
 
 func TestWhatARollbackLeavesBehindBlocksNobody(t *testing.T) {
+	t.Parallel()
 	for outcome, want := range map[agentv1.MoveOutcome]string{rolledBack: "rolled-back", failed: "failed"} {
 		_, r, c := moved(t, "n1", "n2")
 		r["n1"].must(r["n1"].report(c, outcome))
@@ -180,6 +189,7 @@ func TestWhatARollbackLeavesBehindBlocksNobody(t *testing.T) {
 }
 
 func TestTheHistoryIsForgottenAfterNinetyDays(t *testing.T) {
+	t.Parallel()
 	w, r, c := moved(t, "n1", "n2")
 	m := r["n1"]
 	m.must(m.report(c, rolledBack))

@@ -103,6 +103,7 @@ func good(t *agentv1.ProofTask) *agentv1.Proof {
 }
 
 func TestTrustIsProvedByACertificateOfEachAuthorityOnEachPort(t *testing.T) {
+	t.Parallel()
 	w, g, r, c := rotating(t)
 	m := r["n1"]
 	tasks, prober := m.ask(c)
@@ -153,6 +154,7 @@ func TestTrustIsProvedByACertificateOfEachAuthorityOnEachPort(t *testing.T) {
 }
 
 func TestATrustProofIsTakenAwayByWhatContradictsIt(t *testing.T) {
+	t.Parallel()
 	prove := func(t *testing.T) (*world, map[string]*member, *member) {
 		w, _, r, c := rotating(t)
 		m := r["n1"]
@@ -245,6 +247,7 @@ func TestATrustProofIsTakenAwayByWhatContradictsIt(t *testing.T) {
 }
 
 func TestAPortThatAsksForNoCertificateNeedsAMarkerLeaf(t *testing.T) {
+	t.Parallel()
 	w, _, r, c := rotating(t, func(m *member) {
 		m.instance.Internode = &agentv1.TLSSection{Enabled: true, ClientAuth: "true"}
 		m.instance.Client = &agentv1.TLSSection{Enabled: true, ClientAuth: "false"}
@@ -272,6 +275,7 @@ func TestAPortThatAsksForNoCertificateNeedsAMarkerLeaf(t *testing.T) {
 }
 
 func TestALyingNodeIsContradictedByItsNeighbour(t *testing.T) {
+	t.Parallel()
 	w, _, r, _ := rotating(t)
 	m := r["n2"]
 	m.must(r["n1"].report(w.openClaim(r["n1"].name), agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED))
@@ -295,6 +299,7 @@ func TestALyingNodeIsContradictedByItsNeighbour(t *testing.T) {
 }
 
 func TestTheServedChainMustLeadToTheIssuerThatSigned(t *testing.T) {
+	t.Parallel()
 	w, g, r, _ := rotating(t)
 	g.list = nil
 	m := r["n1"]
@@ -326,6 +331,7 @@ func (w *world) openClaim(node string) string {
 }
 
 func TestAProbeIsIssuedForAnOpenTaskOfItsProberAlone(t *testing.T) {
+	t.Parallel()
 	w, _, r, c := rotating(t)
 	m := r["n1"]
 	_, prober := m.ask(c)

@@ -15,6 +15,7 @@ import (
 // If Cassandra only polls its files, a claim lasts long enough for an install and a rollback. MaxReloadDelay caps the
 // delay that a node can report.
 func TestAClaimLivesForAsLongAsANodesFilesMayTakeToBeInForce(t *testing.T) {
+	t.Parallel()
 	for within, want := range map[time.Duration]time.Duration{0: move.ClaimTTL,
 		21 * time.Minute: move.ClaimTTL + 42*time.Minute, 24 * time.Hour: move.ClaimTTL + 2*move.MaxReloadDelay,
 		-time.Hour: move.ClaimTTL} {

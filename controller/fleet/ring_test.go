@@ -34,6 +34,7 @@ func (m *member) look(self int, members ...int) {
 }
 
 func TestAViewOfTheRingIsHeldOnceForAllWhoSeeIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3")
 	for i, n := range []string{"n1", "n2", "n3"} {

@@ -77,6 +77,7 @@ func threeHealthy(t *testing.T) (*world, map[string]*member, uint64) {
 }
 
 func TestANodeMayBeTouchedWhenTwoOthersFindTheWholeRingWell(t *testing.T) {
+	t.Parallel()
 	w, _, look := threeHealthy(t)
 	h := w.health()
 	for _, n := range []string{"n1", "n2", "n3"} {
@@ -99,6 +100,7 @@ func TestANodeMayBeTouchedWhenTwoOthersFindTheWholeRingWell(t *testing.T) {
 }
 
 func TestWhatHoldsANode(t *testing.T) {
+	t.Parallel()
 	n1 := cluster + "/nodes/n1"
 	down := func(m *member, who int) {
 		for _, x := range m.instance.Ring.Members {
@@ -173,6 +175,7 @@ func TestWhatHoldsANode(t *testing.T) {
 
 // An agent of the first release probes at a level that some ranges of a ring with two data centres cannot satisfy.
 func TestWhatTheStrategyCannotAnswerHoldsNobody(t *testing.T) {
+	t.Parallel()
 	w, nodes, look := threeHealthy(t)
 	told := func(all bool) {
 		id, _ := hostID(1)
@@ -193,6 +196,7 @@ func TestWhatTheStrategyCannotAnswerHoldsNobody(t *testing.T) {
 }
 
 func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
+	t.Parallel()
 	w, nodes, _ := threeHealthy(t)
 	look, err := w.AskHealth(ctx, cluster, ann)
 	if err != nil {
@@ -214,6 +218,7 @@ func TestWhoIsDownAndBorneNeedNotTell(t *testing.T) {
 }
 
 func TestWhatNobodyCouldReadHoldsNothingUnlessAskedFor(t *testing.T) {
+	t.Parallel()
 	w, nodes, look := threeHealthy(t)
 	for _, n := range nodes {
 		n.tells(look, nil)
@@ -236,6 +241,7 @@ func (w *world) enrolledOnly(node string) {
 }
 
 func TestANodeThatNeverStartedHoldsNobody(t *testing.T) {
+	t.Parallel()
 	w, _, look := threeHealthy(t)
 	w.enrolledOnly("n4")
 	if why := w.health().Weigh(ring.Need{Look: look, Probe: true}).Holds(cluster + "/nodes/n1"); len(why) > 0 {
@@ -252,6 +258,7 @@ func TestANodeThatNeverStartedHoldsNobody(t *testing.T) {
 }
 
 func TestARingOfOneHasNoOtherEyes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	n := w.joined("n1")
 	n.look(1, 1)
@@ -265,6 +272,7 @@ func TestARingOfOneHasNoOtherEyes(t *testing.T) {
 }
 
 func TestAnAnswerCannotBeToAQuestionThatWasNotAsked(t *testing.T) {
+	t.Parallel()
 	w, nodes, look := threeHealthy(t)
 	nodes["n2"].tells(look+1000, map[int]string{1: "", 3: ""})
 	next, err := w.AskHealth(ctx, cluster, ann)
@@ -283,6 +291,7 @@ func TestAnAnswerCannotBeToAQuestionThatWasNotAsked(t *testing.T) {
 // A ring that has shrunk is still healthy. A decommissioned node blocks no other, whether or not an operator removed
 // it.
 func TestWhoHasLeftTheRingHoldsNobody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3", "n4")
 	tell := func(members ...int) {
@@ -333,6 +342,7 @@ func TestWhoHasLeftTheRingHoldsNobody(t *testing.T) {
 
 // A coordinator-only node (join_ring: false) is in no view, not even its own.
 func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2", "n3", "n4")
 	look, err := w.AskHealth(ctx, cluster, ann)
@@ -362,6 +372,7 @@ func TestANodeWithoutTokensMayBeTouched(t *testing.T) {
 
 // A wave waits for health reports, so a report must wake the leader at once, not a second later.
 func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
+	t.Parallel()
 	w, nodes, look := threeHealthy(t)
 	answers := w.log.Store.Watch(ring.HealthSignal)
 	defer answers.Close()

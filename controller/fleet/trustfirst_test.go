@@ -24,6 +24,7 @@ func (w *world) foreign(node string) *member {
 }
 
 func TestFilesOfAnotherCATakeTrustAndNothingElse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	one, two := w.foreign("n1"), w.foreign("n2")
 	for _, kind := range []agentv1.MoveKind{first, renew, trustOnly} {
@@ -62,6 +63,7 @@ func TestFilesOfAnotherCATakeTrustAndNothingElse(t *testing.T) {
 }
 
 func TestALeafThatChangedUnderATrustMoveIsNotTaken(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.foreign("n1")
 	m.must(w.Onboard(ctx, cluster, "trust first", ann))
@@ -78,6 +80,7 @@ func TestALeafThatChangedUnderATrustMoveIsNotTaken(t *testing.T) {
 
 // A move's report may arrive late. A store that became contested since stays so until the agent reports otherwise.
 func TestALateReportDoesNotHideThatAStoreIsContested(t *testing.T) {
+	t.Parallel()
 	for _, outcome := range []agentv1.MoveOutcome{agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN,
 		agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK, agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED} {
 		w := newWorld(t)
@@ -101,6 +104,7 @@ func TestALateReportDoesNotHideThatAStoreIsContested(t *testing.T) {
 
 // Older facts that were still queued on the stream must not overwrite those in a move's report.
 func TestFactsOlderThanAReportArePassedOver(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	m := w.foreign("n1")
 	m.must(w.Onboard(ctx, cluster, "trust first", ann))
@@ -128,6 +132,7 @@ func TestFactsOlderThanAReportArePassedOver(t *testing.T) {
 }
 
 func TestAClusterThatWasLetGoIsLeftAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	nodes := w.ring("n1", "n2")
 	n1 := nodes["n1"]

@@ -50,6 +50,7 @@ func (q countingQuerier) QueryContext(ctx context.Context, query string, args ..
 }
 
 func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	var m *member
 	for i := range 30 {

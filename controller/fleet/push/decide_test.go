@@ -51,7 +51,7 @@ func TestDecide(t *testing.T) {
 }
 
 func TestTextOfAHostIsBoundedAndPrintable(t *testing.T) {
-	if got := printable("a\x1b[2J\n\xffbé", 9); got != "a [2J b" {
+	if got := printable("a\x1b[2J\n\xffbé", 11); got != "a [2J \uFFFDb" {
 		t.Errorf("%q", got)
 	}
 }

@@ -26,6 +26,7 @@ func (w *world) want(name, st string, phases ...string) {
 const renew = agentv1.MoveKind_MOVE_KIND_RENEW
 
 func TestARolloutGoesWaveByWave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	before := w.nodes[1].target().Generation
 	name := w.start(w.spec())
@@ -49,6 +50,7 @@ func TestARolloutGoesWaveByWave(t *testing.T) {
 }
 
 func TestARolloutRenewsRingsOfOneAndTwo(t *testing.T) {
+	t.Parallel()
 	for _, racks := range [][]string{{"r1"}, {"r1", "r1"}} {
 		w := newWorld(t, racks...)
 		name := w.start(w.spec())
@@ -60,6 +62,7 @@ func TestARolloutRenewsRingsOfOneAndTwo(t *testing.T) {
 }
 
 func TestAPlanThatTheStateLeftBehindIsStale(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r1")
 	p, err := w.rollouts.Plan(ctx, w.spec())
 	if err != nil {
@@ -89,6 +92,7 @@ func TestAPlanThatTheStateLeftBehindIsStale(t *testing.T) {
 }
 
 func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	raw := func(c *clusterv1.StartRollout) error {
 		_, err := w.log.Propose(ctx, state.Proposal{Command: c, Actor: ann})
@@ -142,6 +146,7 @@ func TestUnsafeCommandsAreRefusedHoweverTheyAreAsked(t *testing.T) {
 
 // Without a health request, reports about a member that has recovered can be ten minutes old.
 func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	look := func() uint64 {
 		t.Helper()
@@ -175,6 +180,7 @@ func TestWhoWaitsForTheRingHasItLookedAtAgain(t *testing.T) {
 }
 
 func TestTheRingHoldsTheWave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	last := w.nodes[2]
 	for what, change := range map[string]func(*agentv1.RingMember){
@@ -216,6 +222,7 @@ func TestTheRingHoldsTheWave(t *testing.T) {
 }
 
 func TestAgentsAwayAndCassandraDownHoldTheWaveToo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	name := w.start(w.spec())
 	w.nodes[0].move()
@@ -250,6 +257,7 @@ func TestAgentsAwayAndCassandraDownHoldTheWaveToo(t *testing.T) {
 }
 
 func TestAFailureHaltsAndAResumeTriesAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	name := w.start(w.spec())
 	w.nodes[0].move()
@@ -267,6 +275,7 @@ func TestAFailureHaltsAndAResumeTriesAgain(t *testing.T) {
 }
 
 func TestWhoHasNoTurnYetHasNotFailed(t *testing.T) {
+	t.Parallel()
 	for _, why := range []string{
 		"signer-busy: the signer makes 2 signatures a second, and 4000 requests that end sooner are before this one",
 		"reload-budget: this node was reloaded 6 times within 1h0m0s; the next one is free at 2026-11-23T13:21:22Z",
@@ -291,6 +300,7 @@ func TestWhoHasNoTurnYetHasNotFailed(t *testing.T) {
 }
 
 func TestFailuresWithinTheBudgetGoOnAndStayBehind(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	s := w.spec()
 	s.FailureBudget = 1
@@ -313,6 +323,7 @@ func TestFailuresWithinTheBudgetGoOnAndStayBehind(t *testing.T) {
 }
 
 func TestPauseLetsWhatMovesEnd(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r1", "r1")
 	s := w.spec()
 	s.Width, s.Canary = 2, 0
@@ -339,6 +350,7 @@ func TestPauseLetsWhatMovesEnd(t *testing.T) {
 }
 
 func TestARollbackTakesTheNodesThatMovedInReverseOrder(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	name := w.start(w.spec())
 	w.nodes[0].move()
@@ -359,6 +371,7 @@ func TestARollbackTakesTheNodesThatMovedInReverseOrder(t *testing.T) {
 }
 
 func TestANodeThatJoinsAnewIsLeftOut(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	name := w.start(w.spec())
 	w.nodes[0].move()
@@ -370,6 +383,7 @@ func TestANodeThatJoinsAnewIsLeftOut(t *testing.T) {
 }
 
 func TestTimeAloneOpensTheNextWave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	s := w.spec()
 	s.Bake = time.Hour
@@ -388,6 +402,7 @@ func TestTimeAloneOpensTheNextWave(t *testing.T) {
 }
 
 func TestAStepOfARotationIsEndedByTheRotationOnly(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	r, err := w.log.Propose(ctx, state.Proposal{Command: &clusterv1.StartRotation{Cluster: cluster}, Actor: ann}) // owner stands for package rotation
 	if err != nil {
@@ -409,6 +424,7 @@ func TestAStepOfARotationIsEndedByTheRotationOnly(t *testing.T) {
 }
 
 func TestNothingWaitsForWhoIsSetAsideWhileItIsDown(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	away := w.nodes[2]
 	c, err := away.claim(renew) // its last move was never proved
@@ -446,6 +462,7 @@ func TestNothingWaitsForWhoIsSetAsideWhileItIsDown(t *testing.T) {
 }
 
 func TestAnAbortAfterAResumeLeavesNothingToDoBehind(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	name := w.start(w.spec())
 	w.nodes[0].back(rolledBack)
@@ -469,6 +486,7 @@ func TestAnAbortAfterAResumeLeavesNothingToDoBehind(t *testing.T) {
 }
 
 func TestWhatBeganBeforeAnAbortAndDidNotMoveIsNotToldToMoveAgain(t *testing.T) {
+	t.Parallel()
 	ended := map[string]func(w *world, m *member, claim string){
 		"refused":     func(_ *world, m *member, c string) { m.must(m.report(c, refused)) },
 		"rolled back": func(_ *world, m *member, c string) { m.must(m.report(c, rolledBack)) },
@@ -501,6 +519,7 @@ func TestWhatBeganBeforeAnAbortAndDidNotMoveIsNotToldToMoveAgain(t *testing.T) {
 }
 
 func TestARollbackAsksNothingOfWhoDidNotMove(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2")
 	name := w.start(w.spec())
 	w.nodes[0].move()
@@ -518,6 +537,7 @@ func TestARollbackAsksNothingOfWhoDidNotMove(t *testing.T) {
 }
 
 func TestAPlanCountsANodeFromBeingToldUntilItIsProved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	name := w.start(w.spec())
 	for _, n := range w.nodes {

@@ -20,6 +20,7 @@ func three(phases ...string) []Node {
 }
 
 func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
+	t.Parallel()
 	down := []Reason{{Code: "member-down", Node: "tenants/default/clusters/prod/nodes/n3", Message: "prod/n3 is down"}}
 	tests := []struct {
 		name    string
@@ -129,6 +130,7 @@ func TestWhatComesNextIsDecidedByTheFactsAlone(t *testing.T) {
 }
 
 func TestAClaimIsGrantedOnlyWhileTheGatesStandOpen(t *testing.T) {
+	t.Parallel()
 	n2 := "tenants/default/clusters/prod/nodes/n2"
 	tests := []struct {
 		name  string
@@ -157,6 +159,7 @@ func TestAClaimIsGrantedOnlyWhileTheGatesStandOpen(t *testing.T) {
 }
 
 func TestTheWayBackIsHeldByWhatGoesOnAndNotByWhatIsBroken(t *testing.T) {
+	t.Parallel()
 	codes := func(f Facts) (out []string) {
 		f.relaxForRollback()
 		for _, r := range claimBlockers(f, f.Nodes[0].Name) {
@@ -178,6 +181,7 @@ func TestTheWayBackIsHeldByWhatGoesOnAndNotByWhatIsBroken(t *testing.T) {
 }
 
 func TestWindowsAreUTCAndMayCrossMidnight(t *testing.T) {
+	t.Parallel()
 	c, err := calendarOf(Spec{Windows: []string{"Fri,Sat 22:00-06:00"}, Blackouts: []string{"2026-03-07T00:00:00Z/2026-03-07T03:00:00Z"}})
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestOldRolloutsArePrunedExceptTheNewestTenAndThoseInUse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, "r1", "r2", "r3")
 	var names []string
 	for range 13 {

@@ -6,6 +6,7 @@ import (
 )
 
 func TestTheSlowestNodesSayNothingOfTheOthers(t *testing.T) {
+	t.Parallel()
 	var twenty []time.Duration
 	for range 18 {
 		twenty = append(twenty, 10*time.Second)

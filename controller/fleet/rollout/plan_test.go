@@ -9,6 +9,7 @@ import (
 )
 
 func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
+	t.Parallel()
 	var nodes []move.Standing
 	for _, n := range []string{"n1", "n2", "n3"} {
 		nodes = append(nodes, move.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,
@@ -27,6 +28,7 @@ func TestAPlanOfNamedNodesMovesNoOther(t *testing.T) {
 }
 
 func TestAPlanCountsTheLooksAtTheRingBetweenWaves(t *testing.T) {
+	t.Parallel()
 	var nodes []move.Standing
 	for _, n := range []string{"n1", "n2", "n3"} {
 		nodes = append(nodes, move.Standing{Node: "tenants/default/clusters/c/nodes/" + n, Incarnation: 1,

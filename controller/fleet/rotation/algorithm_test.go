@@ -11,6 +11,7 @@ import (
 )
 
 func TestARingGoesToACAWithAnotherKindOfKey(t *testing.T) {
+	t.Parallel()
 	w := newWorldOf(t, 3, "", rotation.Rollouts{}, algorithm.P521)
 	p, err := w.rotations.Plan(ctx, w.wanted(young))
 	w.must(err)
@@ -33,6 +34,7 @@ func TestARingGoesToACAWithAnotherKindOfKey(t *testing.T) {
 }
 
 func TestACAWithAnotherKindOfKeyIsRefusedWhereNobodyKnowsWhatANodeTakes(t *testing.T) {
+	t.Parallel()
 	w := newWorldOf(t, 3, "", rotation.Rollouts{}, algorithm.P521)
 	w.nodes[1].instance.Internode.Factory = "org.example.Vault"
 	w.must(w.nodes[1].report())

@@ -78,11 +78,13 @@ func (w *world) setAside(name string, m *member) {
 }
 
 func TestARotationGoesOnWithoutWhoWasSetAsideWhichCatchesUpWhenItComes(t *testing.T) {
+	t.Parallel()
+	cases := matrix{T: t}
 	inPhases := []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done}
 	for i, leaves := range inPhases[:4] {
 		for _, comes := range inPhases[i:] {
 			for _, first := range []string{"its agent", "its Cassandra"} {
-				t.Run(fmt.Sprintf("%s to %s, %s first", leaves, comes, first), func(t *testing.T) {
+				cases.run(fmt.Sprintf("%s to %s, %s first", leaves, comes, first), func(t *testing.T) {
 					w := newWorld(t, 4)
 					r := w.start(young)
 					w.until(r.Name, leaves)
@@ -107,11 +109,13 @@ func TestARotationGoesOnWithoutWhoWasSetAsideWhichCatchesUpWhenItComes(t *testin
 }
 
 func TestAWayBackGoesOnWithoutWhoWasSetAside(t *testing.T) {
+	t.Parallel()
+	cases := matrix{T: t}
 	for _, leaves := range []phases.Phase{phases.Reissue, phases.Reissued} { // with the old leaf, and with the new one
 		for i, comes := range []phases.Phase{phases.Undoing, phases.Withdrawing, phases.RolledBack, phases.Undoing,
 			phases.Withdrawing, phases.RolledBack} {
 			cassandraFirst := i > 2
-			t.Run(fmt.Sprintf("%s to %s, its Cassandra first %v", leaves, comes, cassandraFirst), func(t *testing.T) {
+			cases.run(fmt.Sprintf("%s to %s, its Cassandra first %v", leaves, comes, cassandraFirst), func(t *testing.T) {
 				w := newWorld(t, 4)
 				r := w.start(young)
 				w.until(r.Name, leaves)

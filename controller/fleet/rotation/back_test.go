@@ -132,6 +132,7 @@ func (w *world) foreign() (out []bool) {
 }
 
 func TestATakeOverGoesBackToTheLeavesThatWereKeptAndForthAgain(t *testing.T) {
+	t.Parallel()
 	for _, taken := range []int{1, 3} {
 		w := adopted(t, 3, "")
 		r := w.takenTo(taken)
@@ -175,6 +176,7 @@ func TestATakeOverGoesBackToTheLeavesThatWereKeptAndForthAgain(t *testing.T) {
 }
 
 func TestATakeOverThatGaveOutNothingTurnsRoundAtOnce(t *testing.T) {
+	t.Parallel()
 	w := adopted(t, 3, "")
 	r := w.start(old)
 	w.must(w.turn(r.Name))
@@ -184,6 +186,7 @@ func TestATakeOverThatGaveOutNothingTurnsRoundAtOnce(t *testing.T) {
 }
 
 func TestAWayBackThatIsNotThereIsSaidBeforeAndRefused(t *testing.T) {
+	t.Parallel()
 	for _, x := range []struct {
 		name string
 		lose func(w *world, s *agentv1.StoreFacts)
@@ -220,6 +223,7 @@ func TestAWayBackThatIsNotThereIsSaidBeforeAndRefused(t *testing.T) {
 }
 
 func TestALeafThatIsLostOnTheWayBackHoldsItUntilAPersonSaysSo(t *testing.T) {
+	t.Parallel()
 	w := adopted(t, 3, "")
 	r := w.takenTo(3)
 	w.must(w.turn(r.Name))
@@ -247,6 +251,7 @@ func TestALeafThatIsLostOnTheWayBackHoldsItUntilAPersonSaysSo(t *testing.T) {
 
 // A node that joined after the take-over never trusted the old CA, so restored leaves would cut it off.
 func TestANodeThatNeverKnewTheCABeforeHoldsTheWayBack(t *testing.T) {
+	t.Parallel()
 	w := adopted(t, 3, "")
 	r := w.takenTo(3)
 	w.stranger("n4")
@@ -267,6 +272,7 @@ func TestANodeThatNeverKnewTheCABeforeHoldsTheWayBack(t *testing.T) {
 }
 
 func TestNobodyGoesBackButByARollback(t *testing.T) {
+	t.Parallel()
 	w := adopted(t, 3, "")
 	w.takenTo(2)
 	m := w.nodes[0]
@@ -277,6 +283,7 @@ func TestNobodyGoesBackButByARollback(t *testing.T) {
 }
 
 func TestNoCertificateOfOursIsGivenForTheWayBack(t *testing.T) {
+	t.Parallel()
 	w := adopted(t, 3, "")
 	r := w.takenTo(3)
 	w.must(w.turn(r.Name))

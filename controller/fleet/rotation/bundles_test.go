@@ -8,6 +8,7 @@ import (
 )
 
 func TestABundleBreaksByWhatItTrustsAndByWhoSignedIt(t *testing.T) {
+	t.Parallel()
 	old, both := []string{"01"}, []string{"01", "02"}
 	for _, c := range []struct {
 		name              string
@@ -30,6 +31,7 @@ func TestABundleBreaksByWhatItTrustsAndByWhoSignedIt(t *testing.T) {
 }
 
 func TestNoWaveOfLeavesBeginsUntilBundlesTrustTheNewCAOrAreNamed(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Reissue)
 	v.Rollout, v.Bundles = Rollout{}, []Bundle{{Client: Client{Name: "bundle_a"}, Distrusts: true}}
 	if d := All().Decide(v); d.Action != Wait || d.Reasons[0].Code != "bundle-trust" {

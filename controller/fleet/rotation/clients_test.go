@@ -49,6 +49,7 @@ func except(t *testing.T, r rotation.Rotation, gate string) (names []string) {
 }
 
 func TestTheWayBackWaitsForApplicationsOfTheNewCA(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	w.application("shop.example", old)
 	r := w.start(young)
@@ -93,6 +94,7 @@ func TestWhatWasNotLookedAtHoldsTheRetire(t *testing.T) {
 }
 
 func TestANodeThatNeverStartedHoldsEachPhase(t *testing.T) {
+	t.Parallel()
 	w := newWorldWith(t, 3, "", eager{}) // package rollout would wait for it too
 	m := w.join("n4", 9)
 	m.firstInstall() // with the anchors of now; its Cassandra does not start
@@ -135,6 +137,7 @@ func (w *world) served(authority string) (out []*member) {
 }
 
 func TestTheOthersWaitUntilTheClientsOfTheFirstHaveComeBack(t *testing.T) {
+	t.Parallel()
 	w := newWorldWith(t, 3, "", rotation.Rollouts{}, true)
 	w.nodes[0].sees(map[byte]uint32{1: 2})
 	w.nodes[1].sees(map[byte]uint32{1: 2, 2: 2})
@@ -170,6 +173,7 @@ func TestTheOthersWaitUntilTheClientsOfTheFirstHaveComeBack(t *testing.T) {
 }
 
 func TestClientsThatNobodyCanSeeAreWaitedForUntilAPersonSaysNotTo(t *testing.T) {
+	t.Parallel()
 	w := newWorldWith(t, 3, "", rotation.Rollouts{}, true) // no node has told of clients
 	r := w.start(young)
 	w.run(20)
@@ -188,6 +192,7 @@ func TestClientsThatNobodyCanSeeAreWaitedForUntilAPersonSaysNotTo(t *testing.T) 
 }
 
 func TestRetireWaitsForClientsThatWereOnlySeen(t *testing.T) {
+	t.Parallel()
 	w := newWorldWith(t, 3, "", rotation.Rollouts{}, true)
 	w.nodes[0].sees(map[byte]uint32{1: 2})
 	w.nodes[1].sees(nil)
@@ -207,6 +212,7 @@ func TestRetireWaitsForClientsThatWereOnlySeen(t *testing.T) {
 }
 
 func TestAPlanSaysWhereNothingCanBeProved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	for i, mode := range []string{"none", "dc", "all"} {
 		m := w.nodes[i]

@@ -20,6 +20,7 @@ func urgent(t *testing.T, waves rotation.Waves, cql ...bool) *world {
 }
 
 func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
+	t.Parallel()
 	w := urgent(t, rotation.Rollouts{}, true)
 	w.nodes[0].sees(map[byte]uint32{1: 2}) // a client that never reconnects
 	w.nodes[1].sees(nil)
@@ -60,6 +61,7 @@ func TestAnEmergencyEndsWithoutTheOldAnchorAndWithoutAPerson(t *testing.T) {
 }
 
 func TestAnEmergencyStillWaitsForRegisteredApplicationsAndForLinks(t *testing.T) {
+	t.Parallel()
 	w := urgent(t, rotation.Rollouts{})
 	w.application("shop.example", old)
 	r := w.start(young)
@@ -78,6 +80,7 @@ func TestAnEmergencyStillWaitsForRegisteredApplicationsAndForLinks(t *testing.T)
 }
 
 func TestAnEmergencyThatKeepsThePersonWaitsForThem(t *testing.T) {
+	t.Parallel()
 	w := urgent(t, rotation.Rollouts{})
 	w.keep = []string{"by-hand"}
 	r := w.start(young)
@@ -89,6 +92,7 @@ func TestAnEmergencyThatKeepsThePersonWaitsForThem(t *testing.T) {
 }
 
 func TestAnEmergencyOfAMemberThatIsDownWaitsForIt(t *testing.T) {
+	t.Parallel()
 	w := urgent(t, eager{})
 	w.start(young)
 	w.stop(w.nodes[2])
@@ -98,6 +102,7 @@ func TestAnEmergencyOfAMemberThatIsDownWaitsForIt(t *testing.T) {
 }
 
 func TestAnEmergencyThatTakesNoTrustAwayIsRefused(t *testing.T) {
+	t.Parallel()
 	w := urgent(t, rotation.Rollouts{})
 	_, err := w.authorities.CreateIssuer(ctx, old, "eu", "test")
 	w.must(err)
@@ -112,6 +117,7 @@ func TestAnEmergencyThatTakesNoTrustAwayIsRefused(t *testing.T) {
 
 // Even a hand-made command can relax only the listed gates, and only after a plan that named them.
 func TestARawEmergencyGivesUpNoMoreThanTheListSays(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	p, err := w.rotations.Plan(ctx, w.wanted(young)) // of peace
 	w.must(err)

@@ -22,6 +22,7 @@ func emergency(p phases.Phase) View {
 
 // The other gates decide the same in an emergency, even if the state claims that they are relaxed.
 func TestAnEmergencyGivesUpTwoGatesAndNoOther(t *testing.T) {
+	t.Parallel()
 	for _, f := range faults {
 		for _, g := range All() {
 			if g.Code != f.gate {
@@ -44,6 +45,7 @@ func TestAnEmergencyGivesUpTwoGatesAndNoOther(t *testing.T) {
 }
 
 func TestDecisionsOfAnEmergency(t *testing.T) {
+	t.Parallel()
 	with := func(v View, change func(*View)) View { change(&v); return v }
 	kept := func(v View, code string) View {
 		v.Relaxed = slices.DeleteFunc(v.Relaxed, func(x string) bool { return x == code })
@@ -93,6 +95,7 @@ func TestDecisionsOfAnEmergency(t *testing.T) {
 }
 
 func TestLeavesGoWideWithinARackOnlyWhereOthersAreAQuorum(t *testing.T) {
+	t.Parallel()
 	at := func(places ...string) (out []move.Standing) {
 		for _, p := range places {
 			dc, rack := p[:1], p[1:]
@@ -158,6 +161,7 @@ func TestWithoutAnEmergencyReplicasDecideHowManyOfARackGoAtOnce(t *testing.T) {
 }
 
 func TestThePlanOfAnEmergencyNamesWhatItGivesUpAndWho(t *testing.T) {
+	t.Parallel()
 	v := emergency(phases.Distribute)
 	v.Seen = awaits(v.Members[0].Node)
 	for _, r := range v.relaxations() {

@@ -59,6 +59,7 @@ func (w *world) finishRotation(name string) rotation.Rotation {
 }
 
 func TestAFreezeInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
+	t.Parallel()
 	for _, phase := range stages {
 		t.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
@@ -88,6 +89,7 @@ func TestAFreezeInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 }
 
 func TestAQuorumLostInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
+	t.Parallel()
 	for _, phase := range stages {
 		t.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
@@ -123,6 +125,7 @@ func TestAQuorumLostInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {
 
 // Rotating one ring does not affect another ring with the same cluster_name and CA.
 func TestARingThatSharesTheCAKeepsIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	_, err := w.fleet.CreateCluster(ctx, fleet.ClusterSpec{Name: bob, CassandraName: "ring", Authority: old, Region: "eu"}, ann)
 	w.must(err)
@@ -150,6 +153,7 @@ func TestARingThatSharesTheCAKeepsIt(t *testing.T) {
 
 // The only node of a ring proves itself, but it must still report a leaf of the new CA.
 func TestARingOfOneProvesItself(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1)
 	m := w.nodes[0]
 	r := w.start(young)
@@ -170,6 +174,7 @@ func TestARingOfOneProvesItself(t *testing.T) {
 }
 
 func TestANodeThatJoinsInAnyPhaseIsCarriedToItsEnd(t *testing.T) {
+	t.Parallel()
 	for _, phase := range stages {
 		t.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)

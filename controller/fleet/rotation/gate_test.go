@@ -99,6 +99,7 @@ func awaits(nodes ...string) []Seen {
 }
 
 func TestTheOthersWaitForTheClientsOfTheCanaryOnly(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Reissue)
 	first, other := v.Members[0].Node, v.Members[1].Node
 	v.Canary, v.Seen = first, awaits(first)
@@ -130,6 +131,7 @@ func TestTheOthersWaitForTheClientsOfTheCanaryOnly(t *testing.T) {
 }
 
 func TestNothingIsInTheWayOfAGoodRing(t *testing.T) {
+	t.Parallel()
 	for step, phase := range phaseOf {
 		if r := All().Ask(step, good(phase), ""); len(r) > 0 {
 			t.Errorf("%s in %s: %v", step, phase, r)
@@ -138,6 +140,7 @@ func TestNothingIsInTheWayOfAGoodRing(t *testing.T) {
 }
 
 func TestEachFaultIsNoticedByItsGateOnEachOfItsSteps(t *testing.T) {
+	t.Parallel()
 	for _, f := range faults {
 		steps := 0
 		for _, g := range All() {
@@ -172,6 +175,7 @@ func TestEachFaultIsNoticedByItsGateOnEachOfItsSteps(t *testing.T) {
 
 // For each gate, the table must have a fault that passes without it.
 func TestEachGateThatIsTakenOutIsMissed(t *testing.T) {
+	t.Parallel()
 	for _, g := range All() {
 		missed := false
 		for _, f := range faults {
@@ -191,6 +195,7 @@ func TestEachGateThatIsTakenOutIsMissed(t *testing.T) {
 }
 
 func TestAMemberSetAsideIsExcusedWhileItIsDown(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Distribute)
 	v.Members[2].Up, v.Members[2].Aside, v.Members[2].Stores[0].Ports[0].Trusts = false, "its board is broken", false
 	if r := All().Ask(StepReissue, v, ""); len(r) > 0 {
@@ -203,6 +208,7 @@ func TestAMemberSetAsideIsExcusedWhileItIsDown(t *testing.T) {
 }
 
 func TestWhoClaimsBeforeItsStartIsNotAskedAboutItself(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Reissue)
 	v.Members[2].Up, v.Members[2].Stores[0].Ports[0].Trusts = false, false
 	if r := All().Ask(StepLeaf, v, v.Members[2].Node); len(r) > 0 {
@@ -214,6 +220,7 @@ func TestWhoClaimsBeforeItsStartIsNotAskedAboutItself(t *testing.T) {
 }
 
 func TestANodeThatNeverStartedCanBeSetAside(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Distribute)
 	m := v.Members[0]
 	m.Name, m.Node, m.Up, m.Waiting, m.Version, m.Aside = "n4", "tenants/default/clusters/c/nodes/n4", false, true, "", "its machine does not come"
@@ -224,6 +231,7 @@ func TestANodeThatNeverStartedCanBeSetAside(t *testing.T) {
 }
 
 func TestAMemberThatIsSetAsideHasNoVersion(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Distribute)
 	v.Members[2].Up, v.Members[2].Aside, v.Members[2].Version = false, "its board is broken", "4.1.3"
 	if r := All().Ask(StepReissue, v, ""); len(r) > 0 {
@@ -237,6 +245,7 @@ func TestAMemberThatIsSetAsideHasNoVersion(t *testing.T) {
 }
 
 func TestPortsOfWhichNothingCanBeProvedDoNotHold(t *testing.T) {
+	t.Parallel()
 	v := good(phases.Distribute)
 	v.Members[0].Stores[0].Ports[1] = Port{Name: "CQL", Exempt: "asks for no certificate"}
 	if r := All().Ask(StepReissue, v, ""); len(r) > 0 {
@@ -252,6 +261,7 @@ func lagging(who int) View {
 }
 
 func TestDecisions(t *testing.T) {
+	t.Parallel()
 	with := func(v View, change func(*View)) View { change(&v); return v }
 	tests := []struct {
 		name   string

@@ -9,6 +9,7 @@ import (
 
 // In the table, "refused" means that the move belongs to a later phase, and "free" that it involves only one CA.
 func TestWhichGatesAClaimMustPass(t *testing.T) {
+	t.Parallel()
 	const free, refused Step = "", "refused"
 	var (
 		renew, shrink      = agentv1.MoveKind_MOVE_KIND_RENEW, agentv1.MoveKind_MOVE_KIND_SHRINK

@@ -34,10 +34,12 @@ func (w *world) returns(m *member) {
 }
 
 func TestAMemberThatMissedARotationCatchesUpInEveryPhaseOfTheNext(t *testing.T) {
+	t.Parallel()
+	cases := matrix{T: t}
 	for _, comes := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done,
 		phases.Undoing, phases.Withdrawing, phases.RolledBack} {
 		for _, agentFirst := range []bool{true, false} {
-			t.Run(fmt.Sprintf("%s, its agent first %v", comes, agentFirst), func(t *testing.T) {
+			cases.run(fmt.Sprintf("%s, its agent first %v", comes, agentFirst), func(t *testing.T) {
 				w, m, first := missedOne(t)
 				second := w.start(old).Name
 				w.setAside(second, m)
@@ -63,6 +65,7 @@ func TestAMemberThatMissedARotationCatchesUpInEveryPhaseOfTheNext(t *testing.T) 
 }
 
 func TestAMemberThatMissedARotationHoldsTheNextUntilItReturns(t *testing.T) {
+	t.Parallel()
 	w, m, _ := missedOne(t)
 	second := w.start(old).Name
 	w.run(5)
@@ -72,6 +75,7 @@ func TestAMemberThatMissedARotationHoldsTheNextUntilItReturns(t *testing.T) {
 }
 
 func TestAMemberThatMissedARotationDropsItsAnchorAfterOneThatWithdrawsNone(t *testing.T) {
+	t.Parallel()
 	w, m, _ := missedOne(t)
 	w.log.Clock.Advance(time.Hour)
 	_, err := w.authorities.CreateIssuer(ctx, young, "eu", "test")
@@ -82,6 +86,7 @@ func TestAMemberThatMissedARotationDropsItsAnchorAfterOneThatWithdrawsNone(t *te
 }
 
 func TestThePlanNamesAMemberThatMissedTheRotationBefore(t *testing.T) {
+	t.Parallel()
 	w, m, first := missedOne(t)
 	names := func() bool {
 		p, err := w.rotations.Plan(ctx, w.wanted(old))

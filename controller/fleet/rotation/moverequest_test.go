@@ -21,6 +21,7 @@ func (w wavesThat) Holds(context.Context, state.Querier, string, string, string)
 }
 
 func TestAWishIsToldOnceAndNotWhileAWaveHoldsTheStore(t *testing.T) {
+	t.Parallel()
 	r := row{name: "tenants/default/trustDomains/prod/rotations/r7", phase: phases.Reissue, before: "old", after: "young"}
 	const renew, unspecified = agentv1.MoveKind_MOVE_KIND_RENEW, agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
 	for what, c := range map[string]struct {
@@ -48,6 +49,7 @@ func TestAWishIsToldOnceAndNotWhileAWaveHoldsTheStore(t *testing.T) {
 }
 
 func TestWhoIsPutIntoAWave(t *testing.T) {
+	t.Parallel()
 	for what, c := range map[string]struct {
 		phase  phases.Phase
 		member Member

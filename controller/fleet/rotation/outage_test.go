@@ -98,6 +98,7 @@ var outages = []struct {
 }
 
 func TestNoLifeEndsInAnOutage(t *testing.T) {
+	t.Parallel()
 	for _, o := range outages {
 		for _, emergency := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s: %s, emergency %v", o.gate, o.name, emergency), func(t *testing.T) {
@@ -112,6 +113,7 @@ func TestNoLifeEndsInAnOutage(t *testing.T) {
 
 // Without its gate the history must end in an outage. Otherwise the gate is unnecessary, or this test is blind.
 func TestWithoutItsGateTheSameLifeEndsInAnOutage(t *testing.T) {
+	t.Parallel()
 	for _, o := range outages {
 		if !o.alone {
 			continue // other gates prevent it too; the table of faults covers this one

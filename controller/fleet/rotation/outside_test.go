@@ -21,6 +21,7 @@ func (w *world) coordinator(node string) *member {
 }
 
 func TestANodeWithoutTokensIsRotatedWithTheRing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	m := w.coordinator("n4")
 	r := w.start(young)
@@ -43,6 +44,7 @@ func TestANodeWithoutTokensIsRotatedWithTheRing(t *testing.T) {
 }
 
 func TestACoordinatorThatIsDownHoldsThePhase(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	m := w.coordinator("n4")
 	w.stop(m)
@@ -56,6 +58,7 @@ func TestACoordinatorThatIsDownHoldsThePhase(t *testing.T) {
 
 // What the gate says to do must be enough.
 func TestANodeThatNeverStartedHoldsUntilItIsRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	m := w.join("n4", 4)
 	m.firstInstall()

@@ -22,6 +22,7 @@ func waitsFor(r rotation.Rotation, gate string) bool {
 }
 
 func TestAWholeRotation(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	phaseIs(t, r, phases.Distribute)
@@ -50,6 +51,7 @@ func TestAWholeRotation(t *testing.T) {
 
 // A new issuer under the same root removes no anchor, so the retire ends without any move.
 func TestARetireThatTakesNothingAwayEndsWithoutAMove(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	w.tick() // issuers created at the same moment have no order
 	_, err := w.authorities.CreateIssuer(ctx, old, "eu", "test")
@@ -74,6 +76,7 @@ func TestARetireThatTakesNothingAwayEndsWithoutAMove(t *testing.T) {
 
 // A rotation that keeps the root, or takes over from another CA, leaves the ring's other anchors alone.
 func TestWhereTheRootStaysNoOtherAnchorGoes(t *testing.T) {
+	t.Parallel()
 	for kind, w := range map[rotation.Kind]*world{rotation.Rekey: newWorld(t, 3), rotation.Takeover: adopted(t, 3, "")} {
 		var all [][]byte
 		for _, name := range []string{old, young} {

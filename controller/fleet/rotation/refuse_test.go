@@ -19,6 +19,7 @@ func (w *world) raw(c proto.Message) error {
 }
 
 func TestAPlanThatTheRingHasLeftBehindIsStale(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	p, err := w.rotations.Plan(ctx, w.wanted(young))
 	w.must(err)
@@ -28,6 +29,7 @@ func TestAPlanThatTheRingHasLeftBehindIsStale(t *testing.T) {
 }
 
 func TestOneRotationOfARingAtATime(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	w.start(young)
 	p, err := w.rotations.Plan(ctx, w.wanted(young))
@@ -40,6 +42,7 @@ func TestOneRotationOfARingAtATime(t *testing.T) {
 }
 
 func TestARetireBeforeItsTimeIsRefusedHoweverItIsAsked(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	wantReason(t, w.retire(r.Name), "rotation-phase")
@@ -55,6 +58,7 @@ func TestARetireBeforeItsTimeIsRefusedHoweverItIsAsked(t *testing.T) {
 
 // Irreversible steps and exceptions need a reason.
 func TestNothingIsWithdrawnTurnedRoundOrGivenUpWithoutAReason(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	w.run(12)
@@ -83,6 +87,7 @@ func TestNothingIsWithdrawnTurnedRoundOrGivenUpWithoutAReason(t *testing.T) {
 }
 
 func TestALiveMemberCannotBeSetAside(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	m := w.nodes[2]
@@ -96,6 +101,7 @@ func TestALiveMemberCannotBeSetAside(t *testing.T) {
 }
 
 func TestWhoWasSetAsideAndCameBackIsWaitedForWhenItGoesAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	m := w.nodes[2]
@@ -118,6 +124,7 @@ func TestWhoWasSetAsideAndCameBackIsWaitedForWhenItGoesAgain(t *testing.T) {
 }
 
 func TestRollbackTurnsRoundUntilTheRetire(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	w.run(5)
@@ -143,6 +150,7 @@ func TestRollbackTurnsRoundUntilTheRetire(t *testing.T) {
 // A member that is down does not block a rollback, because the rotation may be the cause. The new anchors stay until it
 // returns.
 func TestLeavesGoBackWhileAMemberIsDown(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	w.run(12)
@@ -164,6 +172,7 @@ func TestLeavesGoBackWhileAMemberIsDown(t *testing.T) {
 }
 
 func TestAPausedRotationOpensNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3)
 	r := w.start(young)
 	w.tick()

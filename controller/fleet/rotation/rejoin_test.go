@@ -28,6 +28,7 @@ func (m *member) rejoin() {
 }
 
 func TestANodeThatRejoinsInAnyPhaseHoldsNobody(t *testing.T) {
+	t.Parallel()
 	for _, phase := range stages {
 		t.Run(string(phase), func(t *testing.T) {
 			w, name := at(t, phase)
@@ -44,6 +45,7 @@ func TestANodeThatRejoinsInAnyPhaseHoldsNobody(t *testing.T) {
 }
 
 func TestANodeThatRejoinsInATakeOverHoldsNobody(t *testing.T) {
+	t.Parallel()
 	for taken := range 4 {
 		t.Run(fmt.Sprint(taken), func(t *testing.T) {
 			w := adopted(t, 3, "")

@@ -45,6 +45,7 @@ func (m *member) failMove() {
 }
 
 func TestARingWithoutClientAuthIsTakenOverGivenBackAndTakenOverAgain(t *testing.T) {
+	t.Parallel()
 	for size := 1; size <= 3; size++ {
 		t.Run(fmt.Sprint(size, " members"), func(t *testing.T) {
 			w := withoutClientAuth(newWorld(t, 0), size)
@@ -66,6 +67,7 @@ func TestARingWithoutClientAuthIsTakenOverGivenBackAndTakenOverAgain(t *testing.
 }
 
 func TestNoLeafIsReplacedUntilEveryTruststoreIsReloaded(t *testing.T) {
+	t.Parallel()
 	for name, spoil := range map[string]func(*member){
 		"the anchor is gone":             func(m *member) { delete(m.trusted, old); m.files() },
 		"the file changed after reload":  func(m *member) { m.store.TruststoreSha256 = m.theirLeaf() },
@@ -92,6 +94,7 @@ func TestNoLeafIsReplacedUntilEveryTruststoreIsReloaded(t *testing.T) {
 }
 
 func TestAFailedReloadKeepsATakeoverInDistribute(t *testing.T) {
+	t.Parallel()
 	w := withoutClientAuth(newWorldWith(t, 0, "", eager{}), 3)
 	r := w.start(old)
 	w.tick()
@@ -104,6 +107,7 @@ func TestAFailedReloadKeepsATakeoverInDistribute(t *testing.T) {
 }
 
 func TestOneNodeGoesFirstAndAFailureAfterItWarnsOfTheOthers(t *testing.T) {
+	t.Parallel()
 	w := withoutClientAuth(newWorld(t, 0), 3)
 	r := w.start(old)
 	w.until(r.Name, phases.Reissue)
@@ -130,6 +134,7 @@ func TestOneNodeGoesFirstAndAFailureAfterItWarnsOfTheOthers(t *testing.T) {
 }
 
 func TestATakeoverWithoutClientAuthIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
+	t.Parallel()
 	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
 	plan, err := w.rotations.Plan(ctx, w.wanted(old))
 	w.must(err)
@@ -143,6 +148,7 @@ func TestATakeoverWithoutClientAuthIsRefusedUntilTheUpgradeIsFinalized(t *testin
 }
 
 func TestATakeoverThatAnEarlierReleaseStartedNamesItsWayOut(t *testing.T) {
+	t.Parallel()
 	w := withoutClientAuth(emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384), 2)
 	plan, err := w.rotations.Plan(ctx, w.wanted(old))
 	w.must(err)

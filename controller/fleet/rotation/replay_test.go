@@ -261,6 +261,7 @@ func (r *replay) applyLate() error {
 // and for each gate the shortest path to an outage without it. The real state machine must complete the former and
 // refuse a step of the latter. Two live members must never be cut off from each other.
 func TestTracesOfTheModelOnTheRealMachine(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("testdata/traces/*.trace")
 	if err != nil || len(files) < 15 {
 		t.Fatalf("%d traces: %v", len(files), err)

@@ -18,6 +18,7 @@ func forSmallRings(t *testing.T, test func(t *testing.T, size int)) {
 }
 
 func TestASmallRingRotatesAndRetires(t *testing.T) {
+	t.Parallel()
 	forSmallRings(t, func(t *testing.T, size int) {
 		for _, emergency := range []bool{false, true} {
 			w := newWorld(t, size)
@@ -32,6 +33,7 @@ func TestASmallRingRotatesAndRetires(t *testing.T) {
 }
 
 func TestASmallRingRollsARotationBack(t *testing.T) {
+	t.Parallel()
 	forSmallRings(t, func(t *testing.T, size int) {
 		w := newWorld(t, size)
 		r := w.start(young)
@@ -42,6 +44,7 @@ func TestASmallRingRollsARotationBack(t *testing.T) {
 }
 
 func TestASmallRingIsTakenOverGivenBackAndTakenOverAgain(t *testing.T) {
+	t.Parallel()
 	forSmallRings(t, func(t *testing.T, size int) {
 		w := adoptedWith(t, size, "", rotation.Rollouts{})
 		r := w.start(old)
@@ -54,6 +57,7 @@ func TestASmallRingIsTakenOverGivenBackAndTakenOverAgain(t *testing.T) {
 }
 
 func TestASmallRingWaitsForAMemberThatIsDownInAnyPhase(t *testing.T) {
+	t.Parallel()
 	forSmallRings(t, func(t *testing.T, size int) {
 		for _, phase := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Retire} {
 			w := newWorld(t, size)
@@ -72,6 +76,7 @@ func TestASmallRingWaitsForAMemberThatIsDownInAnyPhase(t *testing.T) {
 
 // One witness is too few, so a ring of two cannot set a member aside. It has to become a ring of one.
 func TestARingOfTwoGoesOnWhenItsLostMemberIsRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 2)
 	r := w.start(young)
 	lost := w.nodes[1]

@@ -10,6 +10,7 @@ import (
 )
 
 func TestWhatNobodyKnowsANodeToTakeIsRefused(t *testing.T) {
+	t.Parallel()
 	with := func(internode, client string) []move.Standing {
 		return []move.Standing{{Node: "tenants/default/clusters/c/nodes/n1",
 			Internode: &agentv1.TLSSection{Enabled: true, Factory: internode}, CQL: &agentv1.TLSSection{Enabled: true, Factory: client}}}

@@ -69,6 +69,7 @@ func (w *world) lookAgain() {
 }
 
 func TestLeavesGoToSeveralNodesOfARackWhereNoTwoHoldTheSameData(t *testing.T) {
+	t.Parallel()
 	w := newWorldWith(t, 0, "", rotation.Rollouts{})
 	w.racks, w.placement = 3, &agentv1.Placement{Replicas: 3}
 	w.grow(9)

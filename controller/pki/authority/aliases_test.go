@@ -55,6 +55,7 @@ func (w *world) list(t testing.TB, i *authority.Issuer) revocation.List {
 }
 
 func TestOpenSSLFindsARevocationOfARenewedCAInTheListOfTheImportedOne(t *testing.T) {
+	t.Parallel()
 	for name, renewal := range map[string][]string{"same name": nil, "other case": {"-subj", "/O=EXAMPLE/CN=Corporate Issuing"}} {
 		t.Run(name, func(t *testing.T) {
 			w, c := today(t), newCorporate(t, "0")
@@ -85,6 +86,7 @@ func TestOpenSSLFindsARevocationOfARenewedCAInTheListOfTheImportedOne(t *testing
 }
 
 func TestInheritedRevocationsAreListedOnceAndOutliveARenewedCertificate(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "0")
 	imported, err := w.Import(ctx, external, withList(t, c.intermediate(), big.NewInt(1), 2, 6))
 	must(t, err)
@@ -101,6 +103,7 @@ func TestInheritedRevocationsAreListedOnceAndOutliveARenewedCertificate(t *testi
 }
 
 func TestOneRootInTwoTenantsSharesItsRevocationsOnlyWithTheHolderOfItsKey(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	root := c.taken(c.key("root.key", ""), "root.pem")
 	root.Region = ""
@@ -122,6 +125,7 @@ func TestOneRootInTwoTenantsSharesItsRevocationsOnlyWithTheHolderOfItsKey(t *tes
 }
 
 func TestAnIssuerWithoutAddressesHasOneListWithAllRevocations(t *testing.T) {
+	t.Parallel()
 	w := newWorldAt(t, statetest.Start, authority.Options{CRLShards: 2})
 	i := w.issuer(t, w.root(t), "eu")
 	w.revoke(t, i, 1001)
@@ -131,6 +135,7 @@ func TestAnIssuerWithoutAddressesHasOneListWithAllRevocations(t *testing.T) {
 }
 
 func TestListNumbersContinueAboveThoseOfAnImportedCA(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "0")
 	last := new(big.Int)
 	for _, number := range []*big.Int{big.NewInt(5), big.NewInt(time.Now().UnixNano()), new(big.Int).Lsh(big.NewInt(1), 158),
@@ -150,6 +155,7 @@ func TestListNumbersContinueAboveThoseOfAnImportedCA(t *testing.T) {
 }
 
 func TestACompromisedKeyIsReportedUntilTheUpgradeBlocksIt(t *testing.T) {
+	t.Parallel()
 	unfinalized := statetest.Released(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}))
 	for want, w := range []*world{newWorld(t), newWorldOn(t, unfinalized, options())} {
 		w.revoke(t, w.issuer(t, w.root(t), "eu"), 5)

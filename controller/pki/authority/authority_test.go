@@ -151,6 +151,7 @@ func serials(t testing.TB, l revocation.List) []int64 {
 }
 
 func TestTheSystemAuthorityIsMadeOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a, err := w.Genesis(ctx, "0123456789abcdef", "test")
 	must(t, err)
@@ -180,6 +181,7 @@ func TestTheSystemAuthorityIsMadeOnce(t *testing.T) {
 }
 
 func TestATenantsHierarchyIsRootAndOneIssuerPerRegion(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	eu, us := w.issuer(t, a, "eu"), w.issuer(t, a, "us")
@@ -217,6 +219,7 @@ func TestATenantsHierarchyIsRootAndOneIssuerPerRegion(t *testing.T) {
 }
 
 func TestWhatCannotBeMadeIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	_, err := w.CreateRoot(ctx, "default", "internal", authority.CreateOptions{Actor: "test"})
@@ -239,6 +242,7 @@ func TestWhatCannotBeMadeIsRefused(t *testing.T) {
 }
 
 func TestANewIssuerTakesOverOnEveryControllerAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	first := w.issuer(t, a, "eu")
@@ -258,6 +262,7 @@ func TestANewIssuerTakesOverOnEveryControllerAtOnce(t *testing.T) {
 }
 
 func TestARevocationIsInItsShardAtOnceAndNowhereElse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	eu, us := w.issuer(t, a, "eu"), w.issuer(t, a, "us")
@@ -301,6 +306,7 @@ func TestARevocationIsInItsShardAtOnceAndNowhereElse(t *testing.T) {
 }
 
 func TestAListIsKeptUntilHalfOfItsLife(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	get := func() revocation.List {
@@ -321,6 +327,7 @@ func TestAListIsKeptUntilHalfOfItsLife(t *testing.T) {
 }
 
 func TestAControllerWithAWrongClockDatesNoListAndForgetsThoseOfTheFuture(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	first, err := w.CRL(ctx, i.PublicID, 0)
@@ -348,6 +355,7 @@ func TestAControllerWithAWrongClockDatesNoListAndForgetsThoseOfTheFuture(t *test
 }
 
 func TestASealedControllerGivesNoListThatItCannotSign(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	sealed := w.other(t, false)
@@ -361,6 +369,7 @@ func TestASealedControllerGivesNoListThatItCannotSign(t *testing.T) {
 }
 
 func TestThePublicListenerServesDERWithCachingHeaders(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	h := w.PKIHandler()
@@ -408,6 +417,7 @@ func TestThePublicListenerServesDERWithCachingHeaders(t *testing.T) {
 }
 
 func TestSerialsFallIntoTheShardThatTheirCertificateNames(t *testing.T) {
+	t.Parallel()
 	i := &authority.Issuer{PublicID: "x", Shards: 8, BaseURLs: []string{"http://a", "http://b"}}
 	for range 50 {
 		s, err := certificate.Serial(rand.Reader)

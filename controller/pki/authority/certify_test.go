@@ -101,6 +101,7 @@ func constraints(t *testing.T, names ...string) authority.Constraints {
 }
 
 func TestOpenSSLFollowsThreeLevelsOfCAsAndTheirConstraints(t *testing.T) {
+	t.Parallel()
 	w := today(t)
 	w.corp(t, 2, authority.ClassicalSignatures)
 	policy, err := x509.ParseOID("1.3.6.1.4.1.99999.1")
@@ -136,6 +137,7 @@ func TestOpenSSLFollowsThreeLevelsOfCAsAndTheirConstraints(t *testing.T) {
 }
 
 func TestARevokedCAIsOnTheListsOfItsSignerAndNotInstalled(t *testing.T) {
+	t.Parallel()
 	w := today(t)
 	w.corp(t, 1, authority.ClassicalSignatures)
 	csr, err := w.Request(ctx, "tenants/default/authorities/prod", authority.RequestOptions{Region: "eu", Actor: "test"})
@@ -157,6 +159,7 @@ func TestARevokedCAIsOnTheListsOfItsSignerAndNotInstalled(t *testing.T) {
 }
 
 func TestHybridCAsAreFollowedAndTheirChainFitsANode(t *testing.T) {
+	t.Parallel()
 	w := today(t)
 	w.corp(t, 3, authority.HybridSignatures)
 	prod := w.below(t, "tenants/default/authorities/prod", authority.HybridSignatures, corp, authority.Certification{Actor: "test"})
@@ -199,6 +202,7 @@ func parsed(t *testing.T, cs ...*x509.Certificate) (out []*validation.Certificat
 }
 
 func TestACrossCertificateKeepsNameKeyAndKeyID(t *testing.T) {
+	t.Parallel()
 	w, partner := today(t), newCorporate(t, "1")
 	w.corp(t, 2, authority.ClassicalSignatures)
 	der, _ := pem.Decode(partner.read("root.pem"))
@@ -217,6 +221,7 @@ func TestACrossCertificateKeepsNameKeyAndKeyID(t *testing.T) {
 }
 
 func TestProgramsThatTrustAPartnerFollowItsCrossCertificateToUs(t *testing.T) {
+	t.Parallel()
 	w, partner := today(t), newCorporate(t, "2").newRoot(isCA+
 		"subjectKeyIdentifier=hash\n").newIntermediate("authorityKeyIdentifier=keyid\n")
 	w.corp(t, 1, authority.HybridSignatures)
@@ -255,6 +260,7 @@ func TestProgramsThatTrustAPartnerFollowItsCrossCertificateToUs(t *testing.T) {
 }
 
 func TestWhatMayNotBeSignedIsRefused(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), corporate{t, t.TempDir()}
 	w.corp(t, 2, authority.ClassicalSignatures)
 	request := func(args ...string) []byte {
@@ -299,6 +305,7 @@ func TestWhatMayNotBeSignedIsRefused(t *testing.T) {
 }
 
 func TestCrossSigningAndVerifyingWarnWhereOpenSSLRefusesTheCrossCertificate(t *testing.T) {
+	t.Parallel()
 	w := today(t)
 	a := w.root(t)
 	for keyID, refused := range map[string]bool{"keyid:always": false, "keyid:always,issuer:always": true} {

@@ -18,6 +18,7 @@ import (
 // What follows asks the responder and the lists with programs that others wrote.
 
 func TestOpenSSLTakesTheResponses(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	root, issuer := pemFile(t, "root", "CERTIFICATE", p.root.Certificate.Raw), pemFile(t, "issuer", "CERTIFICATE", p.issuer.Certificate.Raw)
 	known, revoked := pemFile(t, "known", "CERTIFICATE", p.known.Raw), pemFile(t, "revoked", "CERTIFICATE", p.revoked.Raw)
@@ -70,6 +71,7 @@ func TestOpenSSLTakesTheResponses(t *testing.T) {
 }
 
 func TestJavaChecksByOCSPAndByLists(t *testing.T) {
+	t.Parallel()
 	java, err := exec.LookPath("java")
 	if err != nil {
 		t.Fatal("java is missing: `make setup` installs it")

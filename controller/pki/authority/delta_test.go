@@ -63,6 +63,7 @@ func openssl(t testing.TB, args ...string) (string, error) {
 }
 
 func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	i := w.issuer(t, a, "eu")
@@ -115,6 +116,7 @@ func TestOpenSSLSeesARevocationInTheDeltaListOfAnotherController(t *testing.T) {
 }
 
 func TestADeltaListContinuesEveryCompleteListThatIsStillValid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	there := w.other(t, true)
@@ -158,6 +160,7 @@ func TestADeltaListContinuesEveryCompleteListThatIsStillValid(t *testing.T) {
 }
 
 func TestControllersWithTheSameStateGiveOutTheSameLists(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	w.revoke(t, i, 4)
@@ -187,6 +190,7 @@ func TestControllersWithTheSameStateGiveOutTheSameLists(t *testing.T) {
 }
 
 func TestARevocationLeavesTheOtherListsOfItsIssuerAsTheyAre(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	i := w.issuer(t, w.root(t), "eu")
 	tags := func() (out [2]string) {

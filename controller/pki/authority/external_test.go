@@ -88,6 +88,7 @@ func (w *world) request(t *testing.T, region string) []byte {
 }
 
 func TestAnIssuerUnderACorporateRootSignsAndChainsToIt(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	chain := c.sign(w.request(t, "eu-west"), subordinate, "900")
 	i, err := w.Install(ctx, external, chain, "test")
@@ -128,6 +129,7 @@ func TestAnIssuerUnderACorporateRootSignsAndChainsToIt(t *testing.T) {
 }
 
 func TestTwoAuthoritiesStandUnderOneCorporateRoot(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	for _, name := range []string{external, external + "-test"} {
 		csr, err := w.Request(ctx, name, authority.RequestOptions{Region: "eu-west", Actor: "test"})
@@ -144,6 +146,7 @@ func TestTwoAuthoritiesStandUnderOneCorporateRoot(t *testing.T) {
 }
 
 func TestAChainThatCannotSignForUsIsRefused(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	csr := w.request(t, "eu-west")
 	good := c.sign(csr, subordinate, "900")

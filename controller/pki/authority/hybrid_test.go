@@ -18,6 +18,7 @@ import (
 )
 
 func TestANewAuthoritySignsTwiceAndOneCanAskForOneSignature(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t)
 	i := w.issuer(t, a, "eu-west")
@@ -87,6 +88,7 @@ func (c *hybridCompany) answer(t *testing.T, csr []byte, serial int64) []*x509.C
 }
 
 func TestAnIssuerUnderAHybridRootOfAnotherCompanySignsTwice(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	c := newHybridCompany(t, w.log.Clock.Now())
 	csr, err := w.Request(ctx, external, authority.RequestOptions{Region: "eu-west", Signatures: authority.HybridSignatures, Actor: "test"})
@@ -121,6 +123,7 @@ func TestAnIssuerUnderAHybridRootOfAnotherCompanySignsTwice(t *testing.T) {
 }
 
 func TestARootCanUseMLDSA87WhereTheChainFits(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	o := authority.CreateOptions{Actor: "test", SecondKey: algorithm.MLDSA87, Algorithm: algorithm.P521}
 	a, err := w.CreateRoot(ctx, "default", "strong", o)

@@ -43,6 +43,7 @@ func (c corporate) taken(key crypto.Signer, files ...string) authority.Import {
 }
 
 func TestAnImportedIssuingCASignsOnWithItsKeyUnderItsRoot(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "0")
 	c.openssl("pkcs12", "-export", "-inkey", "mid.key", "-in", "mid.pem", "-out", "mid.p12", "-passout", "pass:secret")
 	in := c.taken(c.key("mid.p12", "secret"), "root.pem", "mid.pem")
@@ -67,6 +68,7 @@ func TestAnImportedIssuingCASignsOnWithItsKeyUnderItsRoot(t *testing.T) {
 }
 
 func TestTheListsOfAnImportedCAKeepItsEarlierRevocations(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "0")
 	c.file("ca.cnf", "[ca]\ndefault_ca=d\n[d]\ndatabase=index.txt\ndefault_md=sha256\ndefault_crl_days=30\n")
 	var index strings.Builder
@@ -116,6 +118,7 @@ func TestTheListsOfAnImportedCAKeepItsEarlierRevocations(t *testing.T) {
 }
 
 func TestAnImportedRootGetsAnIssuingCAWhoseLeavesItsOldClientsTrust(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1") // openssl req -x509 writes no keyUsage
 	in := c.taken(c.key("root.key", ""), "root.pem")
 	i, err := w.Import(ctx, external, in)
@@ -144,6 +147,7 @@ func TestAnImportedRootGetsAnIssuingCAWhoseLeavesItsOldClientsTrust(t *testing.T
 }
 
 func TestACAThatMustNotSignHereIsRefusedAndLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	refused := func(reason string, in authority.Import) {
 		t.Helper()
@@ -167,6 +171,7 @@ func TestACAThatMustNotSignHereIsRefusedAndLeavesNothingBehind(t *testing.T) {
 }
 
 func TestAnAuthorityOfAnHSMRefusesAnImportedKey(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	ring.Use(keyring.HSM, held{})
@@ -186,6 +191,7 @@ func TestAnAuthorityOfAnHSMRefusesAnImportedKey(t *testing.T) {
 }
 
 func TestRevocationsWaitForTheEndOfAnUpgrade(t *testing.T) {
+	t.Parallel()
 	l := statetest.Released(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}))
 	l.Clock.Advance(time.Minute)
 	s := authority.New(l.Store, l, nil, l.Clock, rand.Reader, authority.Options{})
@@ -209,6 +215,7 @@ func TestRevocationsWaitForTheEndOfAnUpgrade(t *testing.T) {
 }
 
 func TestAnImportedRootWithALongerRSAKeySigns(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	key, err := os.ReadFile("testdata/rsa-6144.key")
 	must(t, err)

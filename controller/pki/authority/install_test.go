@@ -46,6 +46,7 @@ func (c corporate) newIntermediate(extensions string, args ...string) corporate 
 }
 
 func TestOldRootsOfACompanyAreInstalled(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	for name, make := range map[string]func(){
 		"signed by SHA-1":  func() { c.newRoot(isCA+"subjectKeyIdentifier=hash\n", "-sha1") },
@@ -67,6 +68,7 @@ func TestOldRootsOfACompanyAreInstalled(t *testing.T) {
 }
 
 func TestTheMessageNamesTheCertificateThatIsAtFault(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	csr := w.request(t, "eu-west")
 	refused := func(reason string, words ...string) {
@@ -102,6 +104,7 @@ func TestTheMessageNamesTheCertificateThatIsAtFault(t *testing.T) {
 }
 
 func TestACertificateRenewedForTheSameKeyTakesThePlaceOfTheOneBefore(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	csr := w.request(t, "eu-west")
 	first, err := w.Install(ctx, external, c.sign(csr, subordinate, "60"), "test")
@@ -143,6 +146,7 @@ func TestACertificateRenewedForTheSameKeyTakesThePlaceOfTheOneBefore(t *testing.
 }
 
 func TestARenewedRootWithTheSameKeyIsTheRootThatIsThere(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	first := c.sign(w.request(t, "eu-west"), subordinate, "900")
 	_, err := w.Install(ctx, external, first, "test")
@@ -162,6 +166,7 @@ func TestARenewedRootWithTheSameKeyIsTheRootThatIsThere(t *testing.T) {
 }
 
 func TestAChainIsReadAsCAsDeliverIt(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	good := c.sign(w.request(t, "eu-west"), subordinate, "900")
 	for name, chain := range map[string][]*x509.Certificate{
@@ -198,6 +203,7 @@ func (b *breaking) Propose(ctx context.Context, p state.Proposal) (state.Result,
 }
 
 func TestAnInstallationThatBrokeOffIsCompletedByTheNextOne(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	csr := w.request(t, "eu-west")
 	for _, days := range []string{"60", "900"} { // the first certificate, and the one that renews it
@@ -231,6 +237,7 @@ func TestAnInstallationThatBrokeOffIsCompletedByTheNextOne(t *testing.T) {
 }
 
 func TestAChainThatBeginsInMinutesIsRefusedWithThatTime(t *testing.T) {
+	t.Parallel()
 	chain := newCorporate(t, "0").intermediate().Chain
 	err := authority.CheckInstalled(chain, chain[0].NotBefore.Add(-5*time.Minute))
 	if want := "not yet valid: it begins at " + chain[0].NotBefore.Format(time.RFC3339) + ", in 5m"; err == nil ||
@@ -240,6 +247,7 @@ func TestAChainThatBeginsInMinutesIsRefusedWithThatTime(t *testing.T) {
 }
 
 func TestARootWithItsCrossCertificateLeadsToTheRootThatSignedIt(t *testing.T) {
+	t.Parallel()
 	w, c := today(t), newCorporate(t, "1")
 	c.openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-384", "-nodes", "-keyout", "old.key", "-out", "old.pem",
 		"-days", "3650", "-subj", "/CN=Old Root")

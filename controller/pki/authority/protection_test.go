@@ -45,6 +45,7 @@ func (c careless) CreateHeldKey(ctx context.Context, p keyring.Protection, name 
 }
 
 func TestAnAuthorityOfAnHSMRefusesASecondKeyInTheState(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
 	ring.Use(keyring.HSM, held{})

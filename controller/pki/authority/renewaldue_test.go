@@ -6,6 +6,7 @@ import (
 )
 
 func TestAnIssuingCAIsReplacedBeforeItCutsLeavesShort(t *testing.T) {
+	t.Parallel()
 	const day = 24 * time.Hour
 	start := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {

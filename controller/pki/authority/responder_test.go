@@ -62,6 +62,7 @@ func (p *published) ask(t testing.TB, request []byte) []byte {
 }
 
 func TestTheResponderKnowsGoodRevokedAndUnknownCertificates(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	for _, c := range []struct {
 		of      *x509.Certificate
@@ -91,6 +92,7 @@ func TestTheResponderKnowsGoodRevokedAndUnknownCertificates(t *testing.T) {
 }
 
 func TestAResponseIsSignedOnceUntilItsCertificateIsRevoked(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	request, err := ocsp.CreateRequest(p.known, p.issuer.Certificate, nil)
 	must(t, err)
@@ -136,6 +138,7 @@ func TestAResponseIsSignedOnceUntilItsCertificateIsRevoked(t *testing.T) {
 }
 
 func TestTheSignerIsRenewedAndASealedControllerAnswersWhatItSigned(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	first, err := p.SignerEnd(ctx, p.issuer.PublicID)
 	must(t, err)
@@ -161,6 +164,7 @@ func TestTheSignerIsRenewedAndASealedControllerAnswersWhatItSigned(t *testing.T)
 }
 
 func TestBadRequestsAreAnsweredAsTheRFCSays(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	h := p.PKIHandler()
 	do := func(method, path string, body []byte) *httptest.ResponseRecorder {
@@ -184,6 +188,7 @@ func TestBadRequestsAreAnsweredAsTheRFCSays(t *testing.T) {
 }
 
 func TestOnlyNewIssuersOfAConfiguredControllerNameTheResponder(t *testing.T) {
+	t.Parallel()
 	p := publish(t)
 	for _, c := range []*x509.Certificate{p.known, p.issuer.Certificate} {
 		if len(c.OCSPServer) != 1 || !strings.HasPrefix(c.OCSPServer[0], p.server.URL+"/ocsp/") {

@@ -39,6 +39,7 @@ func fetch(h http.Handler, path string) *httptest.ResponseRecorder {
 }
 
 func TestASavedListIsServedWithoutTheKeyUntilItExpiresOrLacksARevocation(t *testing.T) {
+	t.Parallel()
 	w, dir := today(t), t.TempDir()
 	w.SaveLists(dir, discard)
 	i := w.issuer(t, w.root(t), "eu")
@@ -80,6 +81,7 @@ func TestASavedListIsServedWithoutTheKeyUntilItExpiresOrLacksARevocation(t *test
 }
 
 func TestADamagedSavedListIsSignedAgain(t *testing.T) {
+	t.Parallel()
 	w, dir := today(t), t.TempDir()
 	w.SaveLists(dir, discard)
 	i := w.issuer(t, w.root(t), "eu")
@@ -97,6 +99,7 @@ func TestADamagedSavedListIsSignedAgain(t *testing.T) {
 }
 
 func TestAListThatCannotBeSavedIsServedAndSavedLater(t *testing.T) {
+	t.Parallel()
 	w, dir := today(t), filepath.Join(t.TempDir(), "crls")
 	must(t, os.WriteFile(dir, nil, 0o600)) // no folder can be made
 	var log bytes.Buffer
@@ -115,6 +118,7 @@ func TestAListThatCannotBeSavedIsServedAndSavedLater(t *testing.T) {
 }
 
 func TestListNumbersDoNotGoBackAfterARestartOrARestore(t *testing.T) {
+	t.Parallel()
 	var restored uint64
 	w, dir := newWorld(t), t.TempDir()
 	ring := keyring.New(w.log.Store, w.log, w.kek, "c1")
@@ -146,6 +150,7 @@ func (r *replica) Removed() error          { return r.removed }
 func (r *replica) StateAge() time.Duration { return r.age }
 
 func TestAControllerWithAnOldStateSignsNothingAndARemovedOneServesNothing(t *testing.T) {
+	t.Parallel()
 	p, own, dir := publish(t), &replica{age: revocation.DefaultMaxStateAge}, t.TempDir()
 	p.JudgeState(own)
 	p.SaveLists(dir, discard)

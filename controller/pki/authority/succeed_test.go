@@ -58,6 +58,7 @@ func (w *world) wantStates(t *testing.T, want map[string]authority.State) {
 }
 
 func TestAnOldIssuingCAGetsOneSuccessorAndIsRetiredAfterItsLastLeaf(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a, old := w.classical(t, 0)
 	must(t, w.Upkeep(ctx))
@@ -97,6 +98,7 @@ func TestAnOldIssuingCAGetsOneSuccessorAndIsRetiredAfterItsLastLeaf(t *testing.T
 }
 
 func TestNothingIsReplacedWhereThatIsSwitchedOffOrTheRootEndsToo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.classical(t, 0)
 	must(t, w.later(t, 30*month, authority.Options{KeepIssuers: true}).Upkeep(ctx))
@@ -109,6 +111,7 @@ func TestNothingIsReplacedWhereThatIsSwitchedOffOrTheRootEndsToo(t *testing.T) {
 }
 
 func TestAnIssuingCAIsRenewedWithItsKeyOrWithAnother(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	a := w.root(t) // hybrid: the second key must go along
 	old := w.issuer(t, a, "eu-west")
@@ -146,6 +149,7 @@ func (mute) Signer(context.Context, string) (keyring.Signer, error) {
 }
 
 func TestWithoutTheRootsKeyNoKeyIsLeftBehind(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.classical(t, 0)
 	count := func() (n int) {

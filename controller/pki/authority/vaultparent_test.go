@@ -7,6 +7,7 @@ import (
 )
 
 func TestWhenVaultRenewsAnIssuingCA(t *testing.T) {
+	t.Parallel()
 	const day = 24 * time.Hour
 	now := time.Unix(2e9, 0)
 	for name, c := range map[string]struct {

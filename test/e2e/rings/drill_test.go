@@ -14,7 +14,12 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
-func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "rings")) }
+func TestMain(m *testing.M) {
+	if os.Getenv("CSM_TEST_FULL") == "" { // the drills take minutes
+		os.Exit(m.Run())
+	}
+	os.Exit(commandcheck.RunSuite(m, "rings"))
+}
 
 // TestADrillOnARingOfOnesOwn is `csm drill rotation` as an operator runs it: look, agree, and read what it found.
 func TestADrillOnARingOfOnesOwn(t *testing.T) {
@@ -81,8 +86,8 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 }
 
 func TestRingsOfOneAndTwoRotateAndRetireUnderLoad(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real programs are left out of -short runs")
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("takes minutes; runs with make test-full")
 	}
 	for size, command := range map[int]string{1: "drill rotation", 2: "drill run rotation"} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// bySuite lists the commands that need Cassandra or another program, by the folder of test/e2e that runs them in `make test-e2e`.
+// bySuite lists the commands that need Cassandra or another program, by the folder of test/e2e that runs them.
 var bySuite = map[string][]string{
 	"ledger":   {"ledger migrate", "ledger verify"},
 	"rings":    {"drill rotation", "drill run rotation"},

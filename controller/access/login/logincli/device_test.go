@@ -22,7 +22,7 @@ type provider struct {
 }
 
 func (*provider) Info() login.SourceInfo {
-	return login.SourceInfo{Name: "sso", Kind: "oidc", DeviceURL: "/v1/auth/test:device"}
+	return login.SourceInfo{Name: "sso", Kind: "oidc", DeviceURL: "/v1/auth/oidc/sso:device"}
 }
 
 func (*provider) Refresh(_ context.Context, who login.Identity) (login.Identity, error) {
