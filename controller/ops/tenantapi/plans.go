@@ -47,6 +47,7 @@ func (s *api) describeDelete(ctx context.Context, c *rest.Call, p *plan.Plan) (e
 		return err
 	}
 	p.Add("its CAs are retired, and its templates, policies, applications, roles and role bindings are deleted")
+	p.Add("its channels, trust rules, scans, scan ranges, reports and imports are deleted, with the history of its rollouts and rotations")
 	if valid > 0 {
 		p.Add("certificates that stay valid and can no longer be revoked: %d", valid)
 	}

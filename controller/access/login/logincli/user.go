@@ -42,7 +42,7 @@ func userName(arg string) string {
 
 // asTyped makes the error about a missing user name what was typed and not the ID.
 func asTyped(arg string, err error) error {
-	if arg != "" && fault.HasReason(err, "no-user") {
+	if fault.HasReason(err, "no-user") {
 		return fault.New(fault.NotFound, "no-user", "there is no user %.200q", arg).Do("%s", fault.From(err).Remedy)
 	}
 	return err

@@ -54,13 +54,16 @@ func update(a *cli.App) *cobra.Command {
 	datacenter := f.String("datacenter", "", "data centre that drivers treat as local")
 	c.MarkFlagsOneRequired("host", "metadata-port", "cql-port", "datacenter")
 	return withGateway(a, c, func(s *cli.Session, name string) error {
+		if err := s.RefuseZero("metadata-port", "cql-port"); err != nil {
+			return err
+		}
 		old, _, err := cli.Get(s, op.GetGateway(name).Linearizable())
 		if err != nil {
 			return err
 		}
-		return cli.PrintConfirmed(s, op.UpdateGateway(name, api.GatewaySettings{Host: cmp.Or(*host, old.Host),
+		return cli.PrintConfirmed(s, op.UpdateGateway(name, api.GatewaySettings{Host: cli.Given(s, "host", *host, old.Host),
 			MetadataPort: cmp.Or(int(*metadataPort), old.MetadataPort), CQLPort: cmp.Or(int(*cqlPort), old.CQLPort),
-			Datacenter: cmp.Or(*datacenter, old.Datacenter)}), gatewayView)
+			Datacenter: cli.Given(s, "datacenter", *datacenter, old.Datacenter)}), gatewayView)
 	})
 }
 

@@ -45,6 +45,8 @@ func TestAGatewayShowsWhatItsRingLacks(t *testing.T) {
 		t.Errorf("an address that only the agent reports has a route: %s", routes)
 	}
 
+	u.prints(2, "gateway update prod/main --host= --yes")
+	u.prints(2, "gateway update prod/main --cql-port 0 --yes", "at least 1")
 	u.prints(0, "gateway update prod/main --cql-port 29142 --yes", "cql.example.com:29142", "cql.example.com:29080")
 	u.ok(u.run("gateway", "delete", "prod/main", "--yes"))
 	u.wantText(u.exits(4, u.run("gateway", "run", "prod/main", "--bind", "127.0.0.1")).err, "there is no gateway")

@@ -28,6 +28,7 @@ func TestAScanPutsACertificateIntoTheInventory(t *testing.T) {
 	u.prints(0, "scan endpoints lab", host+":"+port, "TLS")
 	u.prints(0, "inventory list --source network", id, "unmanaged")
 	u.prints(0, "inventory get "+id, host+":"+port, "group:dba")
+	u.prints(2, "scan update lab --rate 0", "at least 1")
 	u.prints(0, "scan update lab --every 7d", "next run", port, "last run: complete")
 	u.prints(0, "inventory get "+id, "group:dba")
 	u.prints(3, "scan update lab "+host+"/32", "not confirmed")

@@ -45,6 +45,9 @@ func update(a *cli.App) *cobra.Command {
 	var v api.ScanSettings
 	addFlags(c, &v)
 	return withScan(a, c, func(s *cli.Session, name string) error {
+		if err := s.RefuseZero("rate"); err != nil {
+			return err
+		}
 		old, _, err := cli.Get(s, op.GetScan(name).Linearizable())
 		if err != nil {
 			return err

@@ -95,7 +95,7 @@ func named(name, suffix string, patterns ...string) target {
 // fitsPattern refuses a question mark, which would begin the query.
 func fitsPattern(name, pattern string) bool {
 	return slices.EqualFunc(strings.Split(name, "/"), strings.Split(pattern, "/"), func(segment, want string) bool {
-		return segment == want || strings.HasPrefix(want, "{") && segment != "" && !strings.Contains(segment, "?")
+		return segment == want || strings.HasPrefix(want, "{") && !strings.Contains(segment, "?")
 	})
 }
 

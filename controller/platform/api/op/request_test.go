@@ -14,7 +14,6 @@ func TestANameOfAnotherKindIsRefused(t *testing.T) {
 	for name, fits := range map[string]bool{
 		cluster + "/nodes/n1":          true,
 		cluster:                        false,
-		cluster + "/nodes/":            false,
 		cluster + "/nodes/n1/moves":    false,
 		cluster + "/rollouts/n1":       false,
 		cluster + "/nodes/n1?watch=no": false,
