@@ -12,10 +12,10 @@ func Given[T any](s *Session, flag string, value, kept T) T {
 	return kept
 }
 
-// RefuseZero refuses the value 0 for these flags. A request leaves a zero out, so the controller would apply its default.
+// RefuseZero refuses a 0 typed for these flags. A request leaves a zero out, so the controller would apply its default.
 func (s *Session) RefuseZero(flags ...string) error {
 	for _, name := range flags {
-		if s.Cmd.Flag(name).Value.String() == "0" {
+		if flag := s.Cmd.Flag(name); flag.Changed && flag.Value.String() == "0" {
 			return fault.New(fault.Invalid, "bad-request", "--%s must be at least 1", name).Do("leave it out for the default")
 		}
 	}
