@@ -67,11 +67,14 @@ func (t *table) field(v reflect.Value, path, comment string) error {
 	return t.group(v, path+".")
 }
 
+// zeroUnits shortens a duration: 1h0m0s becomes 1h.
+var zeroUnits = strings.NewReplacer("h0m0s", "h", "m0s", "m")
+
 func (t *table) row(path, kind string, v reflect.Value, comment string) {
 	meaning, fallback, _ := strings.Cut(comment, " Default: ")
 	value := strings.TrimSuffix(fallback, ".")
 	if !v.IsZero() && v.Kind() != reflect.Struct {
-		value = "`" + strings.TrimSuffix(strings.TrimSuffix(fmt.Sprint(v.Interface()), "0s"), "0m") + "`"
+		value = "`" + zeroUnits.Replace(fmt.Sprint(v.Interface())) + "`"
 	}
 	if slices.Contains(t.required, path) {
 		value = "required"
