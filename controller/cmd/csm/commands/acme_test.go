@@ -28,6 +28,7 @@ func TestACMEDirectoriesAndKeysAreManaged(t *testing.T) {
 	u.prints(0, "acme list", "web", "open")
 
 	u.prints(4, "acme key create web --app missing")
+	u.prints(0, "acme key create web --dry-run")
 	key := strings.Fields(u.prints(0, "acme key create web --uses 3", "not shown again"))
 	id, secret := key[2], key[5]
 	if out := u.prints(0, "acme key list web -o json", id) + u.prints(0, "audit search -o json"); strings.Contains(out, secret) {

@@ -13,6 +13,7 @@ func TestASecondIssuerSaysWhosePlaceItTakesAndHowToGoBack(t *testing.T) {
 	if strings.Contains(first.err, "in the place of") {
 		t.Errorf("the first issuer takes no issuer's place: %s", first.err)
 	}
+	u.prints(0, "ca create-issuer root-2028 --region eu --dry-run")
 	again := u.ok(u.run("ca", "create-issuer", "root-2028", "--region", "eu"))
 	_, undo, found := strings.Cut(again.err, "`csm ")
 	if !found || !strings.Contains(again.err, "eu-2 signs for eu from now on, in the place of eu-1") {

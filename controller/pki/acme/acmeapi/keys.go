@@ -98,10 +98,11 @@ func (s *api) createKey(ctx context.Context, in *createKeyRequest) (*rest.Body[A
 	mac := make([]byte, macKeySize)
 	rand.Read(mac)
 	mac[0] &= 0x7f // a text that begins with a dash would be taken for a flag
-	if name := (acme.Key{Directory: c.Directory, ID: c.Id}).Name(); !in.ValidateOnly {
-		if c.Sealed, err = s.Keyring.SealFor(ctx, name, name, keyring.NewSecret(mac)); err != nil {
-			return nil, err
-		}
+	name := acme.Key{Directory: c.Directory, ID: c.Id}.Name()
+	if in.ValidateOnly {
+		c.Sealed = []byte{0} // sealing may create a data key, and the table needs a value
+	} else if c.Sealed, err = s.Keyring.SealFor(ctx, name, name, keyring.NewSecret(mac)); err != nil {
+		return nil, err
 	}
 	result, err := s.Env.Log.Propose(ctx, state.Proposal{Actor: rest.Actor(ctx), Tenant: in.Tenant, Command: c})
 	if err != nil {

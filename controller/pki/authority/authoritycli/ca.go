@@ -157,6 +157,9 @@ func caIssuer(a *cli.App) *cobra.Command {
 
 func printIssuer(s *cli.Session, v api.Issuer, raw json.RawMessage) error {
 	s.Warn(v.Warnings)
+	if v.Name == "" { // a dry run created none
+		return nil
+	}
 	all, _, err := cli.Get(s, op.GetAuthority(resource.Parent(v.Name)))
 	if err != nil {
 		return err
