@@ -17,6 +17,21 @@ func Get[R any](s *Session, r op.Request[R]) (R, json.RawMessage, error) {
 	return getWithin(s.Cmd.Context(), s, r)
 }
 
+// GetForUpdate reads the current version of a resource, and its ETag. A command that writes back what it has read sends
+// that ETag with IfMatch, so that it does not undo a concurrent change.
+func GetForUpdate[R any](s *Session, r op.Request[R]) (result R, etag string, err error) {
+	ctx, cancel := s.Global.Context(s.Cmd.Context())
+	defer cancel()
+	result, _, err = sendBy(r.Linearizable(), func(q call) (*answer, error) {
+		response, err := s.Client.do(ctx, q)
+		if err == nil {
+			etag = response.header.Get("ETag")
+		}
+		return response, err
+	})
+	return result, etag, err
+}
+
 func getWithin[R any](ctx context.Context, s *Session, r op.Request[R]) (R, json.RawMessage, error) {
 	ctx, cancel := s.Global.Context(ctx)
 	defer cancel()

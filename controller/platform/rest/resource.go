@@ -54,7 +54,10 @@ func Span(field, v string) (time.Duration, error) {
 	if d > maxSpan || errors.Is(err, duration.ErrTooLong) && v[0] != '-' {
 		return maxSpan, nil
 	}
-	if err != nil || d <= 0 {
+	if err == nil && d <= 0 {
+		return 0, fault.New(fault.Invalid, "bad-"+field, "%s: %.40q is not a time span above zero", field, v).Do("choose a longer one")
+	}
+	if err != nil {
 		return 0, fault.New(fault.Invalid, "bad-"+field, "%s: %.40q is not a time span", field, v).Do("write it like 30m, 1h, 720h or 30d")
 	}
 	return d, nil

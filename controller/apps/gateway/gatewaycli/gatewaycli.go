@@ -57,13 +57,13 @@ func update(a *cli.App) *cobra.Command {
 		if err := s.RefuseZero("metadata-port", "cql-port"); err != nil {
 			return err
 		}
-		old, _, err := cli.Get(s, op.GetGateway(name).Linearizable())
+		old, etag, err := cli.GetForUpdate(s, op.GetGateway(name))
 		if err != nil {
 			return err
 		}
 		return cli.PrintConfirmed(s, op.UpdateGateway(name, api.GatewaySettings{Host: cli.Given(s, "host", *host, old.Host),
 			MetadataPort: cmp.Or(int(*metadataPort), old.MetadataPort), CQLPort: cmp.Or(int(*cqlPort), old.CQLPort),
-			Datacenter: cli.Given(s, "datacenter", *datacenter, old.Datacenter)}), gatewayView)
+			Datacenter: cli.Given(s, "datacenter", *datacenter, old.Datacenter)}).IfMatch(etag), gatewayView)
 	})
 }
 

@@ -139,18 +139,19 @@ func configure(a *cli.App) *cobra.Command {
 	f.StringSliceVar(&given.Automatic, "automatic", nil, "remedies that run without a person: renew, rollout, revoke (at first none)")
 	f.IntVar(&given.Budget, "budget", 0, "automatic remediations in 24 hours, 1 to 100 (at first 5)")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		old, raw, err := cli.Get(s, op.GetComplianceSettings(s.TenantName()))
+		read := op.GetComplianceSettings(s.TenantName())
+		if !f.Changed("enforce") && !f.Changed("automatic") && !f.Changed("budget") {
+			return cli.PrintGet(s, read, settingsView)
+		}
+		old, etag, err := cli.GetForUpdate(s, read)
 		if err != nil {
 			return err
-		}
-		if !f.Changed("enforce") && !f.Changed("automatic") && !f.Changed("budget") {
-			return s.PrintRaw(raw, settingsView(s, old))
 		}
 		isNone := func(word string) bool { return word == "none" }
 		return cli.PrintConfirmed(s, op.SetComplianceSettings(s.TenantName(), api.ComplianceChoices{
 			Enforced:  cli.Given(s, "enforce", slices.DeleteFunc(given.Enforced, isNone), old.Enforced),
 			Automatic: cli.Given(s, "automatic", slices.DeleteFunc(given.Automatic, isNone), old.Automatic),
-			Budget:    cli.Given(s, "budget", given.Budget, old.Budget)}), settingsView)
+			Budget:    cli.Given(s, "budget", given.Budget, old.Budget)}).IfMatch(etag), settingsView)
 	})
 }
 

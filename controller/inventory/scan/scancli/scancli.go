@@ -48,7 +48,7 @@ func update(a *cli.App) *cobra.Command {
 		if err := s.RefuseZero("rate"); err != nil {
 			return err
 		}
-		old, _, err := cli.Get(s, op.GetScan(name).Linearizable())
+		old, etag, err := cli.GetForUpdate(s, op.GetScan(name))
 		if err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func update(a *cli.App) *cobra.Command {
 		return cli.PrintSend(s, op.UpdateScan(name, api.ScanSettings{Targets: targets, Ports: cli.Given(s, "ports", v.Ports, old.Ports),
 			Rate: cli.Given(s, "rate", v.Rate, old.Rate), Timeout: cli.Given(s, "probe-timeout", v.Timeout, old.Timeout),
 			Every: cli.Given(s, "every", v.Every, old.Every), Deep: cli.Given(s, "deep", v.Deep, old.Deep),
-			Owner: cli.Given(s, "owner", v.Owner, old.Owner)}), scanView)
+			Owner: cli.Given(s, "owner", v.Owner, old.Owner)}).IfMatch(etag), scanView)
 	})
 }
 
