@@ -2202,11 +2202,21 @@ components:
         id:
           description: unique, also across restores
           type: string
+        items:
+          description: short fingerprint, serial number and subject of each revoked certificate
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         message:
           type: string
         name:
           examples:
             - system/auditEntries/4711
+          type: string
+        onBehalfOf:
+          description: the user of an API key, the node of an agent, or the application of an ACME account
           type: string
         reason:
           description: what the caller gave as the reason
@@ -16022,6 +16032,13 @@ components:
           description: age of the state of the controller that answers; negative when unknown
           format: double
           type: number
+        agentAddresses:
+          description: where agents reach the controllers, as host:port
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         applied:
           format: int64
           minimum: 0

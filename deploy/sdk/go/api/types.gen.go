@@ -389,9 +389,11 @@ type AuditEntry struct {
 	CorrelationID string            `json:"correlationId,omitzero"`
 	Count         int64             `json:"count,omitzero"` // number of events that this one summarises
 	Details       map[string]string `json:"details,omitzero"`
-	ID            string            `json:"id"` // unique, also across restores
+	ID            string            `json:"id"`             // unique, also across restores
+	Items         []string          `json:"items,omitzero"` // short fingerprint, serial number and subject of each revoked certificate
 	Message       string            `json:"message,omitzero"`
 	Name          string            `json:"name"`
+	OnBehalfOf    string            `json:"onBehalfOf,omitzero"`    // the user of an API key, the node of an agent, or the application of an ACME account
 	Reason        string            `json:"reason,omitzero"`        // what the caller gave as the reason
 	Refused       string            `json:"refused,omitzero"`       // why the result is not ok; empty when it is
 	RefusedReason string            `json:"refusedReason,omitzero"` // the same as a stable word
@@ -3554,26 +3556,27 @@ type StartDrillRunRequest struct {
 }
 
 type Status struct {
-	AgeMs         float64      `json:"ageMs"` // age of the state of the controller that answers; negative when unknown
-	Applied       int64        `json:"applied"`
-	CAPin         string       `json:"caPin,omitzero"` // pin of the system CA, for agents, joining controllers and contexts of csm
-	ClusterID     string       `json:"clusterId"`
-	Conditions    []Condition  `json:"conditions"` // what is wrong with the system apart from its controllers
-	Controller    string       `json:"controller"` // the responding controller
-	Controllers   []Controller `json:"controllers"`
-	Fips140       bool         `json:"fips140"`                // the controller that answers runs in FIPS 140-3 mode
-	Fips140Module string       `json:"fips140Module,omitzero"` // version of the Go Cryptographic Module in that mode
-	Freezes       []Freeze     `json:"freezes"`
-	Grace         *Given       `json:"grace,omitzero"` // while it is in force, agents may renew an identity that expired however long ago
-	Leader        string       `json:"leader,omitzero"`
-	Name          string       `json:"name"`
-	Nodes         []Trouble    `json:"nodes"`    // what is wrong with nodes, counted by cluster; at most a minute old
-	Problems      []string     `json:"problems"` // problems of controllers, each with its remedy
-	Quorum        bool         `json:"quorum"`
-	Regions       []Region     `json:"regions"` // what the controllers of each region can do
-	State         string       `json:"state"`   // (known values: healthy, degraded, no-quorum, frozen)
-	Term          int64        `json:"term"`
-	TrustDomain   string       `json:"trustDomain"`
+	AgeMs          float64      `json:"ageMs"`                   // age of the state of the controller that answers; negative when unknown
+	AgentAddresses []string     `json:"agentAddresses,omitzero"` // where agents reach the controllers, as host:port
+	Applied        int64        `json:"applied"`
+	CAPin          string       `json:"caPin,omitzero"` // pin of the system CA, for agents, joining controllers and contexts of csm
+	ClusterID      string       `json:"clusterId"`
+	Conditions     []Condition  `json:"conditions"` // what is wrong with the system apart from its controllers
+	Controller     string       `json:"controller"` // the responding controller
+	Controllers    []Controller `json:"controllers"`
+	Fips140        bool         `json:"fips140"`                // the controller that answers runs in FIPS 140-3 mode
+	Fips140Module  string       `json:"fips140Module,omitzero"` // version of the Go Cryptographic Module in that mode
+	Freezes        []Freeze     `json:"freezes"`
+	Grace          *Given       `json:"grace,omitzero"` // while it is in force, agents may renew an identity that expired however long ago
+	Leader         string       `json:"leader,omitzero"`
+	Name           string       `json:"name"`
+	Nodes          []Trouble    `json:"nodes"`    // what is wrong with nodes, counted by cluster; at most a minute old
+	Problems       []string     `json:"problems"` // problems of controllers, each with its remedy
+	Quorum         bool         `json:"quorum"`
+	Regions        []Region     `json:"regions"` // what the controllers of each region can do
+	State          string       `json:"state"`   // (known values: healthy, degraded, no-quorum, frozen)
+	Term           int64        `json:"term"`
+	TrustDomain    string       `json:"trustDomain"`
 }
 
 type Store struct {
