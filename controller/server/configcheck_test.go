@@ -40,6 +40,10 @@ func TestConfigCheckRefusesWhatCannotStartOnAnyHost(t *testing.T) {
 		{"listen.pki", func(c *settings.Config) { c.Listen.PKI = ":9640" }},
 		{"metrics", func(c *settings.Config) { c.Metrics = "9644" }},
 		{"metrics", func(c *settings.Config) { c.Metrics = "127.0.0.1:9643" }},
+		{"trusted_proxies", func(c *settings.Config) { c.TrustedProxies.Addresses = []string{"10.0.0.5"} }},
+		{"trusted_proxies.addresses,trusted_proxies.addresses,trusted_proxies.agents", func(c *settings.Config) {
+			c.TrustedProxies.Addresses, c.TrustedProxies.Agents = []string{"0.0.0.0/0", "lb.example", "fd00::/64"}, "x-forwarded-for"
+		}},
 		{"log.level", func(c *settings.Config) { c.Log.Level = "verbose" }},
 		{"log.format", func(c *settings.Config) { c.Log.Format = "logfmt" }},
 		{"advertise", func(c *settings.Config) { c.Advertise = "[2001:db8::1]" }},

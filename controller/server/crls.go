@@ -25,7 +25,7 @@ func (b Base) serveSavedLists() (stop func()) {
 			b.Logger.Warn("failed to serve the saved revocation lists while waiting for the seal", "error", err)
 			return
 		}
-		_ = server.Serve(l) // returns when stop closes the server, and closes l
+		_ = server.Serve(b.Config.TrustedProxies.Port("listen.pki").Listener(l)) // returns when stop closes the server, and closes l
 	})
 	return func() {
 		if !timer.Stop() {

@@ -35,9 +35,10 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	defer endWatches()
 	s.apiPort.Refresh(ctx)
 	routes, served := s.API(s.RESTDeps())
-	api := ports.HTTPServer(s.drain.Serve(ports.EndingWatches(watches, s.Router.API(routes))), s.Logger)
+	proxied := s.Config.TrustedProxies.Port
+	api := ports.HTTPServer(proxied("listen.api").Handler(s.drain.Serve(ports.EndingWatches(watches, s.Router.API(routes)))), s.Logger)
 	api.TLSConfig = s.apiPort.TLSConfig(rest.TLSConfig(s.Identity.Certificate))
-	pki := ports.HTTPServer(s.Router.PKI(s.Publisher.PKIHandler()), s.Logger)
+	pki := ports.HTTPServer(proxied("listen.pki").Handler(s.Router.PKI(s.Publisher.PKIHandler())), s.Logger)
 	agents := s.agentAPI()
 	agentServer := agents.GRPCServer(agents.TLSConfig(s.Identity.Certificate, s.Identity.Roots))
 	open := []feature.Listener{
@@ -60,7 +61,7 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	s.node.ServePeers(peers...)
 	lost := s.Simulator.Door // in a drill that loses this controller, its clients lose it too, but its metrics stay
 	for i, l := range open {
-		open[i].Serve = func(port net.Listener) error { return l.Serve(lost(port)) }
+		open[i].Serve = func(port net.Listener) error { return l.Serve(lost(proxied(l.Key).Listener(port))) }
 	}
 	if s.Config.Metrics != "" {
 		scraped := ports.HTTPServer(s.drain.Serve(s.Metrics.Handler(routes, metrics.Sources{Node: s.node, Turns: s.Turns,

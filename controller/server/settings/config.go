@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/server/proxies"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -51,6 +52,8 @@ type Config struct {
 	JoinPeers []string `yaml:"join_peers"`
 	// Listen addresses, `host:port` or `:port`.
 	Listen Listen `yaml:"listen"`
+	// Load balancers that may name the address of a client ([api-port.md](../guides/api-port.md#client-addresses-behind-a-load-balancer)).
+	TrustedProxies proxies.Config `yaml:"trusted_proxies"`
 	// The certificate that browsers and other clients without a pin get on the API port ([api-port.md](../guides/api-port.md)).
 	APITLS apitls.Config `yaml:"api_tls"`
 	// Gateways that run inside this controller ([gateway.md](../guides/gateway.md)).
@@ -168,6 +171,7 @@ func (c *Config) Check(p *config.Problems) {
 		p.Add("data_dir", fmt.Sprintf("%.80q is not an absolute path", c.DataDir), "for example data_dir: /var/lib/csm")
 	}
 	c.checkListen(p)
+	c.TrustedProxies.Check(p)
 	c.APITLS.Check(p, c.Advertise)
 	gateway.Check(p, c.Gateways)
 	c.checkLog(p)
