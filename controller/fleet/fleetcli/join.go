@@ -81,8 +81,11 @@ func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p pas
 	return err
 }
 
-// agentAddresses are the controllers on the port that agents use by default.
+// agentAddresses returns where agents reach the controllers. Earlier releases do not say, so it assumes the default port.
 func agentAddresses(st api.Status) []string {
+	if len(st.AgentAddresses) > 0 {
+		return st.AgentAddresses
+	}
 	var out []string
 	for _, c := range st.Controllers {
 		if host, _, err := net.SplitHostPort(c.Address); err == nil {

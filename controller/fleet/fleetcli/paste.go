@@ -52,6 +52,10 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 	if len(j.Controllers) == 0 {
 		j.Controllers = agentAddresses(st)
 	}
+	if len(j.Controllers) == 0 {
+		return "", fault.New(fault.Invalid, "usage", "the controller runs an earlier release, which does not tell you its addresses").
+			Do("run the command again with --controllers HOST:9641")
+	}
 	// Programs that capture the output keep getting the script of the releases, which older agents need too.
 	if p.script || !s.Cmd.Flags().Changed("script") && !ui.Terminal(s.Out) {
 		return p.shellScript(j, token), nil

@@ -26,7 +26,9 @@ func (s *api) systemRoutes() {
 				return nil, err
 			}
 			st, err := s.status(ctx)
-			return &rest.Body[Status]{Body: st.within(reach)}, err
+			st = st.within(reach)
+			st.AgentAddresses = s.AgentAddresses() // tenants need them to join nodes
+			return &rest.Body[Status]{Body: st}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "verifySystem", Method: http.MethodPost, Path: "/v1/system:verify",
 		Tags:    tags,

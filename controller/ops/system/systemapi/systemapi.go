@@ -28,6 +28,8 @@ type Deps struct {
 	LastBackup func(ctx context.Context) (time.Time, error)
 	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
+	// AgentAddresses returns the agent ports of all controllers.
+	AgentAddresses func() []string
 }
 
 type api struct {
