@@ -51,7 +51,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	clock := &audit.ClockWatch{Events: env.Events, Controller: env.Controller}
 	return feature.Feature{
 		Permissions: permissions,
-		Events:      append(audit.Types(), rest.RequestDenied, rest.RequestRefused),
+		Events:      append(audit.Types(), rest.RequestDenied, rest.RequestRefused, rest.RequestFailed),
 		Routes: func(a *rest.API) {
 			s := &api{API: a, env: env, log: d.Audit, ledger: d.Ledger}
 			s.entryRoutes()

@@ -3,6 +3,7 @@ package rest
 import (
 	"context"
 	"crypto/tls"
+	"net/http"
 
 	"google.golang.org/grpc/peer"
 
@@ -16,7 +17,8 @@ var (
 	RequestDenied = events.Type{Name: "request.deny", Severity: events.Low, Security: true,
 		Doc: "A request had no valid credential, or its caller lacks a permission."}
 	RequestRefused = events.Type{Name: "request.refuse",
-		Doc: "A policy, a gate or the rate limit refused a request."}
+		Doc: "A change was invalid, or a policy, a gate or the rate limit refused a request."}
+	RequestFailed = events.Type{Name: "request.fail", Doc: "A change was not made, because CSM or a system that it uses did not work."}
 )
 
 // Origin implements events.Request.
@@ -37,24 +39,69 @@ func withOrigin(ctx context.Context, p state.Proposal) state.Proposal {
 	return p
 }
 
-// auditRefusal records a request that was denied or refused, unless an event describes its failure already.
+// attempt is what decides whether a request that ended in a fault is recorded.
+type attempt struct {
+	method, path      string
+	anonymous, dryRun bool
+}
+
+// eventType returns the type of the attempt's event, or false if it gets none.
+func (a attempt) eventType(f *fault.Error) (events.Type, bool) {
+	change := !a.anonymous && !a.dryRun && a.method != http.MethodGet && a.method != http.MethodHead
+	switch result := events.ResultOf(f); {
+	case isLoginStep(a.path, f.Reason):
+		return events.Type{}, false
+	case result == events.Denied, f.Code == fault.Refused && a.anonymous:
+		return RequestDenied, true
+	case f.Code == fault.Refused, f.Reason == "rate-limit":
+		return RequestRefused, !a.dryRun
+	case f.Code == fault.Unknown, f.Code == fault.Partial, f.Code == fault.Running: // what took effect has its own events
+		return events.Type{}, false
+	case result == events.Failed:
+		return RequestFailed, change
+	}
+	return RequestRefused, change
+}
+
+// isLoginStep reports whether a fault only tells a well-behaved client to log in or to refresh its session.
+func isLoginStep(path, reason string) bool {
+	switch reason {
+	case "token-expired":
+		return true
+	case "no-certificate", "password-change-required", "mfa-enrolment-required":
+		return path == "/v1/whoami" || path == "/v1/whoami:canI"
+	case "session-ended":
+		return path == "/v1/auth:refresh"
+	}
+	return false
+}
+
+// auditRefusal records a request that did not succeed, unless an event describes its failure already.
 func (s *API) auditRefusal(ctx context.Context, method, path string, conn *tls.ConnectionState) {
 	q := RequestOf(ctx)
 	f := q.failure.Load()
 	if f == nil || s.Events == nil || q.failureRecorded.Load() {
 		return
 	}
-	name, limited := scopeOf(path), f.Reason == "rate-limit"
-	e := RequestRefused.On(name).Failed(f)
-	switch {
-	case e.Result == events.Denied, f.Code == fault.Refused && q.Caller == anonymous:
-		e = RequestDenied.On(name).Failed(f)
-		e.Result = events.Denied
-	case f.Code != fault.Refused && !limited, state.OnlyTries(ctx):
+	// Clients ask for the plan of a change first, and never send a change whose plan is refused.
+	x, _ := ctx.Value(exchangeKey{}).(*exchange)
+	planOnly := x != nil && x.planOnly
+	t, record := attempt{method, path, q.Caller == anonymous, state.OnlyTries(ctx) && !planOnly}.eventType(f)
+	if !record {
 		return
 	}
+	e := t.On(scopeOf(path)).Failed(f)
+	if t == RequestDenied {
+		e.Result = events.Denied
+	}
+	if f.Code == fault.Internal { // the details are only for the controller's log
+		e.Message = "internal controller error in request " + q.id
+	}
+	if planOnly {
+		e = e.With("stage", "plan")
+	}
 	// The path is the caller's text, so it must not invent a tenant.
-	if e.Tenant != "" && (q.Caller == anonymous || limited || s.Exists != nil && s.Exists(ctx, e.Tenant, nil) != nil) {
+	if e.Tenant != "" && (q.Caller == anonymous || f.Reason == "rate-limit" || s.Exists != nil && s.Exists(ctx, e.Tenant, nil) != nil) {
 		e.Tenant = ""
 	}
 	if q.Caller == anonymous && conn != nil && len(conn.PeerCertificates) > 0 {

@@ -101,6 +101,13 @@ func (e *exchange) PlanOnly() bool { return e.planOnly }
 // AddHeader adds a header to the response, whether the request succeeds or not.
 func (e *exchange) AddHeader(name, value string) { e.out.Add(name, value) }
 
+// AddWarning adds a line of ASCII to the response of the request in ctx. Clients show it to their user.
+func AddWarning(ctx context.Context, text string) {
+	if e, ok := ctx.Value(exchangeKey{}).(*exchange); ok {
+		e.AddHeader(plan.WarningHeader, text)
+	}
+}
+
 // openExchange keeps the headers for the Call. It also turns a request for a plan into a dry run.
 func openExchange(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -120,11 +120,12 @@ func foreign(ctx context.Context, status int, msg string, errs []error) huma.Sta
 	case status >= 500:
 		f = fault.New(fault.Internal, "internal", "%s", msg)
 	}
-	p = problemOf(ctx, f)
-	var summary string
-	if p.Errors, summary = listMistakes(errs); summary != "" && status < 500 {
-		p.Detail += ": " + summary
+	mistakes, summary := listMistakes(errs)
+	if summary != "" && status < 500 {
+		f.Message += ": " + summary
 	}
+	p = problemOf(ctx, f)
+	p.Errors = mistakes
 	return p
 }
 

@@ -58,7 +58,7 @@ func TestEachRequestOfABatchMeetsTheRulesOfASingleOne(t *testing.T) {
 		audited = append(audited, e.Action+" "+e.Result)
 	}
 	if slices.Sort(audited); !slices.Equal(audited, []string{"certificate.issue ok", "certificate.issue ok",
-		"certificate.issue refused", "request.deny denied", "request.refuse refused"}) {
+		"certificate.issue refused", "request.deny denied", "request.refuse refused", "request.refuse refused"}) {
 		t.Errorf("audited: %q", audited)
 	}
 
