@@ -11,9 +11,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// Exported is recorded when an export of the log begins.
+// Exported is recorded for each response of an export, because a client can begin anywhere.
 var Exported = events.Type{Name: "audit.export", Severity: events.Low, Security: true,
-	Doc: "An export of the audit log began."}
+	Doc: "Audit events were exported. A large export has one such event for each megabyte."}
 
 // Archive holds the events before state.EventBounds.First. It moves whole blocks, and only those before Progress.Hashed.
 // q is the read transaction in which the caller saw those bounds.

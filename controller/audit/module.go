@@ -63,10 +63,13 @@ func Module() state.Module {
 		Name: "audit",
 		Migrations: []state.Migration{{Number: Tree, SQL: schema,
 			Opens: "signed checkpoints, proofs and export of the audit log"}},
+		Alterations: []state.Alteration{{Number: schemaCompleteEvents,
+			Opens: "audit events with the owners of credentials, the names in certificates and the results of failed work"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Tree, grow)
 			state.HandleSince(r, Tree, cosign)
 			auditCommands(r)
+			r.CompleteSince(schemaCompleteEvents, nameOwner, nameIssued, nameRevoked, reportFailure)
 		},
 		TenantData: []state.TenantData{{Tables: "audit_hashes", Readable: "Hashes of audit events",
 			Kept: "proofs of other events need them"}},

@@ -183,3 +183,14 @@ func useName(a *state.Apply, value, kind, other string) (int, error) {
 	n, err := res.RowsAffected()
 	return int(n), err
 }
+
+// AlternativeNames returns the subject alternative names of a record for its audit event, separated by spaces.
+func AlternativeNames(c *clusterv1.RecordCertificate) string {
+	var values []string
+	for _, name := range c.Names {
+		if name.Kind != "cn" {
+			values = append(values, name.Value)
+		}
+	}
+	return strings.Join(values, " ")
+}

@@ -34,6 +34,7 @@ type AuditEntry struct {
 	Count    int    `json:"count,omitempty" doc:"number of events that this one summarises"`
 
 	Actor         string `json:"actor" example:"user:alice"`
+	OnBehalfOf    string `json:"onBehalfOf,omitempty" doc:"the user of an API key, the node of an agent, or the application of an ACME account"`
 	Source        string `json:"source,omitempty" example:"192.0.2.7" doc:"IP address of the caller"`
 	Reason        string `json:"reason,omitempty" doc:"what the caller gave as the reason"`
 	CorrelationID string `json:"correlationId,omitempty"`
@@ -43,6 +44,7 @@ type AuditEntry struct {
 	Resource string            `json:"resource,omitempty" example:"tenants/default/clusters/prod-eu"`
 	Related  []string          `json:"related,omitempty" doc:"more resources whose history includes the event"`
 	Touched  []AuditChange     `json:"touched"`
+	Items    []string          `json:"items,omitempty" doc:"short fingerprint, serial number and subject of each revoked certificate"`
 	Details  map[string]string `json:"details,omitempty"`
 	Before   map[string]string `json:"before,omitempty" doc:"changed values as they were"`
 	After    map[string]string `json:"after,omitempty" doc:"changed values as they became"`
@@ -63,7 +65,7 @@ func entryOf(e events.Event) AuditEntry {
 		Action: e.Type, Severity: e.Severity.String(), Security: e.Security, Result: string(e.Result), Message: e.Message, Count: e.Count,
 		Actor: e.Actor, Source: e.Source, Reason: e.Reason, CorrelationID: e.Correlation, Command: e.Command,
 		Tenant: e.Tenant, Resource: e.Resource, Related: e.Related, Touched: []AuditChange{},
-		Details: e.Details, Before: e.Before, After: e.After, Sealed: len(e.Sealed) > 0}
+		OnBehalfOf: e.OnBehalfOf, Items: e.Items, Details: e.Details, Before: e.Before, After: e.After, Sealed: len(e.Sealed) > 0}
 	if e.Part > 0 {
 		out.Name += fmt.Sprintf("-%d", e.Part)
 	}
@@ -176,12 +178,20 @@ func (s *api) list(ctx context.Context, l rest.List, tenant string) (*rest.PageO
 	if f.Tenant == "" && len(reach) == 1 {
 		f.Tenant = events.TenantOf(reach[0]) // lets the index skip the events of other tenants
 	}
+	if f, err = s.log.Resolve(ctx, f, s.isCollection); err != nil {
+		return nil, err
+	}
 	visible := visibleIn(reach)
 	ctx = partial.AllowAcross(ctx, tenant)
 	return rest.Paged(ctx, s.API, l, entryOf, func(token string) ([]events.Event, string, error) {
-		return s.log.Search(ctx, audit.Query{Filter: f, Limit: l.Size(), Token: token, Visible: func(e events.Event) bool {
+		query := audit.Query{Filter: f, Limit: l.Size(), Token: token, Visible: func(e events.Event) bool {
 			return visible(e) && (tenant == "" || e.Tenant != "")
-		}})
+		}}
+		found, next, err := s.log.Search(ctx, query)
+		if err == nil && token == "" && len(found) == 0 {
+			s.warnOfUnknownNames(ctx, query)
+		}
+		return found, next, err
 	})
 }
 

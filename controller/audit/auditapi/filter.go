@@ -55,3 +55,13 @@ func parseFilter(l rest.List, tenant string, now time.Time) (f events.Filter, er
 	}
 	return f, err
 }
+
+// isCollection reports whether the API has a collection of that name directly below the system or a tenant.
+func (s *api) isCollection(name string) bool {
+	for _, op := range s.Operations() {
+		if op.Path == "/v1/system/"+name || op.Path == "/v1/tenants/{tenant}/"+name {
+			return true
+		}
+	}
+	return false
+}

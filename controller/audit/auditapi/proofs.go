@@ -185,7 +185,8 @@ func (s *api) export(ctx context.Context, in *struct {
 		exported.Tenant = in.Tenant
 	}
 	out := &exportOutput{ContentType: exportType}
-	for next := in.From; next == in.From || next < in.To && len(out.Body) < exportBytes; {
+	next := in.From
+	for next == in.From || next < in.To && len(out.Body) < exportBytes {
 		records, err := s.log.Records(ctx, next, in.To)
 		if err != nil {
 			return nil, err
@@ -195,8 +196,6 @@ func (s *api) export(ctx context.Context, in *struct {
 		}
 		next += uint64(len(records))
 	}
-	if in.From == 0 {
-		s.env.Events.Record(ctx, exported.With("events", strconv.FormatUint(in.To, 10)))
-	}
+	s.env.Events.Record(ctx, exported.With("from", strconv.FormatUint(in.From, 10)).With("events", strconv.FormatUint(next-in.From, 10)))
 	return out, nil
 }

@@ -94,7 +94,8 @@ func TestArchivedEventsAreFoundAsBefore(t *testing.T) {
 	}
 	f.seal()
 	day := func(n int) time.Time { return statetest.Start.AddDate(0, 0, n) }
-	filters := []events.Filter{{Type: "thing"}, {Tenant: "a", Type: "thing"}, {Actor: "user:u3"}, {Resource: "tenants/b/things/5"},
+	filters := []events.Filter{{Type: "thing"}, {Tenant: "a", Type: "thing"}, {Actor: "user:u3"},
+		{Actor: "u3", Aliases: []string{"u4"}}, {Resource: "tenants/b/things/5"},
 		{Resource: "system/things/"}, {Correlation: "day2"}, {Type: "thing", From: day(2), To: day(7)}}
 	var want [][]events.Event
 	for _, filter := range filters {

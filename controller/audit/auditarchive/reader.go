@@ -81,7 +81,7 @@ func (r Reader) Search(ctx context.Context, q state.Querier, f events.Filter, be
 		query.Tenant = &f.Tenant
 	}
 	if f.Correlation != "" {
-		terms = append(terms, correlationTerm(f.Correlation))
+		terms = append(terms, []string{correlationTerm(f.Correlation)})
 	}
 	segments, err := archive.Segments(ctx, q, query)
 	if err != nil {
@@ -104,7 +104,10 @@ func (r Reader) Search(ctx context.Context, q state.Querier, f events.Filter, be
 		if s.InLedger {
 			effort += ledgerEffort
 		}
-		if effort += termsEffort; err != nil || !filter.MayHave(terms...) {
+		lacksAll := func(anyOf []string) bool {
+			return !slices.ContainsFunc(anyOf, func(term string) bool { return filter.MayHave(term) })
+		}
+		if effort += termsEffort; err != nil || slices.ContainsFunc(terms, lacksAll) {
 			continue
 		}
 		effort += s.Records

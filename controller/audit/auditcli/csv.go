@@ -16,7 +16,7 @@ import (
 
 var csvHeader = []string{"seq", "time", "actor", "source", "action", "tenant", "resource", "result", "code", "message",
 	"severity",
-	"reason", "count", "correlationId", "details", "before", "after"}
+	"reason", "count", "correlationId", "details", "before", "after", "onBehalfOf", "touched", "items"}
 
 func printCSV(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit int) error {
 	w := csv.NewWriter(s.Out)
@@ -32,10 +32,15 @@ func printCSV(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit int) 
 }
 
 func csvRow(e api.AuditEntry) []string {
+	var touched []string
+	for _, change := range e.Touched {
+		touched = append(touched, change.Name)
+	}
 	row := []string{seqCell(e), e.Time.UTC().Format(time.RFC3339Nano), e.Actor, e.Source, e.Action, e.Tenant, e.Resource,
 		e.Result,
 		e.RefusedReason, e.Message, e.Severity, e.Reason, strconv.Itoa(max(e.Count, 1)), e.CorrelationID,
-		jsonCell(e.Details), jsonCell(e.Before), jsonCell(e.After)}
+		jsonCell(e.Details), jsonCell(e.Before), jsonCell(e.After), e.OnBehalfOf, strings.Join(touched, " "),
+		strings.Join(e.Items, " | ")}
 	for i, cell := range row {
 		row[i] = textCell(cell)
 	}

@@ -51,7 +51,11 @@ func custodyName(s *cli.Session, arg string) (string, error) {
 	case len(parts) == 2 && parts[0] != "certificates" && parts[0] != "certificateKeys":
 		return s.AuthorityName(parts[0]) + "/issuers/" + parts[1], nil
 	}
-	return fullName(s, arg)
+	name := strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(arg), "/"), "v1/")
+	if strings.HasPrefix(name, "tenants/") || strings.HasPrefix(name, "system/") {
+		return name, nil
+	}
+	return s.TenantName() + "/" + name, nil
 }
 
 func printCustody(s *cli.Session, v api.AuditCustody) error {
@@ -75,7 +79,7 @@ func printCustody(s *cli.Session, v api.AuditCustody) error {
 		{Name: "ACTION"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "NOTE"}, {Name: "RESOURCE", Wide: true}, {Name: "CHANGES", Wide: true}}}
 	for _, e := range v.Entries {
-		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), resource.ActorName(e.Actor), e.Source, e.Action, resultCell(e), noteCell(e),
+		t.Add(seqCell(e), e.Time.UTC().Format(time.DateTime), whoCell(e), e.Source, e.Action, resultCell(e), noteCell(e),
 			resourceCell(e), changesCell(e))
 	}
 	view := ui.View{Table: t}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ func seqCell(e api.AuditEntry) string {
 // commandCell is the name of the raft command without its package.
 func commandCell(e api.AuditEntry) string { return e.Command[strings.LastIndexByte(e.Command, '.')+1:] }
 
+// moreSuffix is what resourceCell appends to a name.
+var moreSuffix = regexp.MustCompile(` \+\d+\s*$`)
+
 func resourceCell(e api.AuditEntry) string {
 	name := e.Resource
 	if name == "" && len(e.Touched) > 0 { // a controller of an earlier release answered
@@ -37,6 +41,20 @@ func resourceCell(e api.AuditEntry) string {
 		name += fmt.Sprintf(" +%d", n-1)
 	}
 	return name
+}
+
+func whoCell(e api.AuditEntry) string { return cmp.Or(e.OnBehalfOf, resource.ActorName(e.Actor)) }
+
+// credentialCell is the actor if whoCell shows its owner.
+func credentialCell(e api.AuditEntry) string {
+	if e.OnBehalfOf == "" {
+		return ""
+	}
+	return resource.ActorName(e.Actor)
+}
+
+func namesCell(e api.AuditEntry) string {
+	return ui.Cut(cmp.Or(e.Details["names"], e.Details["subject"], strings.Join(e.Items, "; ")), 120)
 }
 
 func resultCell(e api.AuditEntry) string {
@@ -82,8 +100,8 @@ func searchCommand(a *cli.App) *cobra.Command {
 			"  csm audit search --security --severity high\n  csm audit search --resource clusters/prod-eu/ --action move\n" +
 			"  csm audit search --since 2027-01-01 --limit 0 --csv > audit.csv"}
 	f := c.Flags()
-	f.StringVar(&x.actor, "actor", "", "who acted: a name, or the full actor")
-	f.StringVar(&x.resource, "resource", "", "a resource, such as clusters/prod-eu; with / at the end, everything below it")
+	f.StringVar(&x.actor, "actor", "", "who acted, as a table shows it; a user includes the user's API keys")
+	f.StringVar(&x.resource, "resource", "", "a resource, such as prod-eu/n7 or clusters/prod-eu; with / at the end, everything below it")
 	f.StringVar(&x.action, "action", "", "an action such as key.export, or only its noun (see csm audit actions)")
 	f.StringVar(&x.result, "result", "", "ok, denied, refused or failed")
 	f.StringVar(&x.severity, "severity", "", "info, low, medium, high or critical; includes the worse ones")
@@ -95,10 +113,8 @@ func searchCommand(a *cli.App) *cobra.Command {
 	f.BoolVar(&x.csv, "csv", false, "print CSV for a spreadsheet, newest first")
 	f.IntVar(&x.limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		filter, err := x.asFilter(s)
+		filter := x.asFilter(s)
 		switch {
-		case err != nil:
-			return err
 		case x.csv && s.Cmd.Flags().Changed("output"):
 			return fault.New(fault.Invalid, "usage", "--csv and --output are two formats").Do("use one of them")
 		case x.csv:
@@ -108,19 +124,15 @@ func searchCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-func (x searchFlags) asFilter(s *cli.Session) (string, error) {
+func (x searchFlags) asFilter(s *cli.Session) string {
 	var terms []string
 	add := func(condition, value string) {
 		if value = strings.TrimSpace(value); value != "" {
 			terms = append(terms, condition+strconv.Quote(value))
 		}
 	}
-	name, err := fullName(s, x.resource)
-	if err != nil {
-		return "", err
-	}
 	add("actor=", x.actor)
-	add("resource=", name)
+	add("resource=", moreSuffix.ReplaceAllString(strings.TrimPrefix(x.resource, "v1/"), ""))
 	add("action=", x.action)
 	add("result=", x.result)
 	add("severity=", x.severity)
@@ -133,7 +145,7 @@ func (x searchFlags) asFilter(s *cli.Session) (string, error) {
 	if x.filter != "" {
 		terms = append(terms, x.filter)
 	}
-	return strings.Join(terms, " AND "), checkAction(s, strings.ToLower(strings.TrimSpace(x.action)))
+	return strings.Join(terms, " AND ")
 }
 
 // namedTenant returns the tenant of --tenant. The context's tenant does not narrow the log, which would hide events.
@@ -144,37 +156,12 @@ func namedTenant(s *cli.Session) string {
 	return s.Target.Tenant
 }
 
-// fullName puts the tenant before a resource that lacks it.
-func fullName(s *cli.Session, name string) (string, error) {
-	name = strings.TrimPrefix(strings.TrimPrefix(strings.TrimSpace(name), "/"), "v1/")
-	switch first, _, nested := strings.Cut(name, "/"); {
-	case name == "" || first == "tenants" || first == "system":
-		return name, nil
-	case !nested:
-		return "", fault.New(fault.Invalid, "usage", "%.60q does not say what kind of resource it is", name).
-			Do("write it like clusters/prod-eu, clusters/prod-eu/nodes/n7 or system/controllers/csm1")
-	}
-	return s.TenantName() + "/" + name, nil
-}
-
 // inThePast makes a span such as 24h count back from now. The API counts forward.
 func inThePast(value string) string {
 	if span, err := cli.ParseSpan(strings.TrimSpace(value)); err == nil && span > 0 {
 		return (-span).String()
 	}
 	return value
-}
-
-// checkAction warns of an action that no feature declares. A mistyped one would look like a clean log.
-func checkAction(s *cli.Session, name string) error {
-	if name == "" {
-		return nil
-	}
-	all, _, _, err := cli.List(s, op.ListAuditActions(), 0)
-	if err == nil && !slices.ContainsFunc(all, func(x api.AuditAction) bool { return strings.HasPrefix(x.Name+".", name+".") }) {
-		s.Say("warning: `csm audit actions` does not list %q", ui.OneLine(name))
-	}
-	return err
 }
 
 func printEntries(s *cli.Session, r op.Request[op.Page[api.AuditEntry]], limit int) error {
@@ -188,10 +175,12 @@ func entriesView(s *cli.Session, items []api.AuditEntry) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "SEQ", Right: true}, {Name: "WHEN"}, {Name: "WHO"}, {Name: "ACTION"},
 		{Name: "RESOURCE"},
 		{Name: "RESULT", Style: resultStyle}, {Name: "REASON"}, {Name: "FROM", Wide: true}, {Name: "SEVERITY", Wide: true},
-		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true}}}
+		{Name: "COMMAND", Wide: true}, {Name: "REVISION", Wide: true, Right: true}, {Name: "CHANGES", Wide: true},
+		{Name: "CREDENTIAL", Wide: true}, {Name: "NAMES", Wide: true}}}
 	for _, e := range slices.Backward(items) { // the newest last, as in a log
-		t.Add(seqCell(e), s.Ago(e.Time), resource.ActorName(e.Actor), cmp.Or(e.Action, commandCell(e)), resourceCell(e), resultCell(e),
-			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, commandCell(e), fmt.Sprint(e.Revision), changesCell(e))
+		t.Add(seqCell(e), s.Ago(e.Time), whoCell(e), cmp.Or(e.Action, commandCell(e)), resourceCell(e), resultCell(e),
+			cmp.Or(e.Reason, okMessage(e)), e.Source, e.Severity, commandCell(e), fmt.Sprint(e.Revision), changesCell(e),
+			credentialCell(e), namesCell(e))
 	}
 	return ui.View{Table: t}
 }

@@ -54,7 +54,7 @@ const (
 // "omitted" counts the values that were left out.
 func (e Event) Bounded() Event {
 	for _, s := range []*string{&e.Type, &e.Code, &e.Actor, &e.Source, &e.Reason, &e.Correlation, &e.Command, &e.Resource,
-		&e.Message} {
+		&e.Message, &e.OnBehalfOf} {
 		*s = clip.Ellipsis(*s, maxName)
 	}
 	e.Tenant = clip.Ellipsis(e.Tenant, 63)
@@ -103,6 +103,7 @@ func (e Event) Encode() []byte {
 	b.text("code", e.Code)
 	b.text("message", e.Message)
 	b.text("actor", e.Actor)
+	b.text("onBehalfOf", e.OnBehalfOf)
 	b.text("source", e.Source)
 	b.text("reason", e.Reason)
 	b.text("correlation", e.Correlation)
@@ -111,6 +112,7 @@ func (e Event) Encode() []byte {
 	b.text("resource", e.Resource)
 	b.list("related", e.Related)
 	b.list("touched", e.Touched)
+	b.list("items", e.Items)
 	b.number("count", e.Count)
 	b.values("details", e.Details)
 	b.values("before", e.Before)

@@ -76,6 +76,9 @@ type Event struct {
 	Source      string `json:"source"`
 	Reason      string `json:"reason"`
 	Correlation string `json:"correlation"`
+	// OnBehalfOf is the owner of the actor's credential, if the actor does not name it: "user:alice" for an API key,
+	// "node:prod-eu/n7" for an agent, "application:orders" for an ACME account. Only a state.Completion sets it.
+	OnBehalfOf string `json:"onBehalfOf"`
 	// Command is the full protobuf name of the command that made the change. It is empty for events of a Recorder.
 	Command string `json:"command"`
 
@@ -86,6 +89,8 @@ type Event struct {
 	Related []string `json:"related"`
 	// Touched lists what the command changed, as "VERB name". The log sets it.
 	Touched []string `json:"touched"`
+	// Items describes the touched resources whose names are only hashes, one line each. Only a state.Completion sets it.
+	Items []string `json:"items"`
 
 	// Count is the number of events that this one summarises, or 0 if it is no summary.
 	Count   int    `json:"count"`

@@ -24,7 +24,7 @@ func TestEveryFieldSurvivesItsEncoding(t *testing.T) {
 	e := events.Event{ID: "id", Part: 2, Type: "a.b", Severity: events.High, Security: true, Result: events.Denied, Code: "c", Message: odd,
 		Actor: "actor", Source: "::1", Reason: odd, Correlation: "x", Command: "y", Tenant: "t", Resource: "r", Related: []string{"p", odd},
 		Touched: []string{"ADDED r"}, Count: 3, Details: events.Values{odd: odd, "e": ""}, Before: events.Values{"k": "1"},
-		After: events.Values{"k": "2"}, Sealed: []string{"AAAA"}}
+		After: events.Values{"k": "2"}, Sealed: []string{"AAAA"}, OnBehalfOf: "user:a", Items: []string{odd}}
 	for i, v := 3, reflect.ValueOf(e); i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {
 			t.Errorf("this test must set %s", v.Type().Field(i).Name)

@@ -8,16 +8,21 @@ import (
 
 // Filter selects events. An event must match every field that is set.
 type Filter struct {
-	// Actor is a full actor, or only the name at its end.
-	Actor  string
-	Tenant string
+	// Actor is an actor or the owner of its credential, in full or as tables show it. Aliases are more names for it.
+	Actor   string
+	Aliases []string
+	Tenant  string
 	// Type is a full type such as "cluster.create", or only its noun.
 	Type string
 	// Command is the full protobuf name of a command.
 	Command string
 	// Resource is a full name. If it ends in "/", it selects everything below that name.
 	Resource string
-	Result   Result
+	// Parents, if not empty, makes Resource relative to any of these names. Each ends in "/".
+	Parents []string
+	// ShortName is a resource as tables show it, such as "prod-eu/n7". No index lists it.
+	ShortName string
+	Result    Result
 	// Unsuccessful selects every result except OK.
 	Unsuccessful bool
 	// Severity selects this severity and worse ones.
@@ -31,15 +36,30 @@ type Filter struct {
 // Match reports whether the filter selects e.
 func (f Filter) Match(e Event) bool {
 	is := func(want string, have ...string) bool { return want == "" || slices.Contains(have, want) }
-	return is(f.Actor, e.Actor, shortActor(e.Actor)) && is(f.Tenant, e.Tenant) && is(f.Type, e.Type, noun(e.Type)) &&
+	return f.matchActor(e) && is(f.Tenant, e.Tenant) && is(f.Type, e.Type, noun(e.Type)) &&
 		is(f.Command, e.Command) && is(string(f.Result), string(e.Result)) && is(f.Correlation, e.Correlation) &&
 		(!f.Unsuccessful || e.Result != OK) && e.Severity >= f.Severity && (!f.Security || e.Security) &&
 		!e.Time.Before(f.From) && (f.To.IsZero() || e.Time.Before(f.To)) &&
-		(f.Resource == "" || slices.ContainsFunc(e.Resources(), f.matchResource))
+		(f.Resource == "" || slices.ContainsFunc(e.Resources(), f.matchResource)) && (f.ShortName == "" || e.isAbout(f.ShortName))
+}
+
+func (f Filter) matchActor(e Event) bool {
+	names := func(typed string) bool { return NamesActor(typed, e.Actor) || NamesActor(typed, e.OnBehalfOf) }
+	return f.Actor == "" || names(f.Actor) || slices.ContainsFunc(f.Aliases, names)
 }
 
 func (f Filter) matchResource(name string) bool {
-	return name == f.Resource || strings.HasSuffix(f.Resource, "/") && strings.HasPrefix(name, f.Resource)
+	return slices.ContainsFunc(f.parents(), func(parent string) bool {
+		name, below := strings.CutPrefix(name, parent)
+		return below && (name == f.Resource || strings.HasSuffix(f.Resource, "/") && strings.HasPrefix(name, f.Resource))
+	})
+}
+
+func (f Filter) parents() []string {
+	if len(f.Parents) == 0 {
+		return []string{""}
+	}
+	return f.Parents
 }
 
 func shortActor(actor string) string { return actor[strings.LastIndexByte(actor, '/')+1:] }
@@ -54,6 +74,9 @@ func noun(eventType string) string {
 func (e Event) Terms() []string {
 	terms := append(make([]string, 0, 24), "actor="+shortActor(e.Actor), "tenant="+e.Tenant, "type="+e.Type,
 		"type="+noun(e.Type), "command="+e.Command)
+	if e.OnBehalfOf != "" {
+		terms = append(terms, "actor="+shortActor(e.OnBehalfOf))
+	}
 	if e.Result != OK {
 		terms = append(terms, "result="+string(e.Result), "unsuccessful")
 	}
@@ -75,15 +98,23 @@ func (e Event) Terms() []string {
 	return terms
 }
 
-// Terms returns terms that every selected event has. An event with all of them must still pass Match.
-func (f Filter) Terms() (terms []string) {
-	add := func(set bool, term string) {
+// Terms returns lists of terms. A selected event has at least one term of each list, and must still pass Match.
+func (f Filter) Terms() (lists [][]string) {
+	add := func(set bool, anyOf ...string) {
 		if set {
-			terms = append(terms, term)
+			lists = append(lists, anyOf)
 		}
 	}
-	add(f.Resource != "", "resource="+f.Resource)
-	add(f.Actor != "", "actor="+shortActor(f.Actor))
+	var resources []string
+	for _, parent := range f.parents() {
+		resources = append(resources, "resource="+parent+f.Resource)
+	}
+	actors := actorTerms(f.Actor)
+	for _, alias := range f.Aliases {
+		actors = append(actors, actorTerms(alias)...)
+	}
+	add(f.Resource != "", resources...)
+	add(f.Actor != "" && !strings.HasPrefix(f.Actor, shortAgent), actors...)
 	add(f.Result != "" && f.Result != OK, "result="+string(f.Result))
 	add(f.Unsuccessful, "unsuccessful")
 	add(f.Security, "security")
@@ -91,13 +122,22 @@ func (f Filter) Terms() (terms []string) {
 	add(f.Type != "", "type="+f.Type)
 	add(f.Command != "", "command="+f.Command)
 	add(f.Tenant != "", "tenant="+f.Tenant)
-	return terms
+	return lists
+}
+
+// ActorPart returns a text that the actor of every selected event, or the owner of its credential, contains. It may be empty.
+func (f Filter) ActorPart() string {
+	if len(f.Aliases) > 0 {
+		return ""
+	}
+	return strings.TrimPrefix(f.Actor, shortAgent)
 }
 
 // Substring returns bytes that the body of every selected event contains, so that a scan can skip most others without
 // decoding them. It may be empty.
 func (f Filter) Substring() []byte {
-	for _, s := range []string{f.Correlation, f.Resource, f.Actor, f.Type, f.Command, string(f.Result), f.Tenant} {
+	lastID := shortActor(strings.TrimSuffix(f.ShortName, "/"))
+	for _, s := range []string{f.Correlation, f.Resource, lastID, f.ActorPart(), f.Type, f.Command, string(f.Result), f.Tenant} {
 		if s != "" {
 			quoted := appendString(nil, s)
 			return quoted[1 : len(quoted)-1]

@@ -75,6 +75,9 @@ func (b *batch) writeEvents(a *Apply, refusal *fault.Error) error {
 				Correlation: envelope.CorrelationId}).WithSealed(envelope.Sealed)
 		}
 		e.Seq, e.Revision, e.Time, e.Part, e.ID = b.head.nextEvent, a.Index, a.Now, part, eventID(envelope.Id, a.Index, part)
+		if e, err = a.registry.complete(a, e); err != nil {
+			return err
+		}
 		e = e.Bounded()
 		if err := insertEvent(b.w, e, message); err != nil {
 			return err

@@ -5,7 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
+	"iter"
+	"maps"
 	"math/bits"
+	"slices"
 	"sort"
 	"time"
 
@@ -60,25 +63,23 @@ func (o *openBlock) collect(e events.Event) {
 
 // write lists a block under the collected terms, with one statement. Their order does not matter.
 func (o *openBlock) write(w querier, block uint64) error {
-	keys := make([]int64, 0, len(o.terms))
-	for term := range o.terms {
-		keys = append(keys, termKey(term))
-	}
-	list, err := json.Marshal(keys)
-	if err != nil {
-		return err
-	}
-	_, err = w.ExecContext(context.Background(), `INSERT INTO audit_index (span, term, blocks)
+	_, err := w.ExecContext(context.Background(), `INSERT INTO audit_index (span, term, blocks)
 		SELECT ?, value, ? FROM json_each(?) WHERE true ON CONFLICT DO UPDATE SET blocks = blocks | excluded.blocks`,
-		block/64, int64(1)<<(block%64), string(list))
+		block/64, int64(1)<<(block%64), termKeys(maps.Keys(o.terms)))
 	return err
 }
 
 func (o *openBlock) forget() { *o = openBlock{} }
 
-func termKey(term string) int64 {
-	sum := sha256.Sum256([]byte(term))
-	return int64(binary.BigEndian.Uint64(sum[:]))
+// termKeys returns the keys of terms in the index, as a JSON array.
+func termKeys(terms iter.Seq[string]) string {
+	keys := []int64{}
+	for term := range terms {
+		sum := sha256.Sum256([]byte(term))
+		keys = append(keys, int64(binary.BigEndian.Uint64(sum[:])))
+	}
+	list, _ := json.Marshal(keys) // numbers always encode
+	return string(list)
 }
 
 // searchEffort bounds one call of SearchEvents, in queries, so that it ends within a read transaction.
@@ -103,7 +104,10 @@ func SearchEvents(ctx context.Context, q Querier, b EventBounds, f events.Filter
 		}
 		next = min(next, high)
 	}
-	s := eventSearch{q: q, filter: f, terms: f.Terms(), substring: f.Substring(), limit: limit, open: b.Next / EventBlock}
+	s := eventSearch{q: q, filter: f, substring: f.Substring(), limit: limit, open: b.Next / EventBlock}
+	for _, anyOf := range f.Terms() {
+		s.keys = append(s.keys, termKeys(slices.Values(anyOf)))
+	}
 	for next > low && len(s.found) < limit && s.effort < searchEffort {
 		if next, err = s.span(ctx, low, next); err != nil {
 			return nil, 0, err
@@ -138,9 +142,10 @@ func (b EventBounds) firstWith(ctx context.Context, q Querier, column string, va
 }
 
 type eventSearch struct {
-	q         Querier
-	filter    events.Filter
-	terms     []string
+	q      Querier
+	filter events.Filter
+	// keys holds the termKeys of each list of the filter's terms.
+	keys      []string
 	substring []byte
 	limit     int
 	// open is the block that is not yet indexed.
@@ -153,12 +158,18 @@ type eventSearch struct {
 func (s *eventSearch) span(ctx context.Context, low, before uint64) (uint64, error) {
 	span := (before - 1) / EventSpan
 	blocks := ^uint64(0)
-	for _, term := range s.terms {
-		var have int64
+	for _, keys := range s.keys {
 		s.effort++
-		if _, err := Found(s.q.QueryRowContext(ctx, "SELECT blocks FROM audit_index WHERE span = ? AND term = ?",
-			span, termKey(term)).Scan(&have)); err != nil {
+		bitmaps, err := Collect(ctx, s.q, func(row Scanner) (bitmap int64, err error) {
+			err = row.Scan(&bitmap)
+			return bitmap, err
+		}, "SELECT blocks FROM json_each(?) CROSS JOIN audit_index ON span = ? AND term = value", keys, span)
+		if err != nil {
 			return 0, err
+		}
+		var have int64
+		for _, bitmap := range bitmaps {
+			have |= bitmap
 		}
 		if blocks &= uint64(have); blocks == 0 {
 			break

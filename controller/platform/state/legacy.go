@@ -76,7 +76,7 @@ func (s *Store) LegacyEvents(ctx context.Context, q Querier, f events.Filter, be
 	}
 	rows, err := q.QueryContext(ctx, selectLegacy+`WHERE idx < ?1 AND time >= ?2 AND time <= ?3 AND instr(actor, ?4) > 0
 		AND instr(tenant || touched, ?5) > 0 AND instr(kind, ?6) > 0 AND instr(touched, ?7) > 0 AND (fault_code <> '' OR NOT ?8)
-		ORDER BY idx DESC`, min(before, math.MaxInt64), f.From.UnixMilli(), to, f.Actor, f.Tenant, f.Command, f.Resource,
+		ORDER BY idx DESC`, min(before, math.MaxInt64), f.From.UnixMilli(), to, f.ActorPart(), f.Tenant, f.Command, f.Resource,
 		f.Unsuccessful || f.Result != "" && f.Result != events.OK)
 	if err != nil {
 		return nil, 0, err

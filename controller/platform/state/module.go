@@ -52,8 +52,9 @@ type Registry struct {
 	// since is the migration or alteration that must be in force before a command may be proposed.
 	since map[string]int
 	// rules says how each kind of command is audited, and tracked which tables give values before and after.
-	rules   map[string]*auditRule
-	tracked map[string]TrackedTable
+	rules       map[string]*auditRule
+	tracked     map[string]TrackedTable
+	completions []completionSince
 	// grouped is the migration since which a kind of command may be part of a group.
 	grouped map[string]int
 

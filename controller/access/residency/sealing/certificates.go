@@ -46,7 +46,8 @@ func (l *Log) sealCertificate(ctx context.Context, c *clusterv1.RecordCertificat
 	if s.Body, err = l.Keyring.SealFor(ctx, resource.Tenant(c.Tenant), certificateAAD(s.Sha256), keyring.NewSecret(body)); err != nil {
 		return nil, err
 	}
-	if s.Audit, err = l.sealPayload(ctx, c.Tenant, events.Event{}.With("subject", c.Subject)); err != nil {
+	payload := events.Event{}.With("subject", c.Subject).With("names", ledger.AlternativeNames(c))
+	if s.Audit, err = l.sealPayload(ctx, c.Tenant, payload.Bounded()); err != nil {
 		return nil, err
 	}
 	for _, name := range c.Names {

@@ -177,7 +177,7 @@ func TestTheEventOfACommandOpensOnlyInside(t *testing.T) {
 	s := newSystem(t)
 	name := s.issue("bank", "payments", day)
 	if e := s.newest(t.Context(), s.eu, "certificate.issue"); e.Reason != "for CN=payments" || e.Details["subject"] != "CN=payments" ||
-		e.Details["serial"] == "" || e.Sealed != nil {
+		e.Details["serial"] == "" || !strings.Contains(e.Details["names"], "payments") || e.Sealed != nil {
 		t.Errorf("inside: %+v", e)
 	}
 	ctx := partial.Allow(t.Context())
@@ -192,6 +192,9 @@ func TestTheEventOfACommandOpensOnlyInside(t *testing.T) {
 		Tenant: "bank", Reason: "eu is down"})
 	if s.must(err); s.newest(t.Context(), s.us, "certificate.revoke").Reason != "eu is down" {
 		t.Error("a revocation outside lost its reason")
+	}
+	if e := s.newest(t.Context(), s.us, "certificate.revoke"); len(e.Items) != 1 || strings.Contains(e.Items[0], "payments") {
+		t.Errorf("revoked: %q", e.Items)
 	}
 }
 

@@ -92,7 +92,7 @@ func TestTheAuditLogSaysWhoTriedWhatAndWhatChanged(t *testing.T) {
 	u.says(0, u.run("audit", "search", "--action", "clustr.create"), "does not list")
 	u.says(2, u.run("audit", "search", "--result", "forbidden"), "ok, denied, refused or failed")
 	u.says(2, u.run("audit", "search", "--since", "yesterday"), "is not a time")
-	u.says(2, u.run("audit", "search", "--resource", "prod"), "clusters/prod-eu")
+	u.says(0, u.run("audit", "search", "--resource", "prod"), "cluster.create")
 	u.says(2, u.run("audit", "search", "--actor", "a", "--filter", "actor=b"), "given twice")
 
 	declared := u.ok(u.run("audit", "actions", "-o", "name")).out
@@ -130,6 +130,7 @@ func TestATenantsAuditorSeesOnlyThatTenant(t *testing.T) {
 	if found := tess.auditEntries("--resource", "tenants/rival/"); len(found) > 0 {
 		t.Errorf("%+v", found)
 	}
+	tess.says(0, tess.run("audit", "search", "--resource", "hidden"), "no event that you may see")
 	export := tess.ok(tess.run("audit", "export")).out
 	if strings.Contains(export, "rival") || !strings.Contains(export, "clusters/prod") {
 		t.Errorf("%s", export)

@@ -62,7 +62,12 @@ export function useList<Id extends OperationId>(operation: Operation<Id>, parent
     queryKey: ['list', parent + operation.suffix, options.query],
     queryFn: async ({ pageParam, signal }) => {
       const query = { ...options.query, pageToken: pageParam } as QueryOf<Id>
-      return (await callUnchecked(operation, parent, { query, signal })) as Page<ItemOf<Id>>
+      let warning = ''
+      const onWarning = (text: string) => {
+        warning = text
+      }
+      const page = (await callUnchecked(operation, parent, { query, signal, onWarning })) as Page<ItemOf<Id>>
+      return { ...page, warning }
     },
     initialPageParam: '',
     getNextPageParam: (page) => page.nextPageToken || undefined,
@@ -75,6 +80,7 @@ export function useList<Id extends OperationId>(operation: Operation<Id>, parent
     data,
     error: result.error,
     refetch: result.refetch,
+    warning: result.data?.pages[0]?.warning,
     /** The rows are those of the previous filter. */
     outdated: result.isPlaceholderData,
     hasMore: result.hasNextPage,
@@ -84,7 +90,7 @@ export function useList<Id extends OperationId>(operation: Operation<Id>, parent
   }
 }
 
-export type List<Item> = Omit<ReturnType<typeof useList>, 'data' | 'refetch' | 'loadMore'> & {
+export type List<Item> = Omit<ReturnType<typeof useList>, 'data' | 'refetch' | 'loadMore' | 'warning'> & {
   data: Item[] | undefined
   refetch: () => unknown
   loadMore: () => unknown

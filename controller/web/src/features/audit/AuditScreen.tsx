@@ -4,22 +4,24 @@ import { useState } from 'react'
 import { api, type Schemas, useList } from '@/api'
 import { type Filters, useFilters, useTenant } from '@/app/location'
 import { useCan } from '@/session/permissions'
-import { filterValue } from '@/text/format'
+import { count, filterValue } from '@/text/format'
 import { actorName } from '@/text/names'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { ChoiceFilter, SearchFilter } from '@/ui/FilterBar'
 import { NameLink } from '@/ui/NameLink'
+import { Notice } from '@/ui/Notice'
 import { Note, Page, Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { EntryDetails } from './EntryDetails'
 
-function filterOf({ actor, action, resource, only }: Filters): string {
+function filterOf({ actor, action, resource, only, since }: Filters): string {
   const terms = Object.entries({ actor, action, resource }).flatMap(([field, value]) =>
     value?.trim() ? [`${field}=${filterValue(value.trim())}`] : [],
   )
+  if (since) terms.push(`time>${filterValue(`-${since}`)}`)
   return [...terms, ...(only === 'security' || only === 'refused' ? [`${only}=true`] : [])].join(' AND ')
 }
 
@@ -41,23 +43,35 @@ export default function AuditScreen() {
     <Page title="Audit log" description="Who did what, from where, and why.">
       <Section>
         <Group gap="xs" mb="lg">
-          <SearchFilter param="actor" label="Actor, such as user:alice" />
+          <SearchFilter param="actor" label="Actor, such as alice" />
           <SearchFilter param="action" label="Action, such as key.export" />
-          <SearchFilter param="resource" label="Full name of a resource" />
+          <SearchFilter param="resource" label="Resource, such as prod-eu/n7" />
           <ChoiceFilter
             param="only"
             label="Kind of event"
             choices={{ '': 'All events', security: 'Security events', refused: 'Refused or failed' }}
           />
+          <ChoiceFilter
+            param="since"
+            label="Period"
+            choices={{
+              '': 'Any time',
+              '1h': 'Last hour',
+              '24h': 'Last 24 hours',
+              '168h': 'Last 7 days',
+              '720h': 'Last 30 days',
+            }}
+          />
           {systemWide && (
             <ChoiceFilter param="scope" label="Scope" choices={{ '': 'Whole system', tenant: 'This tenant' }} />
           )}
         </Group>
+        {entries.warning && <Notice tone="warn" role="status" title={<Prose text={entries.warning} />} />}
         <ListTable
           label="Audit log"
           list={entries}
           rowKey={({ id }) => id}
-          empty={<Empty icon={SearchX} title="No event matches" hint="The filters take whole values." />}
+          empty={<Empty icon={SearchX} title="No event matches" hint="Type names as the table shows them." />}
           columns={{
             Event: ({ action, message }) => (
               <>
@@ -70,8 +84,18 @@ export default function AuditScreen() {
               </>
             ),
             Result: ({ result }) => <Status state={result}>{result === 'ok' ? 'OK' : undefined}</Status>,
-            Actor: ({ actor }) => actorName(actor),
-            Resource: ({ resource }) => resource && <NameLink name={resource} />,
+            Actor: ({ actor, onBehalfOf }) => (
+              <>
+                {actorName(onBehalfOf ?? actor)}
+                {onBehalfOf && <Note>{actorName(actor)}</Note>}
+              </>
+            ),
+            Resource: ({ resource, items }) => (
+              <>
+                <NameLink name={resource} />
+                {items && items.length > 1 && <Note>{count(items.length, 'certificate')} in all</Note>}
+              </>
+            ),
             Time: ({ time }) => <Time value={time} />,
             '': (entry) => (
               <Button variant="default" size="xs" onClick={() => setOpen(entry)}>

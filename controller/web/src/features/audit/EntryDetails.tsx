@@ -21,6 +21,7 @@ function lines(values: Record<string, string> = {}): string {
 
 export function EntryDetails({ entry }: { entry: Entry }) {
   const log = useRead(api.getAuditLog, '', { follows: [''] })
+  const changed = entry.items ?? (entry.touched ?? []).map(({ name }) => name).filter((name) => name !== entry.resource)
   return (
     <Stack>
       <Loaded query={log}>
@@ -36,6 +37,7 @@ export function EntryDetails({ entry }: { entry: Entry }) {
         facts={{
           Time: <Time value={entry.time} exact />,
           Actor: entry.actor,
+          'On behalf of': entry.onBehalfOf,
           Address: entry.source,
           Resource: entry.resource,
           Reason: entry.reason,
@@ -44,6 +46,7 @@ export function EntryDetails({ entry }: { entry: Entry }) {
         }}
       />
       {entry.details && <Facts facts={entry.details} />}
+      {changed.length > 0 && <CodeBlock code={changed.join('\n')} />}
       {(entry.before || entry.after) && <Diff before={lines(entry.before)} after={lines(entry.after)} />}
     </Stack>
   )
