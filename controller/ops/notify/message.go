@@ -20,7 +20,7 @@ func eventMessage(system string, e events.Event) sender.Message {
 		Correlation: e.Correlation,
 		Count:       e.Count, Details: e.Details, Before: e.Before, After: e.After}
 	if !strings.HasPrefix(e.Type, "alert.") {
-		return m
+		return withParticulars(m, e)
 	}
 	m.Alert, m.Resolved, m.Remedy = e.Details[alert.DetailID], e.Type == alert.Resolved.Name, e.Details[alert.DetailRemedy]
 	if items := e.Details[alert.DetailItems]; items != "" {

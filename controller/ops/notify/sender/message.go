@@ -42,12 +42,13 @@ type Message struct {
 	// Alert is shared by all messages about one alert. The last one has Resolved set.
 	Alert    string `json:"alert,omitempty"`
 	Resolved bool   `json:"resolved,omitempty"`
-	// Items list what a grouped alert is about.
+	// Items list what a grouped alert or a bulk action is about.
 	Items   []string          `json:"items,omitempty"`
 	Details map[string]string `json:"details,omitempty"`
 	// Before and After hold the values that the event changed.
 	Before map[string]string `json:"before,omitempty"`
 	After  map[string]string `json:"after,omitempty"`
+	Particulars
 	// Checkpoint is a signed checkpoint of the audit log.
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// Truncated says that a size limit removed some fields. The audit log has the whole event.
@@ -144,6 +145,7 @@ func (m Message) shortened(limit int) Message {
 		*field = clip.Ellipsis(*field, limit)
 	}
 	m.Items, m.Details, m.Before, m.After, m.Truncated = nil, nil, nil, nil, true
+	m.Related, m.Touched = nil, nil
 	return m
 }
 

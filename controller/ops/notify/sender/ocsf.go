@@ -77,6 +77,9 @@ func ocsfClass(m Message) (class, activity int, e object) {
 		return detectionFinding, created, e
 	}
 	user := object{"name": cmp.Or(m.Actor, "unknown")}
+	if m.OnBehalfOf != "" {
+		user["full_name"] = m.OnBehalfOf
+	}
 	e = object{"actor": object{"user": user}, "src_endpoint": object{"name": m.System}, "status_id": 1}
 	if ip, ok := sourceIP(m.Source); ok {
 		e["src_endpoint"] = object{"ip": ip.String()}

@@ -35,7 +35,7 @@ const (
 // 4.4), which a receiver does only after it has read everything before.
 func (s *Sender) sendSyslog(ctx context.Context, messages []Message) error {
 	var frames bytes.Buffer
-	for _, m := range messages {
+	for _, m := range splitForSyslog(s.dest.Type, messages) {
 		line := syslogLine(s.dest.Type, m)
 		fmt.Fprintf(&frames, "%d %s", len(line), line)
 	}
@@ -147,6 +147,7 @@ func cefText(m Message) string {
 	if m.Sequence != nil {
 		custom("cn1", "sequence", strconv.FormatUint(*m.Sequence, 10))
 	}
+	m.addParticularsToCEF(custom)
 	if m.Truncated {
 		custom("cn2", "truncated", "1")
 	}
