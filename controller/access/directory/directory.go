@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
@@ -57,6 +58,8 @@ type Common struct {
 	CA string `yaml:"ca"`
 	// Time limit for each server, 100ms to 20s. Default: 5s.
 	Timeout time.Duration `yaml:"timeout"`
+	// Only members of one of these groups can log in. Write them without `group:NAME/`; case matters. Default: all users can.
+	AllowedGroups []string `yaml:"allowed_groups"`
 }
 
 // Check reports problems under key, such as "ldap[0]", and fills in defaults. taken holds the names of earlier sources.
@@ -75,6 +78,13 @@ func (c *Common) Check(p *config.Problems, key string, taken map[string]bool) {
 	if c.CA != "" && !filepath.IsAbs(c.CA) {
 		p.Add(key+".ca", fmt.Sprintf("%.80q is not an absolute path", c.CA), "for example /etc/csm/directory-ca.pem")
 	}
+	for _, group := range c.AllowedGroups {
+		if group == "" || strings.HasPrefix(group, "group:"+c.Name+"/") {
+			p.Add(key+".allowed_groups", fmt.Sprintf("%.80q is not the name of a group in the source", group),
+				"write only the part after group:"+c.Name+"/")
+		}
+	}
+	c.AllowedGroups = GroupNames(c.AllowedGroups)
 	if c.Timeout == 0 {
 		c.Timeout = DefaultTimeout
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -23,10 +24,14 @@ type Config struct {
 	Type string `yaml:"type"`
 	// Up to five servers with the same data, in order of preference. `ldaps://HOST` uses TLS, and `ldap://HOST` StartTLS.
 	Servers []string `yaml:"servers"`
-	// Account that searches for users and groups. Default: search anonymously.
+	// Account that searches for users and groups. Default: the account of `certificate`, or else search anonymously.
 	BindDN string `yaml:"bind_dn"`
 	// Where the password of `bind_dn` is.
 	BindPassword config.Reference `yaml:"bind_password"`
+	// PEM file with a client certificate and its chain. Without `bind_dn`, the controller binds with it (SASL EXTERNAL).
+	Certificate string `yaml:"certificate"`
+	// Where the private key of `certificate` is, in PEM.
+	Key config.Reference `yaml:"key"`
 	// How to find a user.
 	Users Users `yaml:"users"`
 	// How to find a user's groups.
@@ -37,6 +42,8 @@ type Config struct {
 type Users struct {
 	// DN below which the users are.
 	Base string `yaml:"base"`
+	// Up to 15 more DNs to search like `base`.
+	MoreBases []string `yaml:"more_bases"`
 	// Filter that every user who may log in matches. The controller adds the condition for the name.
 	Filter string `yaml:"filter"`
 	// Attribute with the name in subjects such as `user:corp/alice`. Users can log in with it.
@@ -51,6 +58,8 @@ type Users struct {
 type Groups struct {
 	// DN below which the groups are. Default: users have no groups.
 	Base string `yaml:"base"`
+	// Up to 15 more DNs to search like `base`.
+	MoreBases []string `yaml:"more_bases"`
 	// Filter that every group matches. The controller adds the condition for the member.
 	Filter string `yaml:"filter"`
 	// Attribute with the name in subjects such as `group:corp/dbas`, or `dn` for the whole DN.
@@ -62,10 +71,14 @@ type Groups struct {
 	DirectOnly bool `yaml:"direct_only"`
 }
 
+func (u Users) bases() []string  { return append([]string{u.Base}, u.MoreBases...) }
+func (g Groups) bases() []string { return append([]string{g.Base}, g.MoreBases...) }
+
 const (
 	openLDAP        = "openldap"
 	activeDirectory = "active-directory"
 	maxServers      = 5
+	maxMoreBases    = 15
 )
 
 // presets are the defaults of each type.
@@ -109,9 +122,14 @@ func (c *Config) Check(p *config.Problems, key string, taken map[string]bool) {
 		p.Add(key+".bind_password", "bind_dn and bind_password belong together",
 			"set both, or neither to search anonymously")
 	}
-	checkDN(p, key+".users.base", c.Users.Base)
-	if c.Groups.Base != "" || c.Groups.Filter != preset.Groups.Filter {
-		checkDN(p, key+".groups.base", c.Groups.Base)
+	if (c.Certificate == "") != (c.Key == "") {
+		p.Add(key+".key", "certificate and key belong together", "set both, or neither")
+	} else if c.Certificate != "" && !filepath.IsAbs(c.Certificate) {
+		p.Add(key+".certificate", fmt.Sprintf("%.80q is not an absolute path", c.Certificate), "for example /etc/csm/ldap-client.pem")
+	}
+	checkBases(p, key+".users", c.Users.Base, c.Users.MoreBases)
+	if c.Groups.Base != "" || c.Groups.Filter != preset.Groups.Filter || len(c.Groups.MoreBases) > 0 || len(c.AllowedGroups) > 0 {
+		checkBases(p, key+".groups", c.Groups.Base, c.Groups.MoreBases)
 	}
 	checkFilter(p, key+".users.filter", &c.Users.Filter)
 	checkFilter(p, key+".groups.filter", &c.Groups.Filter)
@@ -152,6 +170,20 @@ func parseServer(s string) (a address, ok bool) {
 		return a, false
 	}
 	return address{u.Hostname(), net.JoinHostPort(u.Hostname(), port), u.Scheme == "ldap"}, ok
+}
+
+func checkBases(p *config.Problems, key, base string, more []string) {
+	checkDN(p, key+".base", base)
+	if key += ".more_bases"; len(more) > maxMoreBases {
+		p.Add(key, fmt.Sprintf("has more than %d entries", maxMoreBases), "use a base that contains several of them, and a filter")
+	}
+	for _, dn := range more {
+		checkDN(p, key, dn)
+		// Inside [...], YAML splits a DN without quotes at its commas, and each part is a valid DN.
+		if lower := strings.ToLower(dn); strings.HasPrefix(lower, "ou=") && !strings.Contains(dn, ",") && strings.Contains(base, ",") {
+			p.Add(key, fmt.Sprintf("%.120q is only a part of a distinguished name", dn), "write the whole DN, in quotes")
+		}
+	}
 }
 
 func checkDN(p *config.Problems, key, dn string) {

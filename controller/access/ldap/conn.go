@@ -1,10 +1,12 @@
 package ldap
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -39,6 +41,13 @@ func (d *Directory) withConn(ctx context.Context, a address, work func(*conn) er
 		return err
 	}
 	tlsConfig.ServerName = a.host
+	if d.config.Certificate != "" {
+		pair, err := d.config.clientCertificate()
+		if err != nil {
+			return err
+		}
+		tlsConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
+	}
 	socket, err := (&net.Dialer{}).DialContext(ctx, "tcp", a.hostPort)
 	if err != nil {
 		return fault.Wrap(err, fault.Unavailable, "directory-unreachable", "cannot connect").
@@ -51,12 +60,26 @@ func (d *Directory) withConn(ctx context.Context, a address, work func(*conn) er
 		return tlsFailure(err)
 	}
 	defer c.ldap.Close()
-	if d.config.BindDN != "" {
+	if d.config.BindDN != "" || d.config.Certificate != "" {
 		if err := c.bindService(); err != nil {
 			return err
 		}
 	}
 	return work(c)
+}
+
+// clientCertificate reads the files for each connection, so that a renewal needs no restart.
+func (c *Config) clientCertificate() (pair tls.Certificate, err error) {
+	chain, chainErr := os.ReadFile(c.Certificate)
+	key, keyErr := c.Key.Resolve()
+	if err = cmp.Or(chainErr, keyErr); err == nil {
+		pair, err = tls.X509KeyPair(chain, key)
+	}
+	if err != nil {
+		return pair, fault.New(fault.Unavailable, "directory-client-certificate", "the client certificate cannot be used: %v", err).
+			Do("check that certificate and key are a pair in PEM without a password, and that the controller's user may read them")
+	}
+	return pair, nil
 }
 
 func startTLS(socket net.Conn, a address, config *tls.Config) (*goldap.Conn, error) {
@@ -106,6 +129,13 @@ func failure(err error, what string) error {
 }
 
 func (c *conn) bindService() error {
+	if c.config.BindDN == "" && c.config.Certificate != "" {
+		if err := c.ldap.ExternalBind(); err != nil {
+			return fault.Wrap(plain(err), fault.Unavailable, "directory-bind-refused", "cannot bind with the client certificate").
+				Do("check that the server asks for client certificates and trusts this one, or set bind_dn")
+		}
+		return nil
+	}
 	if c.config.BindDN == "" {
 		if err := c.ldap.UnauthenticatedBind(""); err != nil {
 			return failure(err, "the anonymous bind")
@@ -145,8 +175,24 @@ func (c *conn) checkPassword(dn, password string) error {
 // pageSize is within the default limits of OpenLDAP (500) and Active Directory (1,000).
 const pageSize = 500
 
-// search returns all entries below base that match. It ignores references to other servers.
-func (c *conn) search(base, filter string, attributes ...string) ([]*goldap.Entry, error) {
+// search returns all entries below the bases that match, each once. It ignores references to other servers.
+func (c *conn) search(bases []string, filter string, attributes ...string) (all []*goldap.Entry, _ error) {
+	seen := map[string]bool{}
+	for _, base := range bases {
+		entries, err := c.searchBelow(base, filter, attributes...)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range entries {
+			if !seen[e.DN] {
+				seen[e.DN], all = true, append(all, e)
+			}
+		}
+	}
+	return all, nil
+}
+
+func (c *conn) searchBelow(base, filter string, attributes ...string) ([]*goldap.Entry, error) {
 	request := &goldap.SearchRequest{BaseDN: base, Scope: goldap.ScopeWholeSubtree, Filter: filter, Attributes: attributes,
 		SizeLimit: maxGroups + 1}
 	result, err := c.ldap.SearchWithPaging(request, pageSize)
@@ -173,9 +219,9 @@ func noBase(base string) error {
 		Do("check users.base and groups.base, and the rights of bind_dn")
 }
 
-// checkBases reads the entries users.base and groups.base.
+// checkBases reads the entry of each base.
 func (c *conn) checkBases() error {
-	for _, base := range []string{c.config.Users.Base, c.config.Groups.Base} {
+	for _, base := range append(c.config.Users.bases(), c.config.Groups.bases()...) {
 		if base == "" {
 			continue
 		}

@@ -1,9 +1,9 @@
 package ldap
 
 import (
-	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access/directory"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,7 +30,7 @@ func (c *conn) addGroups(u *User) error {
 	seen := map[string]bool{}
 	for len(members) > 0 {
 		n := min(len(members), membersPerSearch)
-		entries, err := c.search(g.Base, "(&"+g.Filter+anyOf([]string{g.MemberAttribute}, members[:n]...)+")",
+		entries, err := c.search(g.bases(), "(&"+g.Filter+anyOf([]string{g.MemberAttribute}, members[:n]...)+")",
 			g.NameAttribute)
 		if err != nil {
 			return err
@@ -60,7 +60,6 @@ func (c *conn) addGroups(u *User) error {
 				Do("narrow groups.base or groups.filter")
 		}
 	}
-	slices.Sort(u.Groups)
-	u.Groups = slices.Compact(u.Groups)
+	u.Groups = directory.GroupNames(u.Groups)
 	return nil
 }

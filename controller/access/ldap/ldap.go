@@ -71,7 +71,7 @@ func (d *Directory) Authenticate(ctx context.Context, username, password string)
 	if err != nil {
 		return login.Identity{}, d.forUser(err)
 	}
-	return u.Identity, nil
+	return u.Identity, d.config.CheckGroups(u.Groups)
 }
 
 // Refresh reads the user and the groups again. It ends the session of a user who was deleted, disabled or replaced.
@@ -85,18 +85,22 @@ func (d *Directory) Refresh(ctx context.Context, previous login.Identity) (login
 			"the directory %s no longer has an enabled user %q", d.config.Name, previous.Username).
 			Do("log in again, or ask the directory's administrator")
 	}
-	return u.Identity, nil
+	return u.Identity, d.config.CheckGroups(u.Groups)
 }
 
-// LookUp returns a user with all groups, without a password. Its errors are for administrators.
+// LookUp returns a user with all groups, without a password. Its errors are for administrators. A user outside
+// the allowed groups comes with an error.
 func (d *Directory) LookUp(ctx context.Context, username string) (*User, error) {
 	u, err := d.lookUp(ctx, username, d.config.Users.LoginAttributes)
 	if users := d.config.Users; err == nil && u == nil {
-		return nil, fault.New(fault.NotFound, "no-user", "no entry below %s matches %s", users.Base,
+		return nil, fault.New(fault.NotFound, "no-user", "no entry below %s matches %s", strings.Join(users.bases(), " or "),
 			userFilter(users, username, users.LoginAttributes)).
 			Do("check the name, users.base, users.filter and users.name_attribute, and that bind_dn may read the entry")
 	}
-	return u, err
+	if err != nil {
+		return nil, err
+	}
+	return u, d.config.CheckGroups(u.Groups)
 }
 
 func (d *Directory) lookUp(ctx context.Context, username string, aliases []string) (u *User, err error) {

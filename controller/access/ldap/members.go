@@ -29,7 +29,7 @@ func (c *conn) members(group string) ([]string, error) {
 	u := c.config.Users
 	var names []string
 	for some := range slices.Chunk(listed, membersPerSearch) {
-		entries, err := c.search(u.Base, "(&"+u.Filter+anyOf([]string{c.memberKey(u.NameAttribute)}, some...)+")",
+		entries, err := c.search(u.bases(), "(&"+u.Filter+anyOf([]string{c.memberKey(u.NameAttribute)}, some...)+")",
 			append([]string{u.NameAttribute}, userAttributes...)...)
 		if err != nil {
 			return nil, err
@@ -74,12 +74,13 @@ func (c *conn) listedMembers(group string) ([]string, error) {
 	if strings.EqualFold(attribute, "dn") {
 		attribute = c.dnAttribute()
 	}
-	found, err := c.search(g.Base, "(&"+g.Filter+anyOf([]string{attribute}, group)+")", g.MemberAttribute)
+	found, err := c.search(g.bases(), "(&"+g.Filter+anyOf([]string{attribute}, group)+")", g.MemberAttribute)
 	if err != nil {
 		return nil, err
 	}
 	if len(found) != 1 {
-		return nil, fault.New(fault.Conflict, "no-group", "%d groups below %s are named %q", len(found), g.Base, group).
+		return nil, fault.New(fault.Conflict, "no-group", "%d groups below %s are named %q", len(found),
+			strings.Join(g.bases(), " or "), group).
 			Do("check the name, groups.base and groups.filter")
 	}
 	var listed []string
@@ -100,7 +101,7 @@ func (c *conn) listedMembers(group string) ([]string, error) {
 			break
 		}
 		for some := range slices.Chunk(values, membersPerSearch) {
-			inner, err := c.search(g.Base, "(&"+g.Filter+anyOf([]string{c.dnAttribute()}, some...)+")", g.MemberAttribute)
+			inner, err := c.search(g.bases(), "(&"+g.Filter+anyOf([]string{c.dnAttribute()}, some...)+")", g.MemberAttribute)
 			if err != nil {
 				return nil, err
 			}

@@ -50,7 +50,7 @@ func userFilter(u Users, username string, aliases []string) string {
 func (c *conn) findUser(username string, aliases []string) (*User, error) {
 	u := c.config.Users
 	names := append([]string{u.NameAttribute}, aliases...)
-	entries, err := c.search(u.Base, userFilter(u, username, aliases),
+	entries, err := c.search(u.bases(), userFilter(u, username, aliases),
 		slices.Concat(names, userAttributes, []string{u.IDAttribute})...)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"net/url"
+	"slices"
 	"time"
 
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
@@ -24,6 +25,18 @@ type browserFlow struct {
 	// finish their own login in a victim's browser (RFC 6749, 10.12).
 	Browser                         []byte
 	Nonce, Verifier, Redirect, Next string
+	// Consent is set in the second attempt of a login; see ConsentNeeded.
+	Consent bool
+}
+
+// ConsentNeeded is the error of Finish if the browser must go to the provider once more, to URL.
+//
+// A provider that follows OpenID Connect Core, section 11, issues a refresh token only with prompt=consent. The first attempt
+// leaves that out, because other providers need none and would then ask the user or an administrator at every login.
+type ConsentNeeded struct{ URL string }
+
+func (*ConsentNeeded) Error() string {
+	return "the provider issues no refresh token without the user's consent"
 }
 
 func (p *Provider) purpose(flow string) string { return "oidc " + flow + " " + p.config.Name }
@@ -36,18 +49,33 @@ func hash(s string) []byte {
 // Start returns the provider's URL to which a browser goes to log in. host is the host that the browser asked for, and
 // browser a secret from its cookie. Finish returns next.
 func (p *Provider) Start(ctx context.Context, host, browser, next string) (string, error) {
+	return p.authorizationURL(ctx, browserFlow{Browser: hash(browser), Next: next,
+		Redirect: cmp.Or(p.config.RedirectURL, "https://"+host+p.config.callbackPath())})
+}
+
+func (p *Provider) authorizationURL(ctx context.Context, flow browserFlow) (string, error) {
 	var c oauth2.Config
 	if err := p.call(ctx, func(e *endpoints) error {
-		c = oauth2.Config{ClientID: p.config.ClientID, Endpoint: e.provider.Endpoint(), Scopes: p.scopes(e),
-			RedirectURL: cmp.Or(p.config.RedirectURL, "https://"+host+p.config.callbackPath())}
+		c = oauth2.Config{ClientID: p.config.ClientID, Endpoint: e.provider.Endpoint(), Scopes: p.scopes(e), RedirectURL: flow.Redirect}
 		return nil
 	}); err != nil {
 		return "", err
 	}
-	flow := browserFlow{Browser: hash(browser), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
-		Redirect: c.RedirectURL, Next: next}
+	flow.Nonce, flow.Verifier = rand.Text(), oauth2.GenerateVerifier()
+	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(flow.Verifier), gooidc.Nonce(flow.Nonce)}
+	for name, value := range p.config.Parameters {
+		options = append(options, oauth2.SetAuthURLParam(name, value))
+	}
+	if flow.Consent {
+		options = append(options, oauth2.SetAuthURLParam("prompt", "consent"))
+	}
 	state, err := p.sealer.Seal(ctx, p.purpose("browser"), flow, LoginWithin)
-	return c.AuthCodeURL(state, oauth2.S256ChallengeOption(flow.Verifier), gooidc.Nonce(flow.Nonce)), err
+	return c.AuthCodeURL(state, options...), err
+}
+
+// mayAskConsent reports whether a second attempt could get a refresh token. It never replaces a configured prompt.
+func (p *Provider) mayAskConsent(e *endpoints, flow browserFlow) bool {
+	return !flow.Consent && p.config.Parameters["prompt"] == "" && slices.Contains(p.scopes(e), gooidc.ScopeOfflineAccess)
 }
 
 // Finish verifies the query with which the provider sent a browser back, and returns the user.
@@ -71,6 +99,7 @@ func (p *Provider) Finish(ctx context.Context, query url.Values, browser string)
 	if query.Get("code") == "" {
 		return who, "", badToken("the response has no code")
 	}
+	var again bool
 	err = p.call(ctx, func(e *endpoints) error {
 		var t tokens
 		err := p.post(ctx, e, e.Token, url.Values{"grant_type": {"authorization_code"}, "code": {query.Get("code")},
@@ -78,10 +107,15 @@ func (p *Provider) Finish(ctx context.Context, query url.Values, browser string)
 		if hasCode(err, "invalid_grant", "invalid_request") { // a code that is expired, used or made up
 			return denied(err)
 		}
-		if err == nil {
+		if again = err == nil && t.Refresh == "" && p.mayAskConsent(e, flow); err == nil && !again {
 			who, err = p.identify(ctx, e, t, flow.Nonce)
 		}
 		return err
 	})
+	if again {
+		flow.Consent = true
+		target, err := p.authorizationURL(ctx, flow)
+		return who, "", cmp.Or(err, error(&ConsentNeeded{target}))
+	}
 	return who, flow.Next, err
 }

@@ -31,7 +31,13 @@ type Config struct {
 	GroupsClaim string `yaml:"groups_claim"`
 	// Values of the claims `amr` or `acr` that show that the provider checked a second factor. Default: `[mfa]`.
 	MFAValues []string `yaml:"mfa_values"`
+	// More parameters of each login request, such as `acr_values`, `kc_idp_hint` or `access_type`.
+	Parameters map[string]string `yaml:"parameters"`
 }
+
+// reservedParameters are set by the controller, or would replace those that it sets.
+var reservedParameters = []string{"client_id", "client_secret", "code_challenge", "code_challenge_method", "nonce", "redirect_uri",
+	"request", "request_uri", "response_mode", "response_type", "scope", "state"}
 
 // Check reports problems under key, such as "oidc[0]", and fills in defaults. taken holds the names of earlier sources.
 func (c *Config) Check(p *config.Problems, key string, taken map[string]bool) {
@@ -48,6 +54,11 @@ func (c *Config) Check(p *config.Problems, key string, taken map[string]bool) {
 	for _, scope := range c.Scopes {
 		if scope == "" || strings.ContainsAny(scope, ` ,"\`) {
 			p.Add(key+".scopes", fmt.Sprintf("%.80q is not one scope", scope), "write a list, such as [profile, email]")
+		}
+	}
+	for _, name := range reservedParameters {
+		if _, set := c.Parameters[name]; set {
+			p.Add(key+".parameters."+name, "is reserved for the controller", "remove it; scopes and redirect_url have their own keys")
 		}
 	}
 	c.UsernameClaim = cmp.Or(c.UsernameClaim, "preferred_username")

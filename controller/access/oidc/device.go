@@ -59,8 +59,12 @@ func (p *Provider) requestDeviceCode(ctx context.Context, e *endpoints, verifier
 	if e.Device == "" {
 		err = errors.New("the provider has no device authorization endpoint")
 	} else {
-		err = p.post(ctx, e, e.Device, url.Values{"scope": {strings.Join(p.scopes(e), " ")},
-			"code_challenge": {oauth2.S256ChallengeFromVerifier(verifier)}, "code_challenge_method": {"S256"}}, &r)
+		form := url.Values{"scope": {strings.Join(p.scopes(e), " ")},
+			"code_challenge": {oauth2.S256ChallengeFromVerifier(verifier)}, "code_challenge_method": {"S256"}}
+		for name, value := range p.config.Parameters {
+			form.Set(name, value)
+		}
+		err = p.post(ctx, e, e.Device, form, &r)
 	}
 	if e.Device == "" || hasCode(err, "unauthorized_client", "invalid_request") {
 		return r, fault.Wrap(cause(err), fault.Unauthenticated, "no-device-flow", "%s allows no login from a terminal",

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"github.com/cassandra-security-manager/csm/controller/access/directory"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -24,8 +24,10 @@ const clockLeeway = 2 * time.Minute
 // sessionState is kept with a session, in Identity.State.
 type sessionState struct {
 	RefreshToken string `json:",omitempty"`
-	// Expires ends a session without a refresh token, because nothing would report a change of the user after it.
+	// Expires is that of the latest ID token. It ends a session for which nothing else would report a change of the user.
 	Expires time.Time `json:",omitzero"`
+	// GroupsInToken says that the groups came from that ID token.
+	GroupsInToken bool `json:",omitempty"`
 }
 
 // cause returns the provider's own error inside err, or else err.
@@ -82,78 +84,55 @@ func (p *Provider) identify(ctx context.Context, e *endpoints, t tokens, nonce s
 	if nonce != "" && token.Nonce != nonce {
 		return login.Identity{}, badToken("the ID token belongs to another login")
 	}
-	state := sessionState{RefreshToken: t.Refresh}
-	if t.Refresh == "" {
-		state.Expires = token.Expiry
-	}
-	return p.complete(ctx, e, t.Access, token.Subject, c, state)
+	p.recordLogin(nonce != "", t.Refresh != "", token.Expiry)
+	return p.complete(ctx, e, t, token, c)
 }
 
-// complete builds an identity. It asks the userinfo endpoint if the claims lack the name or the groups.
-func (p *Provider) complete(ctx context.Context, e *endpoints, accessToken, subject string, c claims,
-	s sessionState) (login.Identity, error) {
-	if e.UserInfo != "" && (c.find(p.config.UsernameClaim) == nil || c.find(p.config.GroupsClaim) == nil) {
-		all := claims{}
-		info, err := e.provider.UserInfo(gooidc.ClientContext(ctx, e.client),
-			oauth2.StaticTokenSource(&oauth2.Token{AccessToken: accessToken}))
-		if err == nil {
-			err = info.Claims(&all)
-		}
+// complete builds an identity from an ID token. It asks the userinfo endpoint if the claims lack the name or the groups.
+func (p *Provider) complete(ctx context.Context, e *endpoints, t tokens, token *gooidc.IDToken, c claims) (login.Identity, error) {
+	s := sessionState{RefreshToken: t.Refresh, Expires: token.Expiry, GroupsInToken: c.find(p.config.GroupsClaim) != nil}
+	if c.find(p.config.UsernameClaim) == nil || !s.GroupsInToken {
+		all, err := e.userInfo(ctx, t.Access, token.Subject)
 		if err != nil {
-			return login.Identity{}, unreachable(err, "the user's claims")
-		}
-		if info.Subject != subject {
-			return login.Identity{}, badToken("the userinfo response is about another user")
+			return login.Identity{}, err
 		}
 		maps.Copy(all, c)
 		c = all
 	}
-	who, err := c.identity(p.config, subject)
+	return p.admit(c, token.Subject, s)
+}
+
+// userInfo returns no claims if the provider has no such endpoint, or refuses the access token there, as AD FS does.
+func (e *endpoints) userInfo(ctx context.Context, accessToken, subject string) (claims, error) {
+	all := claims{}
+	if e.UserInfo == "" {
+		return all, nil
+	}
+	info, err := e.provider.UserInfo(gooidc.ClientContext(ctx, e.client),
+		oauth2.StaticTokenSource(&oauth2.Token{AccessToken: accessToken}))
 	if err == nil {
-		who.State, err = json.Marshal(s)
+		err = info.Claims(&all)
+	} else if text := err.Error(); strings.HasPrefix(text, "401") || strings.HasPrefix(text, "403") { // go-oidc has only the text
+		return all, nil
 	}
-	return who, err
+	if err != nil {
+		return nil, unreachable(err, "the user's claims")
+	}
+	if info.Subject != subject {
+		return nil, badToken("the userinfo response is about another user")
+	}
+	return all, nil
 }
 
-func refreshGrant(token string) url.Values {
-	return url.Values{"grant_type": {"refresh_token"}, "refresh_token": {token}}
-}
-
-// Refresh redeems the provider's refresh token, and returns the user's current claims.
-func (p *Provider) Refresh(ctx context.Context, previous login.Identity) (who login.Identity, err error) {
-	var state sessionState
-	if json.Unmarshal(previous.State, &state) != nil || state.RefreshToken == "" {
-		if p.clock.Now().Before(state.Expires) {
-			return previous, nil
-		}
-		return who, fault.New(fault.Unauthenticated, "login-expired", "the login at %s has expired", p.config.Name).
-			Do("log in again; for longer sessions, an administrator can let the provider issue refresh tokens")
+// admit returns the identity in the claims, if that user may log in.
+func (p *Provider) admit(c claims, subject string, s sessionState) (login.Identity, error) {
+	who, err := c.identity(p.config, subject)
+	if err != nil {
+		return who, err
 	}
-	err = p.call(ctx, func(e *endpoints) error {
-		var t tokens
-		err := p.post(ctx, e, e.Token, refreshGrant(state.RefreshToken), &t)
-		if hasCode(err, "invalid_grant", "access_denied", "interaction_required") {
-			return denied(err)
-		}
-		if err != nil {
-			return err
-		}
-		var c claims
-		if t.ID != "" || e.UserInfo == "" { // a refresh need not return an ID token (OpenID Connect Core, 12.2)
-			var token *gooidc.IDToken
-			if token, c, err = p.verify(ctx, e, t.ID); err != nil {
-				return err
-			}
-			if token.Subject != previous.ExternalID {
-				return badToken("the ID token is about another user")
-			}
-		}
-		who, err = p.complete(ctx, e, t.Access, previous.ExternalID, c,
-			sessionState{RefreshToken: cmp.Or(t.Refresh, state.RefreshToken)})
-		who.MFA = previous.MFA
-		return err
-	})
-	return who, err
+	who.Groups = directory.GroupNames(who.Groups)
+	who.State, err = json.Marshal(s)
+	return who, cmp.Or(err, p.config.CheckGroups(who.Groups))
 }
 
 // claims are those of an ID token or a userinfo response.
@@ -181,6 +160,8 @@ func (c claims) list(name string) (out []string, ok bool) {
 	switch v := c.find(name).(type) {
 	case nil:
 		return nil, true
+	case []string:
+		return v, true
 	case string:
 		return []string{v}, true
 	case []any:

@@ -40,6 +40,8 @@ type Provider struct {
 
 	discovered atomic.Pointer[endpoints]
 	latest     atomic.Pointer[directory.Status]
+	// These describe the latest login of each flow. A provider may issue refresh tokens in only one.
+	browserLogin, deviceLogin atomic.Pointer[directory.Status]
 }
 
 // New returns the provider of a checked configuration. It opens no connection.

@@ -222,7 +222,7 @@ func TestOnlyTheProvidersRefusalEndsASession(t *testing.T) {
 	who, err := f.login("cookie", nil)
 	must(t, err)
 	f.answers["/token"], f.userInfo = reply(200, `{"access_token":"a"}`), claims{"sub": "u1", "preferred_username": "alice"}
-	if now, err := f.Refresh(t.Context(), who); err != nil || len(now.Groups) > 0 ||
+	if now, err := f.Refresh(t.Context(), who); err != nil || !slices.Equal(now.Groups, who.Groups) ||
 		string(now.State) != string(who.State) {
 		t.Errorf("a refresh without an ID token gave %+v and %v", now, err)
 	}
@@ -309,6 +309,8 @@ func TestMistakesInTheConfigurationAreNamed(t *testing.T) {
 	}{
 		{"issuer", func(c *Config) { c.Issuer = "http://sso.example" }},
 		{"issuer", func(c *Config) { c.Issuer += "/.well-known/openid-configuration" }},
+		{"parameters.state", func(c *Config) { c.Parameters = map[string]string{"state": "x"} }},
+		{"allowed_groups", func(c *Config) { c.AllowedGroups = []string{"group:sso/dbas"} }},
 		{"client_id", func(c *Config) { c.ClientID = "" }},
 		{"redirect_url", func(c *Config) { c.RedirectURL = "https://csm.example/callback" }},
 		{"scopes", func(c *Config) { c.Scopes = []string{"openid profile"} }},

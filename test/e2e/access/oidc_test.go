@@ -50,7 +50,7 @@ func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provi
 	provider.SetUser("jürgen", "sre", "O'Brien's team")
 	maps.Copy(s.admin.Words, map[string]string{"https://sso.example.net/realms/staff": provider.Issuer,
 		"/etc/csm/sso-ca.pem": provider.CA, "/etc/csm/sso.secret": provider.SecretFile})
-	s.start(t, page.Blocks("yaml")[0].Text)
+	s.start(t, page.Blocks("yaml")[0].Text+"\n    allowed_groups: [sre, büro]\n    parameters: {ui_locales: en}\n")
 	blocks := page.Blocks("sh")
 	wantText(t, s.admin.Follow(t, blocks[0]), "passed:      client ID and secret", "passed:      login from a terminal")
 
@@ -82,9 +82,15 @@ func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provi
 
 	// A load balancer gives the start to one controller and the callback to the other.
 	begun, _ := s.open(t, s.url(1)+"/v1/auth/oidc/sso:start?next=/certificates", nil)
+	wantText(t, begun.Header.Get("Location"), "ui_locales=en")
 	callback := provider.LogIn(t, begun.Header.Get("Location"), "jürgen")
 	if callback == nil {
 		t.Fatalf("the provider did not send the browser back from %s", begun.Header.Get("Location"))
+	}
+	if provider.NeedsConsent {
+		again, _ := s.open(t, s.url(2)+callback.RequestURI(), begun.Cookies())
+		wantText(t, again.Header.Get("Location"), "prompt=consent")
+		callback = provider.LogIn(t, again.Header.Get("Location"), "jürgen")
 	}
 	elsewhere := s.url(2) + callback.RequestURI()
 	_, body := s.open(t, elsewhere, nil)
@@ -98,6 +104,7 @@ func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provi
 	}
 	_, body = s.open(t, s.url(1)+"/v1/whoami", done.Cookies())
 	wantText(t, body, `"user:sso/jürgen"`, `"oidc"`)
+	wantText(t, s.admin.Run(t, "csm directory test sso --server "+s.url(2)), "passed:      sessions in browsers")
 
 	// The refreshes use a terminal's session, because a browser's asks the provider at most every 30 s.
 	const device = "/v1/auth/oidc/sso:device"
@@ -106,7 +113,7 @@ func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provi
 	x := &session{s, s.call(t, 2, device, "", map[string]string{"deviceToken": code.DeviceToken})}
 	x.refresh(t, "")
 	x.wantRole(t, true)
-	provider.SetUser("jürgen")
+	provider.SetUser("jürgen", "bu\u0308ro")
 	x.refresh(t, "")
 	x.wantRole(t, false)
 
@@ -115,6 +122,11 @@ func followOIDC(t *testing.T, start func(testing.TB, ...string) *directory.Provi
 	wantText(t, wantExit(t, s.admin, "csm directory test sso", 10), "failed:      client ID and secret")
 	must(t, os.WriteFile(provider.SecretFile, []byte(directory.ServicePassword), 0o600))
 	x.refresh(t, "")
+
+	provider.SetUser("guest", "visitors")
+	code = s.call(t, 1, device, "", map[string]string{})
+	provider.LogIn(t, code.VerificationURIComplete, "guest")
+	wantText(t, s.call(t, 1, device, "", map[string]string{"deviceToken": code.DeviceToken}).Reason, "group-not-allowed")
 
 	provider.DisableUser("jürgen")
 	x.refresh(t, "session-ended")

@@ -39,7 +39,7 @@ func NewTLSFiles(dir, ip string) (TLSFiles, error) {
 		NotAfter: to,
 		IsCA:     true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
 	leaf := &x509.Certificate{Subject: pkix.Name{CommonName: ip}, NotBefore: from, NotAfter: to,
-		IPAddresses: []net.IP{net.ParseIP(ip)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
+		IPAddresses: []net.IP{net.ParseIP(ip)}, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}
 	caDER, caErr := x509.CreateCertificate(rand.Reader, ca, ca, key.Public(), key)
 	leafDER, leafErr := x509.CreateCertificate(rand.Reader, leaf, ca, key.Public(), key)
 	keyPEM, keyErr := certificate.EncodeKeyPEM(key)

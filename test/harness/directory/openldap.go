@@ -33,6 +33,7 @@ const (
 )
 
 // slapdConfig accepts a bind with a name and no password, as Active Directory does. Users can read nothing.
+// A client that presents the server's own certificate can bind as ServiceDN.
 const slapdConfig = `include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/nis.schema
@@ -42,6 +43,9 @@ moduleload back_mdb
 allow bind_anon_dn
 TLSCertificateFile %[2]s
 TLSCertificateKeyFile %[3]s
+TLSCACertificateFile %[4]s
+TLSVerifyClient try
+authz-regexp "^cn=127.0.0.1$" "` + ServiceDN + `"
 database mdb
 directory %[1]s
 dbnosync
@@ -77,7 +81,7 @@ func StartOpenLDAP(ctx context.Context, dir string) (*OpenLDAP, error) {
 	s := &OpenLDAP{TLSFiles: files, dir: dir, PasswordFile: filepath.Join(dir, "password"),
 		URL: fmt.Sprintf("ldaps://127.0.0.1:%d", secure), StartTLSURL: fmt.Sprintf("ldap://127.0.0.1:%d", plain)}
 	if err := errors.Join(err, err1, err2, os.WriteFile(s.PasswordFile, []byte(ServicePassword+"\n"), 0o600),
-		os.WriteFile(filepath.Join(dir, "slapd.conf"), fmt.Appendf(nil, slapdConfig, dir, files.Cert, files.Key),
+		os.WriteFile(filepath.Join(dir, "slapd.conf"), fmt.Appendf(nil, slapdConfig, dir, files.Cert, files.Key, files.CA),
 			0o600)); err != nil {
 		return nil, err
 	}

@@ -31,6 +31,8 @@ type Provider struct {
 	Issuer string
 	// SecretFile holds the client's secret.
 	SecretFile string
+	// NeedsConsent says that a browser gets a refresh token only with prompt=consent.
+	NeedsConsent bool
 	// SetUser creates a user, or replaces the user's groups. DisableUser stops a user from logging in.
 	SetUser     func(name string, groups ...string)
 	DisableUser func(name string)
@@ -103,6 +105,7 @@ func StartProvider(t testing.TB, redirects ...string) *Provider {
 			thirdparty.Run(t, dir, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund")
 		})
 	p := newProvider(t, "")
+	p.NeedsConsent = true
 	settings, usersFile, users := filepath.Join(p.dir, "settings.json"), filepath.Join(p.dir, "users.json"),
 		map[string][]string{}
 	p.SetUser = func(name string, groups ...string) {

@@ -47,6 +47,14 @@ func (a *api) conditions(context.Context) (out []health.Condition, _ error) {
 					Message: fmt.Sprintf("%s cannot use %s for logins: %s", a.env.Controller, st.Server, f.Message)})
 			}
 		}
+		for _, st := range sessionsOf(s) {
+			if st.Err != nil {
+				f := fault.From(st.Err)
+				out = append(out, health.Condition{Type: "login-source-no-refresh", Severity: health.Warning,
+					Resource: collection + "/" + name, Remedy: f.Remedy, Message: fmt.Sprintf("%s, %s: %s", name, st.Server, f.Message)})
+				break
+			}
+		}
 	}
 	return out, nil
 }

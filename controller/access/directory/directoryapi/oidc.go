@@ -148,6 +148,10 @@ func (a *api) start(p *oidc.Provider, w http.ResponseWriter, r *http.Request) er
 
 func (a *api) finish(p *oidc.Provider, w http.ResponseWriter, r *http.Request) error {
 	who, next, err := p.Finish(r.Context(), r.URL.Query(), browserSecret(r))
+	if again, ok := errors.AsType[*oidc.ConsentNeeded](err); ok {
+		http.Redirect(w, r, again.URL, http.StatusSeeOther)
+		return nil
+	}
 	res, err := a.accept(r.Context(), p, who, err, loginapi.ClientOf(r, true))
 	if err == nil {
 		loginapi.Redirect(w, r, res, next)

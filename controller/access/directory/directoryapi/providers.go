@@ -99,7 +99,18 @@ func (a *api) providerOf(s directory.Source, servers []directory.Status) Identit
 	for _, st := range servers {
 		p.add(st.Server, st.Time, st.Err, "failed")
 	}
+	for _, st := range sessionsOf(s) {
+		p.add(st.Server, st.Time, st.Err, "warning")
+	}
 	return p
+}
+
+// sessionsOf returns nothing for a directory, which can always be asked again.
+func sessionsOf(s directory.Source) []directory.Status {
+	if p, ok := s.(*oidc.Provider); ok {
+		return p.Sessions()
+	}
+	return nil
 }
 
 // add appends a check, whose state is failure if err is not nil.
@@ -136,7 +147,7 @@ func (a *api) test(ctx context.Context, name, user string) (IdentityProvider, er
 	case *ldap.Directory:
 		if user != "" {
 			u, err := s.LookUp(ctx, user)
-			if p.add("user "+user, a.env.Clock.Now(), err, "failed"); err == nil {
+			if p.add("user "+user, a.env.Clock.Now(), err, "failed"); u != nil {
 				p.User = userOf(u)
 			}
 		}

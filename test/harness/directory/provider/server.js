@@ -17,7 +17,6 @@ const provider = new Provider(settings.issuer, {
   claims: { openid: ['sub'], profile: ['preferred_username'], groups: ['groups'] },
   features: { deviceFlow: { enabled: true } },
   pkce: { required: () => true },
-  issueRefreshToken: () => true,
   rotateRefreshToken: true,
   findAccount(_, name) {
     const groups = readJSON(settings.users)[name];
