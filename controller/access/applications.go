@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -46,6 +47,19 @@ func ReadApplication(ctx context.Context, q state.Querier, name string) (Applica
 			Do("`csm app list` shows them")
 	}
 	return found[0], nil
+}
+
+// ExistedAt reports whether the application existed at a time. An older key, account or bundle is not its own.
+func (app *Application) ExistedAt(t time.Time) bool { return !t.Before(app.CreateTime) }
+
+// ReadApplicationAsOf returns the application that had a name at a time, unless it has been deleted since.
+func ReadApplicationAsOf(ctx context.Context, q state.Querier, name string, t time.Time) (Application, error) {
+	app, err := ReadApplication(ctx, q, name)
+	if err == nil && !app.ExistedAt(t) {
+		return Application{}, fault.New(fault.NotFound, "no-application", "the application %s was deleted, and a new one has its name",
+			resource.Last(name)).Do("revoke what the deleted application has left, and create it again")
+	}
+	return app, err
 }
 
 func selectApplications(ctx context.Context, q state.Querier, clauses string, args ...any) ([]Application, error) {
@@ -164,14 +178,32 @@ func storeApplication(a *state.Apply, old *Application, app Application) error {
 	return err
 }
 
-func applyDeleteApplication(a *state.Apply, c *clusterv1.DeleteApplication) (*clusterv1.Empty, error) {
+// schemaApplicationCredentials is the alteration since which an application's credentials are deleted with it.
+const schemaApplicationCredentials = 9523
+
+// ApplicationHook deletes what a higher package stores for an application. It runs in Apply.
+type ApplicationHook func(a *state.Apply, application string) error
+
+type applicationHooks []ApplicationHook
+
+func (hooks applicationHooks) applyDelete(a *state.Apply, c *clusterv1.DeleteApplication) (*clusterv1.Empty, error) {
 	old, err := ReadApplication(a.Context(), a.Querier(), c.Name)
 	if err != nil {
 		return nil, err
 	}
 	_, err = a.Exec(`DELETE FROM applications WHERE name = ?`, c.Name)
 	changed(a, state.Deleted, applicationDeleted.On(c.Name).Changed(old.values(), nil))
+	for _, forget := range hooks {
+		if err == nil && a.InForce(schemaApplicationCredentials) {
+			err = forget(a, c.Name)
+		}
+	}
 	return &clusterv1.Empty{}, err
+}
+
+// DeleteAPIKeysOf is the ApplicationHook for the API keys that are limited to an application.
+func DeleteAPIKeysOf(a *state.Apply, application string) error {
+	return login.DeleteScopedAPIKeys(a, application, ForgetSubject)
 }
 
 // disown removes a subject from the owners of all applications.

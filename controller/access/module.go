@@ -60,7 +60,7 @@ CREATE TABLE applications (
 CREATE INDEX applications_scope ON applications (scope);`
 
 // Module returns this package's tables and commands for the state machine.
-func Module() state.Module {
+func Module(onDeleteApplication ...ApplicationHook) state.Module {
 	return state.Module{
 		Name: "people",
 		Migrations: []state.Migration{{Number: 600, SQL: `
@@ -87,7 +87,8 @@ CREATE TABLE person_roles (
 ) STRICT, WITHOUT ROWID;`}, {Number: schemaRoleTables, SQL: roleTables, Opens: "custom roles, groups and applications"}},
 		Alterations: []state.Alteration{{Number: SchemaBindings,
 			Opens: "roles on the system, a tenant or a cluster (`csm access grant`)",
-			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings}},
+			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings},
+			{Number: schemaApplicationCredentials, Opens: "deleting an application deletes its ACME keys, ACME accounts and API keys"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyAdd)
 			state.Handle(r, applyRevoke)
@@ -99,7 +100,7 @@ CREATE TABLE person_roles (
 			handle(r, roleDeleted, applyDeleteRole)
 			handle(r, groupChanged, applyChangeGroup)
 			handle(r, applicationSet, applySetApplication)
-			handle(r, applicationDeleted, applyDeleteApplication)
+			handle(r, applicationDeleted, applicationHooks(onDeleteApplication).applyDelete)
 		},
 		TenantData: []state.TenantData{
 			{Tables: "applications role_bindings custom_roles",

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -172,6 +173,9 @@ func applySetAgentState(a *state.Apply, c *clusterv1.SetAgentState) (*clusterv1.
 		return nil, fault.New(fault.Refused, "agent-revoked", "the agent of %s is revoked: that is final", resource.Short(c.Node)).
 			Do("let the host join again: `csm cluster join-command %s --rejoin`", resource.Short(c.Node))
 	}
+	if err := setSuspensionLevel(a, c); err != nil {
+		return nil, err
+	}
 	if n.Agent.State == c.State && c.Keep == "" {
 		return &clusterv1.Empty{}, nil
 	}
@@ -217,6 +221,9 @@ func setAgent(a *state.Apply, n record.Node, to, reason string) error {
 func EndIdentity(a *state.Apply, node, reason string) error {
 	n, err := record.ReadNode(a, node)
 	if err != nil || n.Agent.State == record.Revoked {
+		return err
+	}
+	if err := restriction.Suspension.Lift(a, node); err != nil {
 		return err
 	}
 	return setAgent(a, n, record.Revoked, reason)

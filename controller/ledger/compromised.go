@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // compromisedSchema is a separate table, so that a key stays blocked after its revoked certificate leaves the ledger.
@@ -33,6 +35,34 @@ INSERT INTO compromised_keys (key_sha256, time)
 const revokedAsCompromised = `state = 'revoked' AND state <> 'active' AND key_sha256 <> x'' AND ` +
 	`(reason = 1 OR reason = 2 AND template IN ('root', 'issuer'))`
 
+// BlocksByTenant is the alteration since which a revocation blocks a key only in its own tenant. Certificates and requests are
+// public, so a tenant can get a certificate for a key that it does not hold. compromised_keys then holds the keys that are
+// blocked in all tenants.
+const (
+	tenantBlocksTable = 9521
+	BlocksByTenant    = 9522
+)
+
+const tenantBlocksSchema = `
+CREATE TABLE tenant_compromised_keys (
+  key_sha256 BLOB NOT NULL,
+  tenant TEXT NOT NULL,
+  time INTEGER NOT NULL,
+  PRIMARY KEY (key_sha256, tenant)
+) STRICT, WITHOUT ROWID;
+`
+
+// narrowBlocks limits earlier blocks to the tenants that caused them. A key stays blocked everywhere if its first revocation
+// has left the ledger, because that tenant is not known.
+const narrowBlocks = `
+INSERT INTO tenant_compromised_keys (key_sha256, tenant, time)
+  SELECT key_sha256, tenant, min(revoke_time) FROM certificates
+  WHERE ` + revokedAsCompromised + `
+  GROUP BY key_sha256, tenant ORDER BY key_sha256, tenant;
+DELETE FROM compromised_keys AS k
+  WHERE EXISTS (SELECT 1 FROM tenant_compromised_keys t WHERE t.key_sha256 = k.key_sha256 AND t.time <= k.time);
+`
+
 // UnblockedKeys counts the compromised keys that can still get certificates because BlockedKeys is not in force.
 func UnblockedKeys(ctx context.Context, q state.Querier) (n int, err error) {
 	if blocked, err := state.InForce(ctx, q, BlockedKeys); err != nil || blocked {
@@ -52,8 +82,7 @@ func (r Reason) Compromises(template string) bool {
 func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	a.KeepTime() // revocation lists are dated by it
 	if a.InForce(BlockedKeys) && why.Compromises(r.template) && len(r.key) > 0 {
-		if _, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key,
-			a.Now.UnixMilli()); err != nil {
+		if err := r.block(a); err != nil {
 			return err
 		}
 	}
@@ -62,17 +91,48 @@ func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	return nil
 }
 
-// checkKey refuses a key that was revoked as compromised, for every requester and kind of certificate.
-func checkKey(a *state.Apply, key []byte) error {
+func (r revocable) block(a *state.Apply) error {
+	if !a.InForce(BlocksByTenant) {
+		return r.blockEverywhere(a)
+	}
+	_, err := a.Exec(`INSERT INTO tenant_compromised_keys VALUES (?,?,?) ON CONFLICT DO NOTHING`, r.key, r.tenant, a.Now.UnixMilli())
+	return err
+}
+
+func (r revocable) blockEverywhere(a *state.Apply) error {
+	_, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli())
+	return err
+}
+
+func blockKey(a *state.Apply, c *clusterv1.BlockKey) (*clusterv1.Empty, error) {
+	sum, err := fingerprint(c.Certificate)
+	if err != nil {
+		return nil, err
+	}
+	r, err := readRevocable(a, resource.Segment(c.Certificate, "tenants"), sum)
+	if errors.Is(err, sql.ErrNoRows) {
+		err = notFound(c.Certificate)
+	}
+	if err != nil {
+		return nil, err
+	}
+	a.Touch(state.Updated, c.Certificate)
+	return &clusterv1.Empty{}, r.blockEverywhere(a)
+}
+
+// checkKey refuses a key that is blocked in the tenant, for every requester and kind of certificate.
+func checkKey(a *state.Apply, tenant string, key []byte) error {
 	some, err := state.Recall(a, "compromised keys", func() (some bool, err error) {
-		err = a.QueryRow(`SELECT EXISTS (SELECT 1 FROM compromised_keys)`).Scan(&some)
+		err = a.QueryRow(`SELECT EXISTS (SELECT 1 FROM compromised_keys) OR EXISTS (SELECT 1 FROM tenant_compromised_keys)`).
+			Scan(&some)
 		return some, err
 	})
 	if err != nil || !some {
 		return err
 	}
 	var at int64
-	err = a.QueryRow(`SELECT time FROM compromised_keys WHERE key_sha256 = ?`, key).Scan(&at)
+	err = a.QueryRow(`SELECT time FROM compromised_keys WHERE key_sha256 = ?1
+		UNION ALL SELECT time FROM tenant_compromised_keys WHERE key_sha256 = ?1 AND tenant = ?2 ORDER BY 1`, key, tenant).Scan(&at)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil
 	}

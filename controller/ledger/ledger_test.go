@@ -157,4 +157,7 @@ func TestKeysCompromisedBeforeAnUpgradeAreBlockedAfterIt(t *testing.T) {
 	if err := record(3); !fault.HasReason(err, "key-compromised") {
 		t.Errorf("after the upgrade: %v", err)
 	}
+	elsewhere := row(4, "tenants/other/clusters/prod/nodes/n1")
+	elsewhere.Tenant, elsewhere.KeySha256 = "other", []byte("one key")
+	l.Must(t, elsewhere)
 }

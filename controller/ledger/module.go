@@ -14,11 +14,13 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 		Migrations: []state.Migration{{Number: 400, SQL: schema}, {Number: 410, SQL: compromisedSchema},
 			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"},
 			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"},
+			{Number: tenantBlocksTable, SQL: tenantBlocksSchema, Opens: "a list of compromised keys for each tenant"},
 			{Number: Batches, SQL: tailSchema, Opens: "faster issuing: many certificates share one write"}},
 		Alterations: []state.Alteration{
 			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
 				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
 			{Number: BlockedKeys, SQL: blockKeys, Opens: "bulk revocation, and no new certificates for compromised keys"},
+			{Number: BlocksByTenant, SQL: narrowBlocks, Opens: "a revocation blocks a compromised key only in its own tenant"},
 			{Number: sharedBodies, SQL: dropSharedBodies, Opens: "certificates that agents find are not stored a second time"},
 			{Number: Inheritance, Opens: "import of a CA with its revocation list"},
 		},
@@ -27,11 +29,12 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			r.AllowGroups(Batches, &clusterv1.RecordCertificate{})
 			state.Handle(r, revoke)
 			state.HandleSince(r, BlockedKeys, revokeBatch)
+			state.HandleSince(r, BlocksByTenant, blockKey)
 			state.HandleSince(r, Inheritance, inherit)
 			state.Handle(r, upsertFound)
 		},
 		TenantData: []state.TenantData{
-			{Tables: "certificates revocations compromised_keys issue_counts",
+			{Tables: "certificates revocations compromised_keys tenant_compromised_keys issue_counts",
 				Readable: "Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, " +
 					"requester, request ID",
 				Kept: "certificates stay until retention removes them"},

@@ -31,7 +31,7 @@ func recorder(guards []Guard) func(*state.Apply, *clusterv1.RecordCertificate) (
 				return nil, err
 			}
 		}
-		if err := checkKey(a, bytesOf(c.KeySha256)); err != nil {
+		if err := checkKey(a, c.Tenant, bytesOf(c.KeySha256)); err != nil {
 			return nil, err
 		}
 		if err := count(a, c); err != nil {
@@ -153,7 +153,7 @@ func Holds(a *state.Apply, sha256 []byte) (bool, error) {
 // Insert writes a certificate and its names, and notifies watchers. Package authority calls it from its own commands
 // for CA certificates. All other callers propose RecordCertificate.
 func Insert(a *state.Apply, c *clusterv1.RecordCertificate) (string, error) {
-	if err := checkKey(a, bytesOf(c.KeySha256)); err != nil {
+	if err := checkKey(a, c.Tenant, bytesOf(c.KeySha256)); err != nil {
 		return "", err
 	}
 	return insert(a, c)

@@ -52,6 +52,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/residencyapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/restrictionapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
@@ -62,6 +63,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/web"
 )
@@ -92,7 +94,7 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
 	{migration.Module(), func(s Services) feature.Feature { return migrationapi.Feature(s.Env) }},
-	{access.Module(), Services.people},
+	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
 	{login.Module(login.Hooks{Forget: access.ForgetSubject, KeepAdministrator: access.KeepAdministrator}), Services.logins},
@@ -116,6 +118,7 @@ var features = []struct {
 	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger) }},
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
 	{tenant.Module(), Services.tenants},
+	{restriction.Module(), func(s Services) feature.Feature { return restrictionapi.Feature(s.Env, s.Logins, s.Archive) }},
 	{keyring.BindModule(outbox.CheckNoBodiesOutside), func(s Services) feature.Feature {
 		return residencyapi.Feature(s.Env, s.Keyring, s.Router)
 	}},

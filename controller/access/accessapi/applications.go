@@ -91,7 +91,10 @@ func (s *api) applications() {
 			return nil, s.propose(ctx, in.name(), &clusterv1.DeleteApplication{Name: in.name()})
 		})
 	s.Dangerous(rest.Danger{Effects: []string{"its owners can no longer get, see or revoke certificates for its names",
-		"its certificates stay valid until they expire or are revoked"}}, "deleteApplication")
+		"its ACME keys and accounts, and the API keys that are limited to it, stop working",
+		"its certificates stay valid until they expire or are revoked",
+		"its bundles work until they expire or are revoked, but cannot be renewed",
+		"a database role with its name stays; delete that role before another team gets the name"}}, "deleteApplication")
 }
 
 func (s *api) application(ctx context.Context, name string) (access.Application, error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -33,6 +34,9 @@ func Enrol(a *state.Apply, e Join) (*clusterv1.JoinNodeReply, error) {
 		return nil, l.Refusal(resource.Parent(e.Node))
 	}
 	if err := freeze.MayJoin(a, e.Node); err != nil {
+		return nil, err
+	}
+	if err := restriction.Suspension.Lift(a, e.Node); err != nil {
 		return nil, err
 	}
 	if err := endPreviousIncarnation(a, e); err != nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -123,6 +124,10 @@ func ApplySetFreeze(a *state.Apply, c *clusterv1.SetFreeze) (*clusterv1.Empty, e
 	if err := record.ScopeExists(a, c.Scope); err != nil {
 		return nil, err
 	}
+	// A new freeze replaces the present one.
+	if err := restriction.Freeze.Lift(a, c.Scope); err != nil {
+		return nil, err
+	}
 	if _, err := a.Exec(`INSERT INTO freezes (scope, active, actor, reason, since_ms, until_ms, changed) VALUES (?,?,?,?,?,?,?)
 		ON CONFLICT (scope) DO UPDATE SET active = excluded.active, actor = excluded.actor, reason = excluded.reason, since_ms = excluded.since_ms,
 		until_ms = excluded.until_ms, changed = excluded.changed`,
@@ -134,6 +139,9 @@ func ApplySetFreeze(a *state.Apply, c *clusterv1.SetFreeze) (*clusterv1.Empty, e
 	if !c.Active {
 		a.Touch(state.Signalled, c.Scope+"/wave")
 		return &clusterv1.Empty{}, nil
+	}
+	if err := restriction.Freeze.Place(a, c.Scope, c.UntilMs); err != nil {
+		return nil, err
 	}
 	return &clusterv1.Empty{}, alarmFreeze(a, Freeze{Scope: c.Scope, Since: a.Now.Truncate(time.Millisecond), Until: state.Time(c.UntilMs)})
 }

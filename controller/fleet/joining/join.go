@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/enrolment"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -202,6 +203,10 @@ func redeemToken(a *state.Apply, c *clusterv1.JoinNode, t tokenRow) (*clusterv1.
 		return nil, err
 	}
 	a.Touch(state.Updated, t.name)
+	// A suspension revokes the node's tokens, so this one was made later by a caller who may lift it.
+	if err := restriction.Suspension.Forget(a, t.node); err != nil {
+		return nil, err
+	}
 	reply, err := enrolment.Enrol(a,
 		enrolment.Join{Node: t.node, UID: uid, Incarnation: incarnation, Key: c.KeySha256, Facts: &agent, Agent: c.Agent,
 			Instance: c.Instance, Running: instance.Running, Replaces: t.replaces})

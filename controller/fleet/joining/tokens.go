@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -190,6 +191,9 @@ func applyCreateNodeToken(a *state.Apply, c *clusterv1.CreateNodeToken) (*cluste
 		return nil, err
 	}
 	node, now := c.Cluster+"/nodes/"+c.Node, a.Now.UnixMilli()
+	if err := restriction.Suspension.Check(a, node); err != nil {
+		return nil, err
+	}
 	if err := ensureTokenNode(a, c, node); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -99,6 +100,9 @@ func placeHold(a *state.Apply, c *clusterv1.PlaceLegalHold) (*clusterv1.Empty, e
 		return nil, fault.New(fault.Exhausted, "too-many-holds", "%s has %d legal holds", scope(h.Tenant), len(others)).
 			Do("release one; a single hold already protects everything")
 	}
+	if err := restriction.Hold.Place(a, h.Name(), 0); err != nil {
+		return nil, err
+	}
 	a.Touch(state.Created, h.Name())
 	a.Record(holdPlaced.On(h.Name()))
 	_, err = a.Exec(`INSERT INTO legal_holds (tenant, id, actor, reason, create_ms, revision) VALUES (?,?,?,?,?,?)`,
@@ -113,6 +117,9 @@ func releaseHold(a *state.Apply, c *clusterv1.ReleaseLegalHold) (*clusterv1.Empt
 	}
 	if strings.TrimSpace(a.Envelope.Reason) == "" {
 		return nil, fault.NoReason()
+	}
+	if err := restriction.Hold.Lift(a, h.Name()); err != nil {
+		return nil, err
 	}
 	a.Touch(state.Deleted, h.Name())
 	a.Record(holdReleased.On(h.Name()).With("placedBy", h.Actor).With("placedFor", h.Reason))

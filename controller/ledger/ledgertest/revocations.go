@@ -108,7 +108,14 @@ func compromisedKeys(t *testing.T, b *book) {
 	check(t, err)
 	b.batch(ledger.Superseded, late)
 	b.batch(ledger.KeyCompromise, late)
-	_, err = b.keyed(5, func(c *clusterv1.RecordCertificate) { c.Tenant, c.Node, c.Template = "other", "", "application" })
+	_, err = b.keyed(5, nil)
+	b.wantReason(err, "key-compromised")
+	elsewhere := func(c *clusterv1.RecordCertificate) { c.Tenant, c.Node, c.Template = "other", "", "application" }
+	_, err = b.keyed(5, elsewhere)
+	check(t, err)
+	_, err = b.propose(&clusterv1.BlockKey{Certificate: late})
+	check(t, err)
+	_, err = b.keyed(5, elsewhere)
 	b.wantReason(err, "key-compromised")
 }
 

@@ -22,13 +22,6 @@ import (
 // urgentVerbs contain an incident. Neither a suspension nor a rate limit stands in their way.
 var urgentVerbs = []string{"revoke", "freeze", "pause", "abort", "rollback", "suspend", "discardKey"}
 
-// suspendedVerbs also work in a suspended tenant. They change nothing, keep its rings running, or take it apart.
-var suspendedVerbs = []string{
-	"export", "test", "plan", "planRetire", "askHealth", "build",
-	"renew", "resume", "unfreeze", "rejoin", "replace", "setAside", "cycleLinks",
-	"remove", "forget", "release", "shred", "delete", "setQuota", "bind", "recoverKeys", "approve", "deny", "cancel",
-}
-
 // admission applies the tenant in the URL to the routes of all features.
 func (s *api) admission() {
 	clustersExist := s.Exists
@@ -59,7 +52,7 @@ func (s *api) admit(ctx context.Context, c *rest.Call, next func() error) error 
 	switch {
 	case t.State == tenant.Deleted && c.Operation != "deleteTenant": // its retry gets the recorded outcome
 		return t.Refusal()
-	case t.State == tenant.Suspended && c.Method != http.MethodGet && !urgent && !slices.Contains(suspendedVerbs, verb):
+	case t.State == tenant.Suspended && c.Method != http.MethodGet && !urgent && !worksWhileSuspended(ctx, c):
 		return t.Refusal()
 	}
 	if !urgent && c.Name != t.Name() { // an administrator must be able to raise the limit

@@ -69,10 +69,8 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 		return s.readBody(q, r)
 	}
 	q.api = s
-	if permission != Authenticated {
-		if err := s.authorizeRequest(r, ctx.Operation(), permission); err != nil {
-			return err
-		}
+	if err := s.authorizeRequest(r, ctx.Operation(), permission); err != nil {
+		return err
 	}
 	if q.Caller.Leaf != nil && s.Guard.RenewalDue(r.Context(), q.Caller) {
 		w.Header().Set(HeaderRenew, "due")
@@ -89,7 +87,7 @@ func (s *API) admitted(ctx huma.Context, r *http.Request, w http.ResponseWriter)
 	if err := s.freshness(r, w); err != nil {
 		return err
 	}
-	if permission != Authenticated && r.URL.Query().Get("consistency") == "linearizable" { // a role may have just been revoked
+	if r.URL.Query().Get("consistency") == "linearizable" { // a role may have just been revoked
 		if err := s.authorizeURL(r, ctx.Operation(), permission); err != nil {
 			return err
 		}

@@ -76,6 +76,27 @@ const filtered = "csm-filtered"
 // permission. If it does not, the API withholds the response.
 func Filtered(op huma.Operation) huma.Operation { return mark(op, filtered, true) }
 
+const guardedBy = "csm-guard"
+
+// Guarded gives an Authenticated operation its own access decision for the name in the URL. The API asks it where it would
+// check a permission: before the tenant's state, its rate limit and If-Match. Below a tenant, such an operation must have one.
+func Guarded(op huma.Operation, guard func(ctx context.Context, name string) error) huma.Operation {
+	return mark(op, guardedBy, guard)
+}
+
+func askGuard(ctx context.Context, op *huma.Operation, name string) error {
+	if guard, ok := op.Metadata[guardedBy].(func(context.Context, string) error); ok {
+		return guard(ctx, name)
+	}
+	if strings.HasPrefix(name, "tenants/") {
+		return fault.New(fault.Internal, "internal", "operation %s has neither a permission nor a guard", op.OperationID)
+	}
+	return nil
+}
+
+// Permission returns the permission that the call's operation needs, or "" if it needs none.
+func (c *Call) Permission() string { return c.request.permission }
+
 // catchUpBeforeRefusal limits the wait for the leader before a refusal. Without a quorum, the refusal stands.
 const catchUpBeforeRefusal = time.Second
 
@@ -100,6 +121,9 @@ func (s *API) authorizeURL(r *http.Request, op *huma.Operation, permission strin
 	ctx, name := r.Context(), scopeOf(r.URL.Path)
 	if strings.Contains(strings.ToUpper(r.URL.RawPath), "%2F") { // an escaped slash must not pass for a step into a scope
 		name = scopeOf(r.URL.RawPath)
+	}
+	if permission == Authenticated {
+		return askGuard(ctx, op, name)
 	}
 	reach, err := ReachOf(ctx, permission)
 	if err != nil {

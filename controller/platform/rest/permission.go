@@ -11,7 +11,7 @@ const (
 	// Public routes need no login, and their handlers see an empty Principal.
 	Public = "public"
 	// Authenticated routes admit every logged-in caller, even one without a role or with a Limit. They serve only the
-	// caller's own account, or they call Authorize.
+	// caller's own account, call Authorize, or are Guarded.
 	Authenticated = "authenticated"
 )
 

@@ -68,6 +68,8 @@ type Request struct {
 	saw uint64
 	// Approval is the name of the approval that the request runs under, if any.
 	Approval string
+	// Level goes into the request's commands; see package restriction.
+	Level *clusterv1.RestrictionLevel
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
 	// Leave releases the request's admission slot. It may be called more than once. It is nil for requests that bypass
@@ -243,6 +245,7 @@ func (l requestLog) Propose(ctx context.Context, p state.Proposal) (state.Result
 	if p.Reason == "" || p.ReasonIsDefault && q.Reason != "" {
 		p.Reason = q.Reason
 	}
+	p.Level = q.Level
 	n := q.proposals.Add(1)
 	// Certificates are deduplicated by their own request ID, which also detects a changed public key.
 	if _, certificate := p.Command.(*clusterv1.RecordCertificate); p.ID == "" && q.Idempotency != "" && !certificate {

@@ -202,6 +202,8 @@ type Proposal struct {
 	Source, Resource string
 	// Precondition, if not nil, gets the command refused with Changed if its resource was touched after its revision.
 	Precondition *clusterv1.Precondition
+	// Level is the caller's level; see package restriction. rest.Log sets it.
+	Level *clusterv1.RestrictionLevel
 	// Timeout sets the deadline. The default is 5 s and the maximum is 10 min.
 	Timeout time.Duration
 	// Whole means that the caller needs only the reply. Propose may then return before the effect is readable on this

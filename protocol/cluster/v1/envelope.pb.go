@@ -58,7 +58,9 @@ type Envelope struct {
 	// Resource that the caller's request named. The audit event uses it if the command changes nothing.
 	Resource string `protobuf:"bytes,121,opt,name=resource,proto3" json:"resource,omitempty"`
 	// Apply ignores it until schema 9450 is in force.
-	Precondition  *Precondition `protobuf:"bytes,122,opt,name=precondition,proto3" json:"precondition,omitempty"`
+	Precondition *Precondition `protobuf:"bytes,122,opt,name=precondition,proto3" json:"precondition,omitempty"`
+	// Level of the caller, if the command places or lifts a restriction. Apply ignores it until schema 9520 is in force.
+	Level         *RestrictionLevel `protobuf:"bytes,152,opt,name=level,proto3" json:"level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -219,6 +221,68 @@ func (x *Envelope) GetPrecondition() *Precondition {
 	return nil
 }
 
+func (x *Envelope) GetLevel() *RestrictionLevel {
+	if x != nil {
+		return x.Level
+	}
+	return nil
+}
+
+// RestrictionLevel holds the widest scopes of a caller's rights: 0 none, 1 the cluster, 2 the tenant, 3 the system.
+type RestrictionLevel struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Where the caller holds the operation's permission.
+	Scope uint32 `protobuf:"varint,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	// Where the caller is a security officer or an administrator.
+	Officer       uint32 `protobuf:"varint,2,opt,name=officer,proto3" json:"officer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestrictionLevel) Reset() {
+	*x = RestrictionLevel{}
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestrictionLevel) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestrictionLevel) ProtoMessage() {}
+
+func (x *RestrictionLevel) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestrictionLevel.ProtoReflect.Descriptor instead.
+func (*RestrictionLevel) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RestrictionLevel) GetScope() uint32 {
+	if x != nil {
+		return x.Scope
+	}
+	return 0
+}
+
+func (x *RestrictionLevel) GetOfficer() uint32 {
+	if x != nil {
+		return x.Officer
+	}
+	return 0
+}
+
 // Precondition makes Apply refuse a command if a resource has changed after a revision.
 type Precondition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -230,7 +294,7 @@ type Precondition struct {
 
 func (x *Precondition) Reset() {
 	*x = Precondition{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -242,7 +306,7 @@ func (x *Precondition) String() string {
 func (*Precondition) ProtoMessage() {}
 
 func (x *Precondition) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[1]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -255,7 +319,7 @@ func (x *Precondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Precondition.ProtoReflect.Descriptor instead.
 func (*Precondition) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Precondition) GetResource() string {
@@ -288,7 +352,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -300,7 +364,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[2]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -313,7 +377,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Outcome) GetReply() []byte {
@@ -364,7 +428,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -376,7 +440,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[3]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -389,7 +453,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Fault) GetCode() uint32 {
@@ -431,7 +495,7 @@ type TermStart struct {
 
 func (x *TermStart) Reset() {
 	*x = TermStart{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -443,7 +507,7 @@ func (x *TermStart) String() string {
 func (*TermStart) ProtoMessage() {}
 
 func (x *TermStart) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[4]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -456,7 +520,7 @@ func (x *TermStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TermStart.ProtoReflect.Descriptor instead.
 func (*TermStart) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TermStart) GetTerm() uint64 {
@@ -482,7 +546,7 @@ type Marker struct {
 
 func (x *Marker) Reset() {
 	*x = Marker{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -494,7 +558,7 @@ func (x *Marker) String() string {
 func (*Marker) ProtoMessage() {}
 
 func (x *Marker) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[5]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -507,7 +571,7 @@ func (x *Marker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Marker.ProtoReflect.Descriptor instead.
 func (*Marker) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
 }
 
 // Empty is the reply of commands that have nothing to say.
@@ -519,7 +583,7 @@ type Empty struct {
 
 func (x *Empty) Reset() {
 	*x = Empty{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -531,7 +595,7 @@ func (x *Empty) String() string {
 func (*Empty) ProtoMessage() {}
 
 func (x *Empty) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[6]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -544,7 +608,7 @@ func (x *Empty) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Empty.ProtoReflect.Descriptor instead.
 func (*Empty) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
 }
 
 // ChangeSchema brings one migration or alteration into force, at the same index on every controller. The leader
@@ -560,7 +624,7 @@ type ChangeSchema struct {
 
 func (x *ChangeSchema) Reset() {
 	*x = ChangeSchema{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -572,7 +636,7 @@ func (x *ChangeSchema) String() string {
 func (*ChangeSchema) ProtoMessage() {}
 
 func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[7]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -585,7 +649,7 @@ func (x *ChangeSchema) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchema.ProtoReflect.Descriptor instead.
 func (*ChangeSchema) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChangeSchema) GetNumber() uint32 {
@@ -615,7 +679,7 @@ type SchemaChanged struct {
 
 func (x *SchemaChanged) Reset() {
 	*x = SchemaChanged{}
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +691,7 @@ func (x *SchemaChanged) String() string {
 func (*SchemaChanged) ProtoMessage() {}
 
 func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_envelope_proto_msgTypes[8]
+	mi := &file_cluster_v1_envelope_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +704,7 @@ func (x *SchemaChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchemaChanged.ProtoReflect.Descriptor instead.
 func (*SchemaChanged) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_envelope_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SchemaChanged) GetDone() bool {
@@ -661,7 +725,7 @@ var File_cluster_v1_envelope_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xb8\x05\n" +
+	"\x19cluster/v1/envelope.proto\x12\x0ecsm.cluster.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xf1\x05\n" +
 	"\bEnvelope\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x02id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x02id\x126\n" +
@@ -681,7 +745,11 @@ const file_cluster_v1_envelope_proto_rawDesc = "" +
 	"\x0erequest_sha256\x18\x0e \x01(\fB\x06\xea\xe0\x18\x02\b R\rrequestSha256\x12\x1e\n" +
 	"\x06source\x18x \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06source\x12#\n" +
 	"\bresource\x18y \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\x12@\n" +
-	"\fprecondition\x18z \x01(\v2\x1c.csm.cluster.v1.PreconditionR\fprecondition\"O\n" +
+	"\fprecondition\x18z \x01(\v2\x1c.csm.cluster.v1.PreconditionR\fprecondition\x127\n" +
+	"\x05level\x18\x98\x01 \x01(\v2 .csm.cluster.v1.RestrictionLevelR\x05level\"B\n" +
+	"\x10RestrictionLevel\x12\x14\n" +
+	"\x05scope\x18\x01 \x01(\rR\x05scope\x12\x18\n" +
+	"\aofficer\x18\x02 \x01(\rR\aofficer\"O\n" +
 	"\fPrecondition\x12#\n" +
 	"\bresource\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bresource\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\"\xb8\x01\n" +
@@ -720,30 +788,32 @@ func file_cluster_v1_envelope_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_envelope_proto_rawDescData
 }
 
-var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_cluster_v1_envelope_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_cluster_v1_envelope_proto_goTypes = []any{
 	(*Envelope)(nil),              // 0: csm.cluster.v1.Envelope
-	(*Precondition)(nil),          // 1: csm.cluster.v1.Precondition
-	(*Outcome)(nil),               // 2: csm.cluster.v1.Outcome
-	(*Fault)(nil),                 // 3: csm.cluster.v1.Fault
-	(*TermStart)(nil),             // 4: csm.cluster.v1.TermStart
-	(*Marker)(nil),                // 5: csm.cluster.v1.Marker
-	(*Empty)(nil),                 // 6: csm.cluster.v1.Empty
-	(*ChangeSchema)(nil),          // 7: csm.cluster.v1.ChangeSchema
-	(*SchemaChanged)(nil),         // 8: csm.cluster.v1.SchemaChanged
-	(*timestamppb.Timestamp)(nil), // 9: google.protobuf.Timestamp
+	(*RestrictionLevel)(nil),      // 1: csm.cluster.v1.RestrictionLevel
+	(*Precondition)(nil),          // 2: csm.cluster.v1.Precondition
+	(*Outcome)(nil),               // 3: csm.cluster.v1.Outcome
+	(*Fault)(nil),                 // 4: csm.cluster.v1.Fault
+	(*TermStart)(nil),             // 5: csm.cluster.v1.TermStart
+	(*Marker)(nil),                // 6: csm.cluster.v1.Marker
+	(*Empty)(nil),                 // 7: csm.cluster.v1.Empty
+	(*ChangeSchema)(nil),          // 8: csm.cluster.v1.ChangeSchema
+	(*SchemaChanged)(nil),         // 9: csm.cluster.v1.SchemaChanged
+	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
 }
 var file_cluster_v1_envelope_proto_depIdxs = []int32{
-	9, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
-	9, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
-	1, // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
-	3, // 3: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
-	9, // 4: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	10, // 0: csm.cluster.v1.Envelope.deadline:type_name -> google.protobuf.Timestamp
+	10, // 1: csm.cluster.v1.Envelope.stamp:type_name -> google.protobuf.Timestamp
+	2,  // 2: csm.cluster.v1.Envelope.precondition:type_name -> csm.cluster.v1.Precondition
+	1,  // 3: csm.cluster.v1.Envelope.level:type_name -> csm.cluster.v1.RestrictionLevel
+	4,  // 4: csm.cluster.v1.Outcome.fault:type_name -> csm.cluster.v1.Fault
+	10, // 5: csm.cluster.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_envelope_proto_init() }
@@ -757,7 +827,7 @@ func file_cluster_v1_envelope_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_envelope_proto_rawDesc), len(file_cluster_v1_envelope_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

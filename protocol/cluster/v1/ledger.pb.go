@@ -483,6 +483,52 @@ func (x *RevokeCertificate) GetReason() uint32 {
 	return 0
 }
 
+// BlockKey blocks the key of a certificate in all tenants. The proposer has verified that the caller holds the private key.
+// Replies Empty.
+type BlockKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Certificate   string                 `protobuf:"bytes,1,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BlockKey) Reset() {
+	*x = BlockKey{}
+	mi := &file_cluster_v1_ledger_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BlockKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BlockKey) ProtoMessage() {}
+
+func (x *BlockKey) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_ledger_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BlockKey.ProtoReflect.Descriptor instead.
+func (*BlockKey) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *BlockKey) GetCertificate() string {
+	if x != nil {
+		return x.Certificate
+	}
+	return ""
+}
+
 // RevokedCertificate answers RevokeCertificate.
 type RevokedCertificate struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -497,7 +543,7 @@ type RevokedCertificate struct {
 
 func (x *RevokedCertificate) Reset() {
 	*x = RevokedCertificate{}
-	mi := &file_cluster_v1_ledger_proto_msgTypes[4]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -509,7 +555,7 @@ func (x *RevokedCertificate) String() string {
 func (*RevokedCertificate) ProtoMessage() {}
 
 func (x *RevokedCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_ledger_proto_msgTypes[4]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -522,7 +568,7 @@ func (x *RevokedCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokedCertificate.ProtoReflect.Descriptor instead.
 func (*RevokedCertificate) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *RevokedCertificate) GetName() string {
@@ -568,7 +614,7 @@ type RevokeCertificates struct {
 
 func (x *RevokeCertificates) Reset() {
 	*x = RevokeCertificates{}
-	mi := &file_cluster_v1_ledger_proto_msgTypes[5]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -580,7 +626,7 @@ func (x *RevokeCertificates) String() string {
 func (*RevokeCertificates) ProtoMessage() {}
 
 func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_ledger_proto_msgTypes[5]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -593,7 +639,7 @@ func (x *RevokeCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCertificates.ProtoReflect.Descriptor instead.
 func (*RevokeCertificates) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RevokeCertificates) GetTenant() string {
@@ -631,7 +677,7 @@ type RevokedCertificates struct {
 
 func (x *RevokedCertificates) Reset() {
 	*x = RevokedCertificates{}
-	mi := &file_cluster_v1_ledger_proto_msgTypes[6]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +689,7 @@ func (x *RevokedCertificates) String() string {
 func (*RevokedCertificates) ProtoMessage() {}
 
 func (x *RevokedCertificates) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_ledger_proto_msgTypes[6]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +702,7 @@ func (x *RevokedCertificates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokedCertificates.ProtoReflect.Descriptor instead.
 func (*RevokedCertificates) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RevokedCertificates) GetRevoked() uint32 {
@@ -701,7 +747,7 @@ type FoundRecord struct {
 
 func (x *FoundRecord) Reset() {
 	*x = FoundRecord{}
-	mi := &file_cluster_v1_ledger_proto_msgTypes[7]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -713,7 +759,7 @@ func (x *FoundRecord) String() string {
 func (*FoundRecord) ProtoMessage() {}
 
 func (x *FoundRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_ledger_proto_msgTypes[7]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -726,7 +772,7 @@ func (x *FoundRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundRecord.ProtoReflect.Descriptor instead.
 func (*FoundRecord) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FoundRecord) GetDer() []byte {
@@ -829,7 +875,7 @@ type UpsertFound struct {
 
 func (x *UpsertFound) Reset() {
 	*x = UpsertFound{}
-	mi := &file_cluster_v1_ledger_proto_msgTypes[8]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +887,7 @@ func (x *UpsertFound) String() string {
 func (*UpsertFound) ProtoMessage() {}
 
 func (x *UpsertFound) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_ledger_proto_msgTypes[8]
+	mi := &file_cluster_v1_ledger_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +900,7 @@ func (x *UpsertFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpsertFound.ProtoReflect.Descriptor instead.
 func (*UpsertFound) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_ledger_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpsertFound) GetNode() string {
@@ -943,7 +989,9 @@ const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"\x03seq\x18\x82\x01 \x01(\x04R\x03seq\"H\n" +
 	"\x11RevokeCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\rR\x06reason\"\x82\x01\n" +
+	"\x06reason\x18\x02 \x01(\rR\x06reason\"5\n" +
+	"\bBlockKey\x12)\n" +
+	"\vcertificate\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\vcertificate\"\x82\x01\n" +
 	"\x12RevokedCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x1d\n" +
 	"\n" +
@@ -992,28 +1040,29 @@ func file_cluster_v1_ledger_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_ledger_proto_rawDescData
 }
 
-var file_cluster_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_cluster_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_cluster_v1_ledger_proto_goTypes = []any{
 	(*CertificateName)(nil),     // 0: csm.cluster.v1.CertificateName
 	(*RecordCertificate)(nil),   // 1: csm.cluster.v1.RecordCertificate
 	(*RecordedCertificate)(nil), // 2: csm.cluster.v1.RecordedCertificate
 	(*RevokeCertificate)(nil),   // 3: csm.cluster.v1.RevokeCertificate
-	(*RevokedCertificate)(nil),  // 4: csm.cluster.v1.RevokedCertificate
-	(*RevokeCertificates)(nil),  // 5: csm.cluster.v1.RevokeCertificates
-	(*RevokedCertificates)(nil), // 6: csm.cluster.v1.RevokedCertificates
-	(*FoundRecord)(nil),         // 7: csm.cluster.v1.FoundRecord
-	(*UpsertFound)(nil),         // 8: csm.cluster.v1.UpsertFound
-	(*SealedCertificate)(nil),   // 9: csm.cluster.v1.SealedCertificate
+	(*BlockKey)(nil),            // 4: csm.cluster.v1.BlockKey
+	(*RevokedCertificate)(nil),  // 5: csm.cluster.v1.RevokedCertificate
+	(*RevokeCertificates)(nil),  // 6: csm.cluster.v1.RevokeCertificates
+	(*RevokedCertificates)(nil), // 7: csm.cluster.v1.RevokedCertificates
+	(*FoundRecord)(nil),         // 8: csm.cluster.v1.FoundRecord
+	(*UpsertFound)(nil),         // 9: csm.cluster.v1.UpsertFound
+	(*SealedCertificate)(nil),   // 10: csm.cluster.v1.SealedCertificate
 }
 var file_cluster_v1_ledger_proto_depIdxs = []int32{
-	0, // 0: csm.cluster.v1.RecordCertificate.names:type_name -> csm.cluster.v1.CertificateName
-	9, // 1: csm.cluster.v1.RecordCertificate.sealed:type_name -> csm.cluster.v1.SealedCertificate
-	7, // 2: csm.cluster.v1.UpsertFound.found:type_name -> csm.cluster.v1.FoundRecord
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	0,  // 0: csm.cluster.v1.RecordCertificate.names:type_name -> csm.cluster.v1.CertificateName
+	10, // 1: csm.cluster.v1.RecordCertificate.sealed:type_name -> csm.cluster.v1.SealedCertificate
+	8,  // 2: csm.cluster.v1.UpsertFound.found:type_name -> csm.cluster.v1.FoundRecord
+	3,  // [3:3] is the sub-list for method output_type
+	3,  // [3:3] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_ledger_proto_init() }
@@ -1028,7 +1077,7 @@ func file_cluster_v1_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_ledger_proto_rawDesc), len(file_cluster_v1_ledger_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -19,10 +19,10 @@ import (
 
 // Only administrators can create credentials for another user, because they could then act as that user.
 var permissions = rest.Permissions{
-	"user:list user:get session:list apiKey:list signingKey:list":                     rest.SecurityOfficer | rest.Auditor,
-	"user:unlock session:revoke apiKey:delete signingKey:rotate":                      rest.SecurityOfficer,
-	"user:create user:disable user:enable user:delete user:setPassword user:resetMfa": rest.AdministratorOnly,
-	"user:update user:createLoginLink apiKey:create":                                  rest.AdministratorOnly,
+	"user:list user:get session:list apiKey:list signingKey:list":             rest.SecurityOfficer | rest.Auditor,
+	"user:disable user:unlock session:revoke apiKey:delete signingKey:rotate": rest.SecurityOfficer,
+	"user:create user:enable user:delete user:setPassword user:resetMfa":      rest.AdministratorOnly,
+	"user:update user:createLoginLink apiKey:create":                          rest.AdministratorOnly,
 }
 
 type api struct {

@@ -9,12 +9,14 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/lifecycle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -56,7 +58,7 @@ func (s *api) routes() {
 	s.Kind("bundles", func(ctx context.Context, name string) (any, error) { return s.read(ctx, name) })
 	s.KindInReach("bundles", func(ctx context.Context, reach rest.Reach, name string) bool {
 		b, err := s.bundles.Get(ctx, name)
-		return err == nil && (covers(reach, b.Spec) || holds(ctx, b))
+		return err == nil && s.reaches(ctx, reach, b)
 	})
 	op := func(id, method, path, summary string) huma.Operation {
 		return huma.Operation{OperationID: id, Method: method, Path: "/v1/tenants/{tenant}/bundles" + path, Summary: summary,
@@ -68,13 +70,16 @@ func (s *api) routes() {
 	rest.Handle(s.API, s.Watchable(rest.Filtered(op("listBundles", http.MethodGet, "", "List bundles"))), "bundle:list", s.list)
 	rest.Handle(s.API, rest.Filtered(op("renewBundle", http.MethodPost, "/{bundle}:renew", "Make a new version of a bundle")),
 		"bundle:renew", s.renew)
-	// The holder of a temporary bundle needs no permission for these, so their handlers decide.
-	rest.Handle(s.API, op("getBundle", http.MethodGet, "/{bundle}", "Get a bundle with its versions"), rest.Authenticated, s.get)
-	rest.Handle(s.API, op("downloadBundle", http.MethodPost, "/{bundle}:download", "Download the file of a bundle, once"),
+	// The holder of a temporary bundle needs no permission for these.
+	held := func(permission, id, method, verb, summary string) huma.Operation {
+		return rest.Guarded(op(id, method, "/{bundle}"+verb, summary), s.guard(permission))
+	}
+	rest.Handle(s.API, held("bundle:get", "getBundle", http.MethodGet, "", "Get a bundle with its versions"), rest.Authenticated, s.get)
+	rest.Handle(s.API, held("bundle:download", "downloadBundle", http.MethodPost, ":download", "Download the file of a bundle, once"),
 		rest.Authenticated, s.download)
-	rest.Handle(s.API, op("linkBundle", http.MethodPost, "/{bundle}:link", "Make a link that downloads a bundle once, without a login"),
-		rest.Authenticated, s.link)
-	rest.Handle(s.API, op("revokeBundle", http.MethodPost, "/{bundle}:revoke", "Revoke a bundle or one of its versions"),
+	rest.Handle(s.API, held("bundle:download", "linkBundle", http.MethodPost, ":link",
+		"Make a link that downloads a bundle once, without a login"), rest.Authenticated, s.link)
+	rest.Handle(s.API, held("bundle:revoke", "revokeBundle", http.MethodPost, ":revoke", "Revoke a bundle or one of its versions"),
 		rest.Authenticated, s.revoke)
 
 	s.Dangerous(rest.Danger{Verb: "create", Action: plan.Issue, Describe: s.describeCreate}, "createBundle")
@@ -86,6 +91,29 @@ func (s *api) routes() {
 // covers reports whether a permission holds on the cluster or the application of a bundle.
 func covers(reach rest.Reach, spec bundle.Spec) bool {
 	return reach.Covers(spec.Cluster) || spec.Application != "" && reach.Covers(spec.Application)
+}
+
+// reaches reports whether the caller may use a permission on a bundle.
+func (s *api) reaches(ctx context.Context, reach rest.Reach, b bundle.Bundle) bool {
+	return reach.Covers(b.Cluster) || holds(ctx, b) || covers(reach, b.Spec) && s.checkApplication(ctx, b) == nil
+}
+
+// checkApplication refuses a bundle whose application was deleted, even if another one has its name now.
+func (s *api) checkApplication(ctx context.Context, b bundle.Bundle) error {
+	return s.bundles.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		_, err := access.ReadApplicationAsOf(ctx, q, b.Application, b.CreateTime)
+		return err
+	})
+}
+
+// guard refuses callers who may not use a permission on a bundle. It leaves a missing bundle to the handler.
+func (s *api) guard(permission string) func(context.Context, string) error {
+	return func(ctx context.Context, name string) error {
+		if _, err := s.authorized(ctx, permission, name); !fault.Is(err, fault.NotFound) {
+			return err
+		}
+		return nil
+	}
 }
 
 // holds reports whether the caller is the person whom a temporary bundle was granted to. A limited API key is not.
@@ -102,7 +130,7 @@ func (s *api) authorized(ctx context.Context, permission, name string) (bundle.B
 		return bundle.Bundle{}, err
 	}
 	b, err := s.bundles.Get(ctx, name)
-	if reach.Covers(name) || err == nil && (covers(reach, b.Spec) || holds(ctx, b)) {
+	if reach.Covers(name) || err == nil && s.reaches(ctx, reach, b) {
 		return b, err
 	}
 	return bundle.Bundle{}, rest.Refusal(ctx, permission, name)

@@ -142,7 +142,7 @@ func specOf(tenant string, b NewBundleBody, caller string) (spec bundle.Spec, er
 func (s *api) draftRenew(ctx context.Context, name string, body RenewBundleBody) (*lifecycle.Draft, error) {
 	b, err := s.latest(ctx, "bundle:renew", name)
 	if err == nil {
-		err = b.CheckRenew()
+		err = cmp.Or(b.CheckRenew(), s.checkApplication(ctx, b))
 	}
 	if err != nil {
 		return nil, err

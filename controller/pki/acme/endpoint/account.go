@@ -46,11 +46,12 @@ func (e *Endpoint) newAccount(ctx context.Context, q *request) (response, error)
 	if err := checkContacts(in.Contact); err != nil {
 		return response{}, err
 	}
-	if err := e.Admit(ctx, q.directory.Tenant, q.directory.Template); err != nil {
-		return response{}, err
-	}
 	c := &clusterv1.CreateAcmeAccount{Directory: q.directory.Name, Id: acme.NewID(), Contact: in.Contact, Client: clientOf(q)}
 	if c.BindingKey, err = e.verifyBinding(ctx, q, in.ExternalAccountBinding); err != nil {
+		return response{}, err
+	}
+	// Only after the binding, because a refusal shows the tenant's state.
+	if err := e.Admit(ctx, q.directory.Tenant, q.directory.Template); err != nil {
 		return response{}, err
 	}
 	if c.Key, err = q.key.stored(); err != nil {
@@ -129,7 +130,8 @@ func (e *Endpoint) verifyBinding(ctx context.Context, q *request, binding *json.
 	if bound, err := parseKey(jwk); err != nil || bound.thumbprint != q.key.thumbprint {
 		return "", unauthorized("the external account binding is for another account key")
 	}
-	return key.ID, nil
+	_, err = e.application(ctx, key.Application, key.CreateTime)
+	return key.ID, err
 }
 
 func (q *request) checkOwnAccount() error {

@@ -233,16 +233,16 @@ func (e *Endpoint) propose(ctx context.Context, q *request, command proto.Messag
 	return err
 }
 
-// application returns the application that the account acts for, or nil.
-func (e *Endpoint) application(ctx context.Context, q *request) (*access.Application, error) {
-	if q.account.Application == "" {
+// application returns the application of an account or binding key that was created at a time, or nil if name is empty.
+func (e *Endpoint) application(ctx context.Context, name string, created time.Time) (*access.Application, error) {
+	if name == "" {
 		return nil, nil
 	}
 	app, err := state.Read(ctx, e.Env.Store, func(ctx context.Context, db state.Querier) (access.Application, error) {
-		return access.ReadApplication(ctx, db, q.account.Application)
+		return access.ReadApplicationAsOf(ctx, db, name, created)
 	})
 	if fault.Is(err, fault.NotFound) {
-		return nil, unauthorized("the account's application was deleted; register a new account")
+		return nil, unauthorized("the application was deleted; register a new account with a new binding key")
 	}
 	return &app, err
 }

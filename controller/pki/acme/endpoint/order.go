@@ -103,7 +103,7 @@ func (e *Endpoint) checkAllowed(ctx context.Context, q *request, names certifica
 	if err := e.Admit(ctx, q.directory.Tenant, q.directory.Template); err != nil {
 		return nil, err
 	}
-	app, err := e.application(ctx, q)
+	app, err := e.application(ctx, q.account.Application, q.account.CreateTime)
 	if app == nil || err != nil {
 		return nil, err
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -62,6 +64,13 @@ func (e *Endpoint) revoke(ctx context.Context, q *request) (response, error) {
 	actor := q.account.Actor()
 	if q.account.ID == "" {
 		actor += "certificate-key"
+	}
+	// A request that the certificate's key has signed proves its possession. The block comes first, so that a retry repeats it.
+	if q.account.ID == "" && in.Reason == ledger.KeyCompromise && e.Env.Store.InForce(ledger.BlocksByTenant) {
+		block := state.Proposal{Actor: actor, Tenant: c.Tenant, Command: &clusterv1.BlockKey{Certificate: c.Name}}
+		if _, err := e.Env.Log.Propose(ctx, block); err != nil {
+			return response{}, err
+		}
 	}
 	_, err = e.Issuance.Revoke(ctx, c.Name, in.Reason, actor)
 	return response{}, err

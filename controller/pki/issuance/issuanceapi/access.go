@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -51,6 +52,13 @@ func (v visibility) includes(c *ledger.Certificate) bool {
 		return resource.Segment(app.Name, "tenants") == c.Tenant && app.Owns(certificate.OfCertificate(leaf),
 			leaf.Subject.CommonName)
 	})
+}
+
+// asOf leaves out the applications that were registered after a time. Their owners may see and revoke an older certificate
+// for their names, but its private key was made for another holder.
+func (v visibility) asOf(t time.Time) visibility {
+	v.applications = slices.DeleteFunc(slices.Clone(v.applications), func(app *access.Application) bool { return !app.ExistedAt(t) })
+	return v
 }
 
 // scopes returns the ledger's filter for a list in a tenant, or nil if the whole list is visible.
@@ -100,6 +108,9 @@ func (s *api) authorizeCertificate(ctx context.Context, permission, name string)
 			ctx = ledger.OptionalBodies(ctx)
 		}
 		c, err := s.issued(ctx, name)
+		if err == nil && permission == "certificateKey:take" {
+			v = v.asOf(c.CreateTime)
+		}
 		if err == nil && v.includes(c) {
 			return nil
 		} else if err != nil && !fault.Is(err, fault.NotFound) {

@@ -1,0 +1,36 @@
+package tenantapi
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+)
+
+// suspendedOperations also work in a suspended tenant. They are listed by ID, because one verb has several meanings.
+var suspendedOperations = slices.Concat(
+	// These change nothing.
+	strings.Fields(`exportTenant exportAuthority exportCertificate testTenantChannel testPolicy testPolicyVersion testTemplate
+		testTemplateVersion planDatabase planMigration planRollout planRotation planRetireRotation askClusterHealth`),
+	// These keep the rings running.
+	strings.Fields(`buildCRLs renewIssuer renewNode resumeNode rejoinNode replaceNode cycleNodeLinks approveNode resumeMigration
+		resumeRollout resumeRotation setAsideRotation resumeRemediation unfreezeNode unfreezeCluster unfreezeTenant recoverTenantKeys
+		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob`),
+	// These take the tenant apart.
+	strings.Fields(`removeNode forgetNode releaseCluster forgetCluster removeAnchor removeCrossCertificate deleteApplication
+		deleteTenantChannel deleteTenantRole deleteReport deleteReportSchedule`),
+	// Their handlers need a role on the system.
+	strings.Fields(`resumeTenant deleteTenant setTenantQuota`),
+)
+
+// systemOperations can destroy a tenant's records or move its keys. During a suspension they need a role on the system, as the
+// suspension did.
+var systemOperations = []string{"releaseLegalHold", "shredTenant", "bindTenant"}
+
+func worksWhileSuspended(ctx context.Context, c *rest.Call) bool {
+	if slices.Contains(systemOperations, c.Operation) {
+		return rest.Authorize(ctx, c.Permission(), rest.SystemScope) == nil
+	}
+	return slices.Contains(suspendedOperations, c.Operation)
+}

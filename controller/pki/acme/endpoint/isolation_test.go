@@ -1,0 +1,47 @@
+package endpoint_test
+
+import (
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"testing"
+
+	"golang.org/x/crypto/acme"
+)
+
+func TestANewApplicationInheritsNoKeyAndNoAccount(t *testing.T) {
+	w := newWorld(t)
+	orders := map[string]any{"id": "orders", "dns": []string{"orders.apps.test"}}
+	w.admin("POST", tenant+"/applications", orders)
+	old, key := w.stranger(), w.bindingKey(map[string]any{"application": "orders", "uses": 2})
+	w.ok(old.register(key))
+	w.admin("POST", tenant+"/applications/orders:delete", nil)
+	w.admin("POST", tenant+"/applications", orders)
+	w.refused(errorOf(old.order("orders.apps.test")), "accountDoesNotExist", "")
+	w.refused(w.stranger().register(key), "unauthorized", "")
+}
+
+func TestAClientWithoutABindingLearnsNothingOfASuspension(t *testing.T) {
+	w := newWorld(t)
+	w.admin("POST", tenant+":suspend", map[string]any{"reason": "unpaid"})
+	w.refused(w.stranger().register(nil), "externalAccountRequired", "")
+}
+
+func TestOnlyItsHolderBlocksAKeyInOtherTenants(t *testing.T) {
+	w := newWorld(t)
+	w.admin("POST", "/v1/tenants/other/authorities", map[string]any{"id": "main", "regions": []string{"eu"}})
+	c, key := w.registered(), newKey(elliptic.P384())
+	first := must(c.finalize(c.ready("a.apps.test"), key, "a.apps.test"))
+	second := must(c.finalize(c.ready("b.apps.test"), key, "b.apps.test"))
+	csr := must(x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: []string{"c.example"}}, key))
+	const issue = "/v1/tenants/other/certificates:issue"
+	body := map[string]any{"authority": "main", "csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}
+
+	w.ok(c.RevokeCert(t.Context(), nil, first.Raw, acme.CRLReasonKeyCompromise))
+	w.admin("POST", issue, body)
+	w.ok(c.RevokeCert(t.Context(), key, second.Raw, acme.CRLReasonKeyCompromise))
+	if _, answer := w.call(&w.Ada, "POST", issue, body); answer["reason"] != "key-compromised" {
+		t.Errorf("after a revocation with the key itself: %v", answer)
+	}
+}
