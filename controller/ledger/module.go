@@ -19,6 +19,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
 				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
 			{Number: BlockedKeys, SQL: blockKeys, Opens: "bulk revocation, and no new certificates for compromised keys"},
+			{Number: RevokedCAs, Opens: "a security event when a CA is revoked, and no rotation to a revoked CA"},
 			{Number: sharedBodies, SQL: dropSharedBodies, Opens: "certificates that agents find are not stored a second time"},
 			{Number: Inheritance, Opens: "import of a CA with its revocation list"},
 		},

@@ -115,6 +115,7 @@ func (r revocable) revoke(a *state.Apply, name string, why Reason) error {
 		r.issuer, r.serial, int64(serialLow(r.serial)), now, uint32(why), r.notAfter, int64(a.Index)); err != nil {
 		return err
 	}
+	r.announceCA(a, name, why)
 	return r.settle(a, name, why)
 }
 
@@ -128,6 +129,7 @@ func (r revocable) regrade(a *state.Apply, name string, why Reason) error {
 		int64(a.Index), r.issuer, r.serial); err != nil {
 		return err
 	}
+	r.announceCA(a, name, why)
 	return r.settle(a, name, why)
 }
 

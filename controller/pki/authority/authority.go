@@ -19,6 +19,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -39,11 +40,12 @@ const (
 type State string
 
 // The states. A retired issuer signs only revocation lists. A Trusted root of the system authority is an anchor during
-// a rotation, but signs no identity.
+// a rotation, but signs no identity. An issuer is Revoked if it or a CA above it is, and an authority if its root is.
 const (
 	Active  State = "active"
 	Trusted State = "trusted"
 	Retired State = "retired"
+	Revoked State = "revoked"
 )
 
 // Kind is an issuer's place in the hierarchy.
@@ -101,6 +103,9 @@ type Issuer struct {
 	Certificate *x509.Certificate
 	CreateTime  time.Time
 	Revision    uint64
+	// RevokedCA names the highest revoked issuer in its chain, if any. retired is set if the state Revoked hides Retired.
+	RevokedCA string
+	retired   bool
 }
 
 // Keys is the part of the keyring that Authorities uses.
@@ -213,7 +218,7 @@ func (s *Authorities) refreshCache(ctx context.Context, name string) (*Authority
 	defer s.mu.Unlock()
 	r, known := s.cached[name]
 	if !known {
-		r.watch = s.store.Watch(name, name+"/")
+		r.watch = s.store.Watch(name, name+"/", ledger.CARevocations)
 	} else if r.version == r.watch.Version() { // another caller has just read it
 		return r.authority, nil
 	}
@@ -259,8 +264,9 @@ func (s *Authorities) IssuerFor(ctx context.Context, authority, region string) (
 	if best := s.chooseReachable(ctx, a, region); best != nil {
 		return best, nil
 	}
-	return nil, fault.New(fault.Unavailable, "no-issuer", "%s has no active issuer that is valid for another day", authority).
-		Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root")
+	return nil, a.explainNoSigner(Issuing,
+		fault.New(fault.Unavailable, "no-issuer", "%s has no active issuer that is valid for another day", authority).
+			Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root"))
 }
 
 // chooseReachable is like chooseIssuer, but avoids issuers whose keys were recently unreachable, unless there are no others.

@@ -136,7 +136,9 @@ func (s *Authorities) Certifier(ctx context.Context, authority, id string) (*Iss
 	case i == nil && id != "":
 		return nil, nil, fault.New(fault.NotFound, "no-issuer", "%s has no issuer %.80q", authority, id).Do("%s", see)
 	case i == nil:
-		return nil, nil, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority).Do("%s", see)
+		return nil, nil, a.explainNoSigner(Root, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority).Do("%s", see))
+	case i.State == Revoked:
+		return nil, nil, a.errRevoked(i)
 	case i.External():
 		return nil, nil, fault.New(fault.Refused, "external-root", "the key of %s is not in this authority",
 			certificate.Subject(i.Certificate)).Do("%s", see)

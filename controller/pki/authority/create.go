@@ -172,7 +172,7 @@ func (s *Authorities) CheckIssuer(ctx context.Context, authority, region string)
 	}
 	root := newestRoot(a)
 	if root == nil {
-		return nil, nil, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority)
+		return nil, nil, a.explainNoSigner(Root, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority))
 	}
 	if strings.HasPrefix(root.Key, externalKey) {
 		return nil, nil, fault.New(fault.Refused, "external-root", "the root of %s is not here", authority).

@@ -25,6 +25,12 @@ const importedKey = "imported-"
 // Imported reports whether the issuer's key was imported, so that it may have signed outside CSM.
 func (i *Issuer) Imported() bool { return strings.HasPrefix(resource.Last(i.Key), importedKey) }
 
+// FromOutside reports whether a new issuer is an external CA, or has an imported key.
+func FromOutside(r *clusterv1.IssuerRecord) bool {
+	i := Issuer{Key: r.GetKey()}
+	return i.External() || i.Imported()
+}
+
 // Import describes an existing CA to take over.
 type Import struct {
 	// Key is a key in memory, or a key in an HSM that FindKey returned.

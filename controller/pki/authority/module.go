@@ -238,6 +238,11 @@ func (Issuers) CheckIssuer(a *state.Apply, c *clusterv1.RecordCertificate) error
 		if errors.Is(err, sql.ErrNoRows) {
 			return "", nil
 		}
+		if err == nil && a.InForce(ledger.RevokedCAs) {
+			if signs, err := signsInState(a, c.Issuer); err != nil || !signs {
+				return Revoked, err
+			}
+		}
 		return st, err
 	})
 	if err != nil {
@@ -260,7 +265,7 @@ func bytesOf(b []byte) []byte {
 const issuerColumns = `name, authority, public_id, kind, region, zone, key, parent, state, crl_shards, base_urls, create_time, revision, certificate,
 	EXISTS (SELECT 1 FROM named_responders r WHERE r.public_id = issuers.public_id)`
 
-// ReadIssuers returns the issuers that an SQL condition selects.
+// ReadIssuers returns the issuers that an SQL condition selects, with their stored state, which is never Revoked.
 func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any) ([]Issuer, error) {
 	rows, err := q.QueryContext(ctx, `SELECT `+issuerColumns+` FROM issuers WHERE `+where+` ORDER BY kind DESC, name`, args...)
 	if err != nil {
@@ -317,6 +322,19 @@ func readKeyPlaces(ctx context.Context, q state.Querier, i *Issuer) (out []keyri
 }
 
 func readAuthorities(ctx context.Context, q state.Querier, where string, args ...any) ([]Authority, error) {
+	all, err := readStored(ctx, q, where, args...)
+	for k := range all {
+		revoked, err := readRevoked(ctx, q, all[k].Name)
+		if err != nil {
+			return nil, err
+		}
+		all[k].markRevoked(revoked)
+	}
+	return all, err
+}
+
+// readStored is readAuthorities without the state Revoked.
+func readStored(ctx context.Context, q state.Querier, where string, args ...any) ([]Authority, error) {
 	rows, err := q.QueryContext(ctx, `SELECT name, tenant, zone, display_name, algorithm, trust_domain, state, create_time, revision
 		FROM authorities a WHERE `+where+` ORDER BY name`, args...)
 	if err != nil {

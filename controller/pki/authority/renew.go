@@ -12,14 +12,29 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// CheckRenew is a dry run of Renew and Rekey.
+// CheckRenew is a dry run of Renew.
 func (s *Authorities) CheckRenew(ctx context.Context, issuer string) error {
 	_, _, _, err := s.findRenewable(ctx, issuer)
 	return err
 }
 
-// findRenewable returns an issuing CA with its authority and root. It fails unless that root can sign the CA again.
+// CheckRekey is a dry run of Rekey.
+func (s *Authorities) CheckRekey(ctx context.Context, issuer string) error {
+	_, _, _, err := s.findReplaceable(ctx, issuer)
+	return err
+}
+
+// findRenewable is findReplaceable for a successor with the same key, which would undo a revocation.
 func (s *Authorities) findRenewable(ctx context.Context, name string) (*Authority, *Issuer, *Issuer, error) {
+	a, i, root, err := s.findReplaceable(ctx, name)
+	if err == nil && i.State == Revoked {
+		err = a.errRevoked(i)
+	}
+	return a, i, root, err
+}
+
+// findReplaceable returns an issuing CA with its authority and root. It fails unless that root can sign a successor.
+func (s *Authorities) findReplaceable(ctx context.Context, name string) (*Authority, *Issuer, *Issuer, error) {
 	if resource.Parent(name) == SystemName {
 		return nil, nil, nil, errOnlyByRotation()
 	}
@@ -38,7 +53,7 @@ func (s *Authorities) findRenewable(ctx context.Context, name string) (*Authorit
 		return nil, nil, nil, fault.New(fault.Refused, "external-root", "the CA that signed %s is not here", name).
 			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain; if Vault signs it, add --parent vault:MOUNT",
 				ca, i.Region)
-	case i.State != Active:
+	case i.State == Retired || i.retired:
 		return nil, nil, nil, fault.New(fault.Refused, "issuer-not-active", "%s is retired", name).
 			Do("make a new issuing CA with `csm ca create-issuer %s --region %s`", ca, i.Region)
 	}
@@ -107,7 +122,7 @@ func (s *Authorities) signAgain(ctx context.Context, i, root *Issuer, actor stri
 
 // Rekey replaces an issuing CA by one with a new key in the same region, and retires it.
 func (s *Authorities) Rekey(ctx context.Context, issuer, actor, reason string) (*Issuer, error) {
-	a, old, root, err := s.findRenewable(ctx, issuer)
+	a, old, root, err := s.findReplaceable(ctx, issuer)
 	if err != nil {
 		return nil, err
 	}

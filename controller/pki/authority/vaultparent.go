@@ -91,7 +91,7 @@ func (s *Authorities) CheckRenewByParent(ctx context.Context, i *Issuer) error {
 		return fault.New(fault.Refused, "not-issuing", "%s is not an issuing CA whose key is here", i.Name).
 			Do("`csm ca get %s` lists the issuing CAs", resource.Last(i.Authority))
 	case i.State != Active:
-		return fault.New(fault.Refused, "issuer-not-active", "%s is retired", i.Name).
+		return fault.New(fault.Refused, "issuer-not-active", "%s is %s", i.Name, i.State).
 			Do("make a new issuing CA with `csm ca create-issuer %s --region %s`", resource.Last(i.Authority), i.Region)
 	}
 	_, _, err := s.CheckRequest(ctx, i.Authority, i.Region, "")

@@ -10,6 +10,7 @@ import (
 
 // runbooks maps the type of a condition to its runbook.
 var runbooks = map[string]string{
+	"authority-revoked": "ca-compromised",
 	"agent-away":        "agent-not-heard",
 	"agent-suspended":   "identity-conflict",
 	"backup-old":        "backup-old",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -28,7 +29,7 @@ type Authority struct {
 	CreateTime    time.Time         `json:"createTime"`
 	UpdateTime    time.Time         `json:"updateTime"`
 	Labels        map[string]string `json:"labels,omitempty"`
-	State         string            `json:"state" enum:"active,retired"`
+	State         string            `json:"state" enum:"active,retired,revoked"`
 	DisplayName   string            `json:"displayName,omitempty"`
 	Algorithm     string            `json:"algorithm"`
 	KeyProtection string            `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
@@ -44,7 +45,7 @@ type Issuer struct {
 	ETag       string    `json:"etag"`
 	Revision   uint64    `json:"revision"`
 	CreateTime time.Time `json:"createTime"`
-	State      string    `json:"state" enum:"active,retired"`
+	State      string    `json:"state" enum:"active,retired,revoked" doc:"revoked: it or a CA above it is revoked"`
 	Kind       string    `json:"kind" enum:"root,intermediate,issuing"`
 	Region     string    `json:"region,omitempty" doc:"with software keys a policy, not a fact: the sealed key is on every controller"`
 	PublicID   string    `json:"publicId" doc:"names it in the URLs of its certificate and revocation lists"`
@@ -300,6 +301,10 @@ func (s *api) createAuthority(base string, tags []string) {
 				}
 			}
 			a, err := s.authority(ctx, name)
+			if len(in.Body.Regions) == 0 && in.Body.Levels <= 1 { // a root with more levels is meant to sign other authorities
+				a.Warnings = []string{fmt.Sprintf("%s has no issuing CA, so it cannot issue certificates yet: "+
+					"run `csm ca create-issuer %[1]s -T %s --region %s`", in.Body.ID, in.Tenant, s.Env.Region)}
+			}
 			return &rest.One[Authority]{ETag: a.ETag, Body: a}, err
 		})
 }

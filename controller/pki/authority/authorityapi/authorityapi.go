@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
@@ -36,7 +37,7 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose, Events: []events.Type{authority.Updated},
+	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose, Events: []events.Type{authority.Updated, ledger.CARevoked},
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, ByTenant: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},

@@ -29,9 +29,26 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	if err != nil {
 		return nil, err
 	}
+	revoked, err := d.Authorities.RevokedCAs(ctx)
+	if err != nil {
+		return nil, err
+	}
 	keys, err := d.Authorities.UnblockedKeys(ctx)
 	now := d.Env.Clock.Now()
-	return slices.Concat(revocationConditions(ends, now), expiryConditions(ends, now), unblockedKeyConditions(keys)), err
+	return slices.Concat(revokedConditions(revoked), revocationConditions(ends, now), expiryConditions(ends, now),
+		unblockedKeyConditions(keys)), err
+}
+
+func revokedConditions(revoked []authority.RevokedCA) (out []health.Condition) {
+	for _, r := range revoked {
+		effect := "no certificates are signed by it or below it"
+		if r.InUse != "" {
+			effect = "clients that check revocation refuse the remaining certificates of " + authority.ShortName(r.InUse)
+		}
+		out = append(out, health.Condition{Type: "authority-revoked", Severity: health.Error, Resource: r.Issuer.Name, Remedy: r.Remedy,
+			Message: fmt.Sprintf("the %s CA %s is revoked: %s", r.Issuer.Kind, authority.ShortName(r.Issuer.Name), effect)})
+	}
+	return out
 }
 
 // expiryConditions report the CAs that expire soon, except issuing CAs that have a successor.

@@ -24,6 +24,7 @@ type RenewIssuer struct {
 // renewal is one way to replace an issuing CA.
 type renewal struct {
 	id, verb, summary, reason string
+	check                     func(ctx context.Context, issuer string) error
 	byRoot                    func(ctx context.Context, issuer, actor, reason string) (*authority.Issuer, error)
 	byVault                   func(ctx context.Context, old *authority.Issuer,
 		parent, actor, reason string) (*authority.Issuer, []string, error)
@@ -33,9 +34,9 @@ type renewal struct {
 func (s *api) renewals(base string, tags []string) {
 	for _, v := range []renewal{
 		{"renewIssuer", "renew", "Renew the certificate of an issuing CA for the same key; the issuer before is retired", "renewed",
-			s.Authorities.Renew, s.renewInVault},
+			s.Authorities.CheckRenew, s.Authorities.Renew, s.renewInVault},
 		{"rekeyIssuer", "rekey", "Replace an issuing CA by one with a new key; the issuer before is retired", "given a new key",
-			s.Authorities.Rekey, s.rekeyInVault},
+			s.Authorities.CheckRekey, s.Authorities.Rekey, s.rekeyInVault},
 	} {
 		rest.Handle(s.API, huma.Operation{OperationID: v.id, Method: http.MethodPost,
 			Path: base + "/{authority}/issuers/{issuer}:" + v.verb, Tags: tags, Summary: v.summary}, "issuer:create",
@@ -73,7 +74,7 @@ func (s *api) replaceIssuer(ctx context.Context, v renewal, name string, r Renew
 	}
 	if err != nil || r.Parent == "" && old.VaultParent == "" {
 		if checkOnly {
-			return nil, nil, s.Authorities.CheckRenew(ctx, name)
+			return nil, nil, v.check(ctx, name)
 		}
 		i, err := v.byRoot(ctx, name, actor, reason)
 		return i, nil, err
