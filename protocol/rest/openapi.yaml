@@ -1762,6 +1762,11 @@ components:
           description: a pending request must be decided by then, and an approved one run
           format: date-time
           type: string
+        firstApprover:
+          description: the first of two approvers
+          examples:
+            - user:sue
+          type: string
         name:
           examples:
             - tenants/acme/approvals/k3m7q2xw4d
@@ -1823,7 +1828,7 @@ components:
       additionalProperties: false
       properties:
         actions:
-          description: change-policy, export-key, remediate, retire-root, shred, sign-ca
+          description: add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
           examples:
             - - shred
           items:
@@ -1832,6 +1837,12 @@ components:
           type:
             - array
             - "null"
+        approvers:
+          description: 'people who must approve each request: 1 or 2; default: unchanged, at first 1'
+          examples:
+            - 1
+          format: int64
+          type: integer
         etag:
           type: string
         expireAfter:
@@ -1862,7 +1873,7 @@ components:
       additionalProperties: false
       properties:
         actions:
-          description: change-policy, export-key, remediate, retire-root, shred, sign-ca
+          description: add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
           examples:
             - - shred
           items:
@@ -1871,6 +1882,12 @@ components:
           type:
             - array
             - "null"
+        approvers:
+          description: 'people who must approve each request: 1 or 2; default: unchanged, at first 1'
+          examples:
+            - 1
+          format: int64
+          type: integer
         expireAfter:
           description: time to decide, and then to run the request; 5m to 30d, default 24h
           examples:
@@ -2392,6 +2409,7 @@ components:
           enum:
             - active
             - retired
+            - revoked
           type: string
         trustDomain:
           description: of all system identities; empty for a tenant's authority
@@ -3295,6 +3313,9 @@ components:
           type: string
         needsApproval:
           description: a second person must approve the request
+          type: boolean
+        secret:
+          description: 'the request or its response holds a secret: once it is approved, repeat the original request'
           type: boolean
         template:
           description: template of the requested certificate
@@ -6977,9 +6998,11 @@ components:
             - classical
           type: string
         state:
+          description: 'revoked: it or a CA above it is revoked'
           enum:
             - active
             - retired
+            - revoked
           type: string
         subject:
           type: string
@@ -27555,6 +27578,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -27615,6 +27639,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28146,6 +28171,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28549,6 +28575,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28889,6 +28916,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -29896,6 +29924,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -30403,6 +30432,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -30554,6 +30584,7 @@ paths:
         - $ref: '#/components/parameters/databaseRole'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -30656,6 +30687,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -30898,6 +30930,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -31004,6 +31037,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -31719,6 +31753,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -31953,6 +31988,7 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32124,6 +32160,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32246,6 +32283,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32476,6 +32514,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -32832,6 +32871,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -33149,6 +33189,7 @@ paths:
             type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -37025,6 +37066,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -37338,6 +37380,7 @@ paths:
             type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -37661,6 +37704,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -38611,6 +38655,7 @@ paths:
         - $ref: '#/components/parameters/trustDomain'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -39380,6 +39425,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -39529,6 +39575,7 @@ paths:
         - $ref: '#/components/parameters/trustRule'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:

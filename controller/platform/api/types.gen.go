@@ -275,7 +275,8 @@ type Approval struct {
 	Decider        string      `json:"decider,omitzero"`
 	DecisionReason string      `json:"decisionReason,omitzero"`
 	ETag           string      `json:"etag"`
-	ExpireTime     time.Time   `json:"expireTime"` // a pending request must be decided by then, and an approved one run
+	ExpireTime     time.Time   `json:"expireTime"`             // a pending request must be decided by then, and an approved one run
+	FirstApprover  string      `json:"firstApprover,omitzero"` // the first of two approvers
 	Name           string      `json:"name"`
 	Plan           ChangePlan  `json:"plan"`
 	Reason         string      `json:"reason,omitzero"` // the requester's reason
@@ -292,7 +293,8 @@ type ApprovalDecision struct {
 }
 
 type ApprovalRules struct {
-	Actions     []string `json:"actions,omitzero"` // change-policy, export-key, remediate, retire-root, shred, sign-ca
+	Actions     []string `json:"actions,omitzero"`   // add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
+	Approvers   int      `json:"approvers,omitzero"` // people who must approve each request: 1 or 2; default: unchanged, at first 1
 	ETag        string   `json:"etag"`
 	ExpireAfter string   `json:"expireAfter,omitzero"` // time to decide, and then to run the request; 5m to 30d, default 24h
 	Name        string   `json:"name"`
@@ -300,7 +302,8 @@ type ApprovalRules struct {
 }
 
 type ApprovalRulesBody struct {
-	Actions     []string `json:"actions,omitzero"`     // change-policy, export-key, remediate, retire-root, shred, sign-ca
+	Actions     []string `json:"actions,omitzero"`     // add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
+	Approvers   int      `json:"approvers,omitzero"`   // people who must approve each request: 1 or 2; default: unchanged, at first 1
 	ExpireAfter string   `json:"expireAfter,omitzero"` // time to decide, and then to run the request; 5m to 30d, default 24h
 	Templates   []string `json:"templates,omitzero"`   // templates whose certificates need approval; * for all
 }
@@ -437,7 +440,7 @@ type Authority struct {
 	Name          string            `json:"name"`
 	Revision      int               `json:"revision"`
 	Signatures    string            `json:"signatures"`           // hybrid: a post-quantum key signs beside the classical one (known values: hybrid, classical)
-	State         string            `json:"state"`                // (known values: active, retired)
+	State         string            `json:"state"`                // (known values: active, retired, revoked)
 	TrustDomain   string            `json:"trustDomain,omitzero"` // of all system identities; empty for a tenant's authority
 	UID           string            `json:"uid"`
 	UpdateTime    time.Time         `json:"updateTime"`
@@ -691,6 +694,7 @@ type ChangePlan struct {
 	Hash          string   `json:"hash"`                   // send it in the header CSM-Plan to confirm this plan
 	Name          string   `json:"name"`                   // resource that changes
 	NeedsApproval bool     `json:"needsApproval,omitzero"` // a second person must approve the request
+	Secret        bool     `json:"secret,omitzero"`        // the request or its response holds a secret: once it is approved, repeat the original request
 	Template      string   `json:"template,omitzero"`      // template of the requested certificate
 	Verb          string   `json:"verb"`                   // what is done; verb and name together are the plan's title
 }
@@ -1712,7 +1716,7 @@ type Issuer struct {
 	SHA256      string    `json:"sha256"`
 	Shards      int       `json:"shards"`     // of its revocation list
 	Signatures  string    `json:"signatures"` // hybrid: a post-quantum key signs beside the classical one (known values: hybrid, classical)
-	State       string    `json:"state"`      // (known values: active, retired)
+	State       string    `json:"state"`      // revoked: it or a CA above it is revoked (known values: active, retired, revoked)
 	Subject     string    `json:"subject"`
 	VaultParent string    `json:"vaultParent,omitzero"` // the PKI engine of Vault that signed it and renews it
 	Warnings    []string  `json:"warnings,omitzero"`    // only in the answer that creates it
