@@ -57,6 +57,7 @@ func (d Deps) routes(a *rest.API) {
 	s.checks()
 	s.roles()
 	s.bindings()
+	s.grantPlans()
 	s.groups()
 	s.applications()
 }

@@ -62,6 +62,8 @@ type Approval struct {
 	Decider, DecisionReason string
 	Request                 Request
 	Plan                    plan.Plan
+	// FirstApprover is the subject that approved before Decider, if the tenant requires two approvers.
+	FirstApprover string
 	// Begun is set once the request has been sent again. It may then have had its effect.
 	Begun bool
 	// Result is the name of the resource in the request's response.
@@ -169,10 +171,16 @@ func (a Approval) Refusal() error {
 	id, again := resource.Last(a.Name), "send the request again to ask for a new approval"
 	switch a.State {
 	case Pending:
-		return fault.New(fault.Refused, "approval-required", "a second person must approve this request; nothing was changed").
-			Do("ask an approver to run `csm approval approve %s -T %s` before %s; "+
-				"then repeat this command, or run `csm approval fetch %[1]s -T %[2]s`",
-				id, tenantOf(a.Name), a.ExpireTime.Format(time.RFC3339))
+		who, fetch := "a second person", fmt.Sprintf(", or run `csm approval fetch %s -T %s`", id, tenantOf(a.Name))
+		if a.FirstApprover != "" {
+			who = "one more person besides " + a.FirstApprover
+		}
+		if a.Plan.Secret {
+			fetch = ""
+		}
+		return fault.New(fault.Refused, "approval-required", "%s must approve this request; nothing was changed", who).
+			Do("ask an approver to run `csm approval approve %s -T %s` before %s; then repeat this command%s",
+				id, tenantOf(a.Name), a.ExpireTime.Format(time.RFC3339), fetch)
 	case Approved:
 		return fault.New(fault.Conflict, "approval-decided", "approval %s is already approved by %s", id, a.Decider).
 			Do("the requester can now run `csm approval fetch %s`", id)

@@ -1,6 +1,7 @@
 package approval
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -16,6 +17,8 @@ var (
 		Denied:    {Name: "approval.deny", Severity: events.Low, Security: true, Doc: "A second person denied a request."},
 		Cancelled: {Name: "approval.cancel", Doc: "The requester cancelled a request."},
 	}
+	eventFirst = events.Type{Name: "approval.approve-first", Severity: events.Low, Security: true,
+		Doc: "The first of two approvers approved a request, which still waits."}
 	eventBegin  = events.Type{Name: "approval.begin", Doc: "The requester sent an approved request again."}
 	eventUse    = events.Type{Name: "approval.use", Doc: "An approved request succeeded."}
 	eventExpire = events.Type{Name: "approval.expire", Doc: "A request was not decided or not run in time."}
@@ -23,13 +26,17 @@ var (
 
 // Events lists the types of this package's audit events.
 var Events = []events.Type{eventRules, eventRequest, eventDecide, eventOfDecision[Approved], eventOfDecision[Denied],
-	eventOfDecision[Cancelled], eventBegin, eventUse, eventExpire}
+	eventOfDecision[Cancelled], eventBegin, eventUse, eventExpire, eventFirst}
 
 func (a Approval) event(t events.Type) events.Event {
 	return t.On(a.Name).With("action", a.Plan.Action).With("requester", a.Requester)
 }
 
 func (r Rules) values() events.Values {
-	return events.Values{"actions": strings.Join(r.Actions, " "), "templates": strings.Join(r.Templates, " "),
+	v := events.Values{"actions": strings.Join(r.Actions, " "), "templates": strings.Join(r.Templates, " "),
 		"expireAfter": r.ExpireAfter.String()}
+	if r.Approvers > 1 {
+		v["approvers"] = strconv.Itoa(r.Approvers)
+	}
+	return v
 }

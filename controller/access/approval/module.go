@@ -69,8 +69,10 @@ CREATE INDEX approvals_expiry ON approvals (state, expire_ms);
 // Module returns the tables and commands.
 func Module() state.Module {
 	return state.Module{
-		Name:       "approval",
-		Migrations: []state.Migration{{Number: schemaApprovals, SQL: tables, Opens: "approvals by a second person"}},
+		Name: "approval",
+		Migrations: []state.Migration{{Number: schemaApprovals, SQL: tables, Opens: "approvals by a second person"},
+			{Number: schemaApprovers, SQL: approverTables,
+				Opens: "two approvers, and approval rules for roles, imported CAs, revocations, nodes and access to data"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaApprovals, applyRules)
 			state.HandleSince(r, schemaApprovals, applyRequest)
@@ -87,7 +89,8 @@ func Module() state.Module {
 		},
 		TenantData: []state.TenantData{
 			{Tables: "approval_rules.tenant", Since: state.ThoroughDeletion, Readable: "Which actions need an approval"},
-			{Tables: "approvals", Readable: "Approvals, with the request that waits, its names and the reasons",
+			{Tables: "approver_counts.tenant", Readable: "Which actions need an approval"},
+			{Tables: "approvals first_approvers", Readable: "Approvals, with the request that waits, its names and the reasons",
 				Kept: "the deletion itself may run under one, and old ones are pruned"},
 		},
 	}
@@ -155,6 +158,9 @@ func update(a *state.Apply, name, set string, args ...any) error {
 
 func remove(a *state.Apply, name string) error {
 	a.Touch(state.Deleted, name)
+	if _, err := a.Exec(`DELETE FROM first_approvers WHERE approval = ?`, name); err != nil {
+		return err
+	}
 	_, err := a.Exec(`DELETE FROM approvals WHERE name = ?`, name)
 	return err
 }
@@ -188,6 +194,9 @@ func applyDecision(a *state.Apply, c *clusterv1.DecideApproval) (*clusterv1.Empt
 		rules, err := rulesOf(a, tenantOf(c.Name))
 		if err != nil {
 			return nil, err
+		}
+		if enough, err := countApprover(a, x, c, rules); !enough {
+			return &clusterv1.Empty{}, err
 		}
 		x.ExpireTime = a.Now.Add(rules.ExpireAfter)
 	}

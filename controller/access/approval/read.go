@@ -15,13 +15,14 @@ import (
 const currentState = `CASE WHEN state IN ('pending', 'approved') AND expire_ms <= ?1 THEN 'expired' ELSE state END`
 
 const selectApprovals = `SELECT name, ` + currentState + `, requester, person, reason, decider, decision_reason, method, path, body,
-  plan, begun, result, create_ms, expire_ms, decide_ms, use_ms, seq, revision FROM approvals `
+  plan, begun, result, create_ms, expire_ms, decide_ms, use_ms, seq, revision,
+  coalesce(first_subject, '') FROM approvals LEFT JOIN first_approvers ON approval = name `
 
 func scanApproval(r state.Scanner) (a Approval, err error) {
 	var plan []byte
 	if err := r.Scan(&a.Name, &a.State, &a.Requester, &a.person, &a.Reason, &a.Decider, &a.DecisionReason, &a.Request.Method,
 		&a.Request.Path, &a.Request.Body, &plan, &a.Begun, &a.Result, state.Millis(&a.CreateTime), state.Millis(&a.ExpireTime),
-		state.Millis(&a.DecideTime), state.Millis(&a.UseTime), &a.seq, &a.Revision); err != nil {
+		state.Millis(&a.DecideTime), state.Millis(&a.UseTime), &a.seq, &a.Revision, &a.FirstApprover); err != nil {
 		return a, err
 	}
 	return a, json.Unmarshal(plan, &a.Plan)

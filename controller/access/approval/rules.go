@@ -14,7 +14,11 @@ import (
 )
 
 // Actions are the actions that rules can name.
-var Actions = []string{plan.ChangePolicy, plan.ExportKey, plan.Remediate, plan.RetireRoot, plan.Shred, plan.SignCA}
+var Actions = slices.Concat([]string{plan.ChangePolicy, plan.ExportKey, plan.Remediate, plan.RetireRoot, plan.Shred, plan.SignCA},
+	laterActions)
+
+// laterActions wait for schemaApprovers, because controllers of earlier releases would ignore a rule for them.
+var laterActions = []string{plan.AddNode, plan.GrantRole, plan.ImportCA, plan.ReachData, plan.Revoke}
 
 // AllTemplates in Rules.Templates matches every template, also those that are created later.
 const AllTemplates = "*"
@@ -31,7 +35,9 @@ type Rules struct {
 	Actions, Templates []string
 	// ExpireAfter is how long a request waits for a decision, and then how long it may be run.
 	ExpireAfter time.Duration
-	Revision    uint64
+	// Approvers is how many people approve a request: 1 or 2. In SetRules, zero keeps the present number.
+	Approvers int
+	Revision  uint64
 }
 
 // RulesName returns the resource name of a tenant's rules.
@@ -43,7 +49,7 @@ func (r Rules) MayRequire(action string) bool {
 	case plan.Issue:
 		return len(r.Templates) > 0
 	case plan.RelaxApprovals:
-		return len(r.Templates)+len(r.Actions) > 0
+		return len(r.Templates)+len(r.Actions) > 0 || r.Approvers > 1
 	case plan.GrantAccess, plan.RemoveAccess:
 		return true
 	}
@@ -52,10 +58,13 @@ func (r Rules) MayRequire(action string) bool {
 
 // Require reports whether the request with this plan needs approval.
 func (r Rules) Require(p *plan.Plan) bool {
-	if p.Action == plan.Issue {
-		return r.coverTemplate(p.Template)
+	covers := func(action string) bool {
+		if action == plan.Issue {
+			return r.coverTemplate(p.Template)
+		}
+		return r.MayRequire(action)
 	}
-	return r.MayRequire(p.Action)
+	return covers(p.Action) || slices.ContainsFunc(p.Also, covers)
 }
 
 func (r Rules) coverTemplate(name string) bool {
@@ -82,6 +91,9 @@ func (r Rules) Normal() (Rules, error) {
 			return r, err
 		}
 	}
+	if r.Approvers < 0 || r.Approvers > 2 {
+		return r, fault.New(fault.Invalid, "bad-approvers", "a request cannot have %d approvers", r.Approvers).Do("use 1 or 2")
+	}
 	if r.ExpireAfter == 0 {
 		r.ExpireAfter = DefaultExpiry
 	}
@@ -97,8 +109,15 @@ func (s *Approvals) SetRules(ctx context.Context, tenant string, r Rules, approv
 	if err != nil {
 		return err
 	}
+	if !s.store.InForce(schemaApprovers) {
+		if r.Approvers > 1 || slices.ContainsFunc(laterActions, r.MayRequire) {
+			return state.NotUpgraded("these approval rules work when the upgrade is finalized")
+		}
+		r.Approvers = 0
+	}
 	_, err = s.log.Propose(ctx, state.Proposal{Actor: actor, Tenant: tenant, Command: &clusterv1.SetApprovalRules{Tenant: tenant,
-		Actions: r.Actions, Templates: r.Templates, ExpireAfterMs: r.ExpireAfter.Milliseconds(), Approval: approval}})
+		Actions: r.Actions, Templates: r.Templates, ExpireAfterMs: r.ExpireAfter.Milliseconds(), Approval: approval,
+		Approvers: uint32(r.Approvers)}})
 	return err
 }
 
@@ -122,6 +141,7 @@ func (s *Approvals) Rules(ctx context.Context, tenant string) (Rules, error) {
 }
 
 func withDefaults(r Rules) Rules {
+	r.Approvers = max(r.Approvers, 1)
 	if r.ExpireAfter == 0 {
 		r.ExpireAfter = DefaultExpiry
 	}
@@ -134,11 +154,13 @@ func readRules(ctx context.Context, q state.Querier, tenant string) (map[string]
 	_, err := state.Collect(ctx, q, func(row state.Scanner) (none struct{}, err error) {
 		var id, actions, templates string
 		var ms int64
-		var revision uint64
-		err = row.Scan(&id, &actions, &templates, &ms, &revision)
-		all[id] = Rules{strings.Fields(actions), strings.Fields(templates), time.Duration(ms) * time.Millisecond, revision}
+		var r Rules
+		err = row.Scan(&id, &actions, &templates, &ms, &r.Approvers, &r.Revision)
+		r.Actions, r.Templates, r.ExpireAfter = strings.Fields(actions), strings.Fields(templates), time.Duration(ms)*time.Millisecond
+		all[id] = r
 		return none, err
-	}, `SELECT tenant, actions, templates, expire_after_ms, revision FROM approval_rules WHERE ?1 IN (tenant, '')`, tenant)
+	}, `SELECT tenant, actions, templates, expire_after_ms, coalesce(approvers, 1), revision
+		FROM approval_rules LEFT JOIN approver_counts USING (tenant) WHERE ?1 IN (tenant, '')`, tenant)
 	return all, err
 }
 
@@ -153,10 +175,18 @@ func applyRules(a *state.Apply, c *clusterv1.SetApprovalRules) (*clusterv1.Empty
 		return nil, err
 	}
 	next := Rules{Actions: c.Actions, Templates: c.Templates, ExpireAfter: time.Duration(c.ExpireAfterMs) * time.Millisecond}
+	if next.Approvers = old.Approvers; c.Approvers > 0 && a.InForce(schemaApprovers) {
+		next.Approvers = int(c.Approvers)
+	}
 	// The REST layer has judged the request by rules that another request may have tightened since.
-	if actions, templates := old.Beyond(next); len(actions)+len(templates) > 0 && c.Approval == "" {
+	if actions, templates := old.Beyond(next); (len(actions)+len(templates) > 0 || next.Approvers < old.Approvers) && c.Approval == "" {
 		return nil, fault.New(fault.Stale, "rules-changed", "the approval rules of tenant %s have just changed", c.Tenant).
 			Do("read them again, then decide")
+	}
+	if next.Approvers != old.Approvers {
+		if _, err := a.Exec(`INSERT OR REPLACE INTO approver_counts VALUES (?,?)`, c.Tenant, next.Approvers); err != nil {
+			return nil, err
+		}
 	}
 	_, err = a.Exec(`INSERT OR REPLACE INTO approval_rules (tenant, actions, templates, expire_after_ms, revision) VALUES (?,?,?,?,?)`,
 		c.Tenant, strings.Join(c.Actions, " "), strings.Join(c.Templates, " "), c.ExpireAfterMs, a.Index)

@@ -11,6 +11,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -42,14 +44,41 @@ func (s *api) plans() {
 	s.Dangerous(rest.Danger{Grave: true, Effects: []string{"the node can only return with a token made with --rejoin"},
 		Describe: ofNode}, "removeNode")
 	s.Dangerous(rest.Danger{Describe: s.describeResume}, "resumeNode")
-	s.Dangerous(rest.Danger{Verb: "set-names", Describe: s.describeNames}, "setNodeNames")
-	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeReplace}, "replaceNode")
+	s.Dangerous(rest.Danger{Verb: "set-names", Action: plan.AddNode, Describe: s.describeNames}, "setNodeNames")
+	s.Dangerous(rest.Danger{Grave: true, Action: plan.AddNode, Secret: true, Describe: s.describeReplace}, "replaceNode")
 	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeOnboard}, "onboardCluster")
 	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeRelease}, "releaseCluster")
 	s.Dangerous(rest.Danger{Verb: "anchor-remove", Grave: true, Describe: s.describeAnchorRemoval}, "removeAnchor")
-	s.Dangerous(rest.Danger{Effects: []string{"the host gets an identity and the names that it asks for"}, Describe: s.describeJoin},
-		"approveRequest", "approveNode")
+	s.Dangerous(rest.Danger{Action: plan.AddNode, Effects: []string{"the host gets an identity and the names that it asks for"},
+		Describe: s.describeJoin}, "approveRequest", "approveNode")
 	s.Dangerous(rest.Danger{Effects: []string{"the agent is refused and exits"}, Describe: s.describeJoin}, "denyRequest")
+	s.Dangerous(rest.Danger{Verb: "create a token for", Action: plan.AddNode, Unconfirmed: true, Secret: true, Describe: s.describeToken,
+		Effects: []string{"the holder of the token gets the node's certificates"}}, "createJoinToken", "rejoinNode")
+	s.Dangerous(rest.Danger{Verb: "add a CA to", Action: plan.ImportCA, Also: []string{plan.AddNode}, Unconfirmed: true,
+		Describe: describeAnchor}, "addAnchor")
+}
+
+func (s *api) describeToken(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	if c.Operation == "createJoinToken" {
+		p.Name = resource.Node(c.Tenant, resource.Segment(c.Name, "clusters"), rest.BodyOf[JoinTokenBody](c).Node)
+	}
+	if n, err := s.Fleet.GetNode(ctx, p.Name); err == nil {
+		p.Version = listNames(n.Names.DNS, n.Names.IPs)
+		p.Add("the node has the names %s", p.Version)
+	} else if !fault.Is(err, fault.NotFound) {
+		return err
+	}
+	return rest.DescribeBody(ctx, c, p)
+}
+
+func describeAnchor(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	spec, err := rest.BodyOf[AnchorBody](c).spec()
+	if err != nil {
+		return err
+	}
+	ca := certificate.Describe(spec.Certificate)
+	p.Add("hosts can join with a certificate of %s, SHA-256 %s", ca.Subject, ca.SHA256)
+	return rest.DescribeBody(ctx, c, p)
 }
 
 func (s *api) nodeETag(ctx context.Context, name string) (string, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
@@ -205,6 +206,6 @@ func (v *hostSession) createToken(ctx context.Context) (string, error) {
 	} else if !spec.Rejoin {
 		spec.Names = v.spec.Names // the token is refused if they differ from the node's
 	}
-	secret, _, err := v.Joining.CreateToken(ctx, v.target.Cluster, spec, systemActor)
+	secret, _, err := v.Joining.CreateToken(approval.Exempt(ctx), v.target.Cluster, spec, systemActor) // decided with the target
 	return secret, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -109,6 +110,7 @@ func (s *Issued) renew(ctx context.Context, names certificate.Names) error {
 	if err != nil {
 		return err
 	}
+	ctx = approval.Exempt(ctx) // the key stays in the controller
 	issued, err := s.Issue(ctx, issuance.Request{Actor: s.Actor, Reason: "certificate of the API port", Tenant: s.tenant(),
 		Authority: s.Config.authority(), Region: s.Region, Template: "server", CSR: csr, Names: names})
 	if err != nil {

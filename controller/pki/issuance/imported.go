@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -47,7 +48,7 @@ func (s *Issuance) Import(ctx context.Context, tenant string, record []byte, act
 		return "", err
 	}
 	c.Rules = book.Revision // the certificate exists regardless of the rules, and must be recorded to be revocable
-	res, err := s.log.Propose(ctx,
+	res, err := s.log.Propose(approval.Exempt(ctx),
 		state.Proposal{Command: c, Actor: actor, Tenant: tenant, Zone: c.Zone, Reason: "signed offline, imported"})
 	if err != nil {
 		return "", err

@@ -74,6 +74,8 @@ type Request struct {
 	Permit func(Granted) error
 	// OnlyCommonName ignores the rest of the CSR's subject, because servers map its attributes to roles.
 	OnlyCommonName bool
+	// ServerOnly leaves out the template's other usages, so that the certificate cannot log in anywhere.
+	ServerOnly bool
 	// Examined, if not nil, is called once the request has passed its checks. The remaining steps may wait for the
 	// signer or the log.
 	Examined func()

@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -84,6 +85,10 @@ type Preview struct {
 	Template string
 	Changes  []Change
 	Warnings []string
+	// Contents lists what the certificate will say, without its key, its issuer and its dates.
+	Contents []string
+	// Key is the algorithm and the SHA-256 of the public key.
+	Key string
 }
 
 // Validate is a dry run of Issue. It signs nothing.
@@ -110,7 +115,8 @@ func (s *Issuance) Validate(ctx context.Context, r Request) (*Preview, error) {
 	if err := s.checkRecordable(ctx, o, i); err != nil {
 		return nil, err
 	}
-	out := &Preview{Names: o.names, Subject: o.subject.CommonName, Issuer: i.Name, Template: o.template.Name}
+	out := &Preview{Names: o.names, Subject: o.subject.CommonName, Issuer: i.Name, Template: o.template.Name,
+		Contents: o.contents(), Key: fmt.Sprintf("%s, SHA-256 %x", o.parsedRequest.algorithm, sha256.Sum256(o.parsedRequest.spki))}
 	if r.FromCSR {
 		out.Changes, out.Warnings = append(o.listChanges(), validityChange(o.validity, end.Sub(now))...), o.peerWarnings()
 	}
@@ -181,6 +187,9 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 	}
 	if err == nil && r.Permit != nil {
 		err = r.Permit(Granted{Names: o.names, CommonName: o.subject.CommonName, Authority: o.authority, Template: o.template.Name})
+	}
+	if r.ServerOnly && slices.Contains(o.template.Usages, x509.ExtKeyUsageServerAuth) {
+		o.template.Usages = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	}
 	if r.Key != nil { // no TLS usage fits a key that only encrypts (RFC 5280, 4.2.1.12)
 		o.template.Usages = nil

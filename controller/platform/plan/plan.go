@@ -36,6 +36,13 @@ const (
 	ChangePolicy = "change-policy"
 	SignCA       = "sign-ca"
 	Remediate    = "remediate"
+	GrantRole    = "grant-role"
+	ImportCA     = "import-ca"
+	Revoke       = "revoke"
+	// AddNode lets a host get the certificates of a node, or changes their names.
+	AddNode = "add-node"
+	// ReachData gives lasting access to the data of a ring.
+	ReachData = "reach-data"
 	// RelaxApprovals is a change that weakens the approval rules. It needs approval while the tenant has any rule.
 	RelaxApprovals = "relax-approvals"
 	// GrantAccess is temporary access to a ring, and RemoveAccess the removal of many members of a directory group. Both
@@ -55,6 +62,9 @@ type Plan struct {
 	// Template is set for requests with the action Issue.
 	Template      string `json:"template,omitempty" example:"payments" doc:"template of the requested certificate"`
 	NeedsApproval bool   `json:"needsApproval,omitempty" doc:"a second person must approve the request"`
+	Secret        bool   `json:"secret,omitempty" doc:"the request or its response holds a secret: once it is approved, repeat the original request"`
+	// Also lists the actions that the request has besides Action. A rule for any of them makes it wait.
+	Also []string `json:"-"`
 	// Version is what the plan depends on, usually the resource's ETag. The hash changes when it does.
 	Version string `json:"-"`
 }

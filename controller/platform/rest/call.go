@@ -57,6 +57,9 @@ func (c *Call) Body() ([]byte, error) {
 	if !body.IsValid() {
 		return nil, nil
 	}
+	if r, ok := body.Interface().(Redactor); ok {
+		return json.Marshal(r.Redacted())
+	}
 	return json.Marshal(body.Interface())
 }
 
@@ -80,8 +83,17 @@ func Preview[O any](ctx context.Context, c *Call) (*O, error) {
 func (c *Call) RunApproved(approval string) {
 	q, sum := c.request, sha256.Sum256([]byte("approved\x00"+approval))
 	q.Approval, q.Idempotency, q.body = approval, hex.EncodeToString(sum[:16]), sum
+	q.Approved = c.Danger.Actions()
 	q.proposals.Store(0)
 	q.Repeated.Store(false)
+}
+
+// RanUnder reports whether an earlier attempt under the approval has run a command.
+func (c *Call) RanUnder(ctx context.Context, approval string) (bool, error) {
+	earlier := &Call{request: &Request{}}
+	earlier.RunApproved(approval)
+	at, err := c.request.api.ranAt(context.WithValue(ctx, requestKey{}, earlier.request), "")
+	return !at.IsZero(), err
 }
 
 // exchange gives a Call the headers of its request and response.

@@ -23,14 +23,22 @@ type Danger struct {
 	// HashInBody marks an operation that checks a plan hash of its own, so API.RequirePlan asks for no second one.
 	HashInBody bool
 	// Action is one of the actions in package plan, if a tenant can require approval for the operation. The body of a
-	// request that waits is stored and shown to approvers, so it must hold no secret.
+	// request that waits is stored and shown to approvers, so a body with a secret must implement Redactor.
 	Action string
+	// Also lists further actions that a request can have. Secret is as in plan.Plan.
+	Also   []string
+	Secret bool
+	// Unconfirmed marks an operation whose plan is only for approvers. Clients send it without a confirmation.
+	Unconfirmed bool
 	// Effects are the effects that every request has.
 	Effects []string
-	// Describe adds the effects of one request and sets the plan's Version. It may clear the plan's Grave and Action
+	// Describe adds the effects of one request and sets the plan's Version. It may clear the plan's Grave, Action and Also
 	// for a harmless request. It changes nothing in the state, and may be nil.
 	Describe func(ctx context.Context, c *Call, p *plan.Plan) error
 }
+
+// Actions returns all actions that a request can have.
+func (d Danger) Actions() []string { return append([]string{d.Action}, d.Also...) }
 
 // Versioned returns a Describe that only binds the plan to the resource's version, which read returns.
 func Versioned(read func(ctx context.Context, name string) (string, error)) func(context.Context, *Call, *plan.Plan) error {
@@ -73,10 +81,15 @@ func (s *API) documentDanger(op *huma.Operation, d Danger) {
 	add := func(in, name, kind, doc string) {
 		op.Parameters = append(op.Parameters, &huma.Param{In: in, Name: name, Description: doc, Schema: &huma.Schema{Type: kind}})
 	}
-	add("query", plan.Query, huma.TypeBoolean, "check the request and return its plan; change nothing")
-	add("header", plan.Header, huma.TypeString, "hash of the confirmed plan; 412 if the plan has changed")
+	if !d.Unconfirmed {
+		add("query", plan.Query, huma.TypeBoolean, "check the request and return its plan; change nothing")
+		add("header", plan.Header, huma.TypeString, "hash of the confirmed plan; 412 if the plan has changed")
+	}
 	if d.Action != "" {
 		add("header", plan.ApprovalHeader, huma.TypeString, "name of the approval to use")
+	}
+	if d.Unconfirmed {
+		return
 	}
 	if op.Responses["200"] == nil {
 		op.Responses["200"] = &huma.Response{Description: "the plan, with planOnly=true"}
@@ -98,7 +111,8 @@ func (c *Call) Plan(ctx context.Context) (*plan.Plan, error) {
 		return c.plan, nil
 	}
 	d := c.Danger
-	p := &plan.Plan{Verb: d.Verb, Name: c.Name, Grave: d.Grave, Action: d.Action, Effects: append([]string{}, d.Effects...)}
+	p := &plan.Plan{Verb: d.Verb, Name: c.Name, Grave: d.Grave, Action: d.Action, Also: d.Also, Secret: d.Secret,
+		Effects: append([]string{}, d.Effects...)}
 	if p.Verb == "" {
 		p.Verb = strings.ToLower(c.Method)
 		if verb, ok := strings.CutPrefix(c.Path, "/v1/"+c.Name+":"); ok {

@@ -68,6 +68,8 @@ type Request struct {
 	saw uint64
 	// Approval is the name of the approval that the request runs under, if any.
 	Approval string
+	// Approved lists the actions that this approval covers.
+	Approved []string
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
 	// Leave releases the request's admission slot. It may be called more than once. It is nil for requests that bypass

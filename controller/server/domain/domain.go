@@ -10,6 +10,7 @@ import (
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -38,6 +39,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
+	"github.com/cassandra-security-manager/csm/controller/server/effect"
 	"github.com/cassandra-security-manager/csm/controller/server/metrics"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -116,7 +118,7 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 	m := metrics.New()
 	// Requests over REST carry their correlation, reason and idempotency into the log; other proposals pass unchanged.
 	sealed := sealing.NewLog(store, m.Timed(grouping.New(node, store)))
-	log := rest.Log(sealed)
+	log := effect.Guard(rest.Log(sealed), store, approval.New(store, sealed, clock))
 	d := AssembleOn(cfg, keyring.New(store, log, kek, in.Name), store, log, m, clock)
 	d.quorum, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
 	d.Archive.Peers, d.Archive.Holders = node, sealed.Holders

@@ -339,7 +339,9 @@ type SetApprovalRules struct {
 	Templates     []string               `protobuf:"bytes,3,rep,name=templates,proto3" json:"templates,omitempty"`
 	ExpireAfterMs int64                  `protobuf:"varint,4,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	// The approval under which the rules change. Without one they can only become stricter.
-	Approval      string `protobuf:"bytes,5,opt,name=approval,proto3" json:"approval,omitempty"`
+	Approval string `protobuf:"bytes,5,opt,name=approval,proto3" json:"approval,omitempty"`
+	// How many people approve a request: 1 or 2. Zero keeps the present number.
+	Approvers     uint32 `protobuf:"varint,6,opt,name=approvers,proto3" json:"approvers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,6 +409,13 @@ func (x *SetApprovalRules) GetApproval() string {
 		return x.Approval
 	}
 	return ""
+}
+
+func (x *SetApprovalRules) GetApprovers() uint32 {
+	if x != nil {
+		return x.Approvers
+	}
+	return 0
 }
 
 // RequestApproval stores a request until a second person decides. Replies ApprovalRequested.
@@ -805,13 +814,14 @@ const file_cluster_v1_tenant_proto_rawDesc = "" +
 	"\x05quota\x18\x02 \x01(\v2\x1b.csm.cluster.v1.TenantQuotaR\x05quota\">\n" +
 	"\x0eSetTenantState\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x14\n" +
-	"\x05state\x18\x02 \x01(\tR\x05state\"\xb7\x01\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\"\xd5\x01\n" +
 	"\x10SetApprovalRules\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12 \n" +
 	"\aactions\x18\x02 \x03(\tB\x06\xea\xe0\x18\x02\x10 R\aactions\x12%\n" +
 	"\ttemplates\x18\x03 \x03(\tB\a\xea\xe0\x18\x03\x10\x80\x01R\ttemplates\x12&\n" +
 	"\x0fexpire_after_ms\x18\x04 \x01(\x03R\rexpireAfterMs\x12\x1a\n" +
-	"\bapproval\x18\x05 \x01(\tR\bapproval\"\xab\x02\n" +
+	"\bapproval\x18\x05 \x01(\tR\bapproval\x12\x1c\n" +
+	"\tapprovers\x18\x06 \x01(\rR\tapprovers\"\xab\x02\n" +
 	"\x0fRequestApproval\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12%\n" +

@@ -31,6 +31,7 @@ type Approval struct {
 	Plan    rest.ChangePlan `json:"plan"`
 	Request HeldRequest     `json:"request" doc:"the requester sends it again, with the headers CSM-Approval and CSM-Plan"`
 
+	FirstApprover  string    `json:"firstApprover,omitempty" example:"user:sue" doc:"the first of two approvers"`
 	Decider        string    `json:"decider,omitempty" example:"user:sam"`
 	DecisionReason string    `json:"decisionReason,omitempty"`
 	DecideTime     time.Time `json:"decideTime,omitzero"`
@@ -48,7 +49,7 @@ type HeldRequest struct {
 func approvalOf(a approval.Approval) Approval {
 	return Approval{Name: a.Name, ETag: rest.Etag(a.Revision), Revision: a.Revision, State: string(a.State), Action: a.Plan.Action,
 		Requester: a.Requester, Reason: a.Reason, CreateTime: a.CreateTime, ExpireTime: a.ExpireTime,
-		Plan: rest.ChangePlan(a.Plan), Request: HeldRequest{a.Request.Method, a.Request.Path, a.Request.Body},
+		Plan: rest.ChangePlan(a.Plan), Request: HeldRequest{a.Request.Method, a.Request.Path, a.Request.Body}, FirstApprover: a.FirstApprover,
 		Decider: a.Decider, DecisionReason: a.DecisionReason, DecideTime: a.DecideTime, UseTime: a.UseTime, Result: a.Result}
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,7 @@ func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
 		return err
 	}
 	named := c.Header(plan.ApprovalHeader) != ""
-	if !named && !rules.MayRequire(c.Danger.Action) {
+	if !named && !slices.ContainsFunc(c.Danger.Actions(), rules.MayRequire) {
 		return next()
 	}
 	if c.DryRun {
@@ -48,7 +49,7 @@ func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
 	case a.State == approval.Used && s.isRepeat(ctx, a, named):
 		c.RunApproved(a.Name)
 		return next()
-	case a.State == approval.Approved && a.Begun: // the first attempt may have changed the plan
+	case a.State == approval.Approved && a.Begun && isRetry(ctx, c, a):
 		return s.run(ctx, c, a, next)
 	case named && a.State != approval.Approved:
 		return refuse(c, a)
@@ -63,7 +64,7 @@ func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
 		return err
 	}
 	p.NeedsApproval = true
-	switch current := a.Plan.Hash == p.Hash; {
+	switch current := isCurrent(a, p); {
 	case current && a.State == approval.Approved:
 		return s.run(ctx, c, a, next)
 	case current && a.State == approval.Pending:
@@ -73,6 +74,21 @@ func (s *api) gate(ctx context.Context, c *rest.Call, next func() error) error {
 			Do("send the request again to ask for a new approval")
 	}
 	return s.ask(ctx, c, request, p)
+}
+
+// isCurrent reports whether an approval was given for this plan. The hash of a node's plan also changes with the reports of
+// its agent, so there the effects decide. That does not hold for a join, whose effects leave out the key.
+func isCurrent(a approval.Approval, p *plan.Plan) bool {
+	return a.Plan.Hash == p.Hash || p.Action == plan.AddNode && p.Verb != "approve" && slices.Equal(a.Plan.Effects, p.Effects)
+}
+
+// isRetry reports whether a request that has begun may continue. Its plan may differ only by its own earlier commands.
+func isRetry(ctx context.Context, c *rest.Call, a approval.Approval) bool {
+	if ran, err := c.RanUnder(ctx, a.Name); err == nil && ran {
+		return true
+	}
+	p, err := c.Plan(ctx)
+	return err != nil || isCurrent(a, p) // without a plan, the handler refuses or repeats its answer
 }
 
 func (s *api) dryRun(ctx context.Context, c *rest.Call, rules approval.Rules, next func() error) error {

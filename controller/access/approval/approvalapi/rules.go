@@ -18,9 +18,10 @@ import (
 
 // ApprovalRulesBody says which requests need a second person.
 type ApprovalRulesBody struct {
-	Actions     []string `json:"actions,omitempty" maxItems:"32" example:"[\"shred\"]" doc:"change-policy, export-key, remediate, retire-root, shred, sign-ca"`
+	Actions     []string `json:"actions,omitempty" maxItems:"32" example:"[\"shred\"]" doc:"add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca"`
 	Templates   []string `json:"templates,omitempty" maxItems:"128" example:"[\"server\"]" doc:"templates whose certificates need approval; * for all"`
 	ExpireAfter string   `json:"expireAfter,omitempty" maxLength:"32" example:"24h" doc:"time to decide, and then to run the request; 5m to 30d, default 24h"`
+	Approvers   int      `json:"approvers,omitempty" example:"1" doc:"people who must approve each request: 1 or 2; default: unchanged, at first 1"`
 }
 
 func (b ApprovalRulesBody) rules() (approval.Rules, error) {
@@ -28,7 +29,7 @@ func (b ApprovalRulesBody) rules() (approval.Rules, error) {
 	if err != nil {
 		return approval.Rules{}, err
 	}
-	return approval.Rules{Actions: b.Actions, Templates: b.Templates, ExpireAfter: expiry}.Normal()
+	return approval.Rules{Actions: b.Actions, Templates: b.Templates, ExpireAfter: expiry, Approvers: b.Approvers}.Normal()
 }
 
 // ApprovalRules are the rules of a tenant.
@@ -60,7 +61,7 @@ func (s *api) rulesOf(ctx context.Context, tenant string) (*rest.One[ApprovalRul
 	}
 	r, err := s.approvals.Rules(ctx, tenant)
 	out := ApprovalRules{approval.RulesName(tenant), rest.Etag(r.Revision),
-		ApprovalRulesBody{r.Actions, r.Templates, r.ExpireAfter.String()}}
+		ApprovalRulesBody{r.Actions, r.Templates, r.ExpireAfter.String(), r.Approvers}}
 	return &rest.One[ApprovalRules]{ETag: out.ETag, Body: out}, err
 }
 
@@ -120,6 +121,12 @@ func (s *api) describeRules(ctx context.Context, c *rest.Call, p *plan.Plan) err
 		p.Add("no second person is needed any more for: %s", removed)
 	} else {
 		p.Action = ""
+	}
+	if next.Approvers > old.Approvers {
+		p.Add("two people besides the requester must now approve each request, also the one that undoes this")
+	} else if next.Approvers != 0 && next.Approvers < old.Approvers {
+		p.Action = plan.RelaxApprovals
+		p.Add("one approver is enough from now on")
 	}
 	p.Add("approvals expire after %s", next.ExpireAfter)
 	return nil

@@ -97,6 +97,7 @@ func approvalView(s *cli.Session, v api.Approval) ui.View {
 		lines[i] = ui.OneLine(effect) // a requester's text must not pass for another line of the plan
 	}
 	p.Add("effects", "%s", strings.Join(lines, "\n"))
+	p.Add("first approver", "%s", v.FirstApprover)
 	if v.Decider != "" {
 		p.Add("decided", "%s", s.At(v.DecideTime)+" by "+v.Decider)
 	}
@@ -118,6 +119,9 @@ func decide(a *cli.App, verb string, request func(string, api.ApprovalDecision) 
 			})
 		}
 		return cli.PrintConfirmed(s, r, func(s *cli.Session, v api.Approval) ui.View {
+			if v.State == "pending" {
+				return ui.View{Text: resource.Last(name) + " has your approval, and waits for one more approver\n"}
+			}
 			return ui.View{Text: fmt.Sprintf("%s is approved: %s can %s %s until %s\n", resource.Last(name), v.Requester, v.Plan.Verb,
 				v.Plan.Name, s.At(v.ExpireTime))}
 		})

@@ -2,6 +2,7 @@ package approvalcli
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -33,7 +34,7 @@ func fetch(a *cli.App) *cobra.Command {
 			return err
 		}
 		raw, err := s.SendApproved(v)
-		if fault.HasReason(err, "approval-used") && v.Action == plan.Issue {
+		if fault.HasReason(err, "approval-used") && givesCertificate(v) {
 			return fault.From(err).Do("get the certificate with `csm certificate export %s`", cli.Finger(resource.Last(v.Result)))
 		}
 		if err != nil || s.DryRun {
@@ -50,7 +51,9 @@ func fetch(a *cli.App) *cobra.Command {
 	})
 }
 
-func givesCertificate(v api.Approval) bool { return v.Action == plan.Issue || v.Action == plan.SignCA }
+func givesCertificate(v api.Approval) bool {
+	return strings.HasSuffix(v.Request.Path, "/certificates:issue") || v.Action == plan.SignCA
+}
 
 // checkOutput finds mistakes in the flags before the approval is used.
 func checkOutput(s *cli.Session, v api.Approval, file *cli.StoreFile) error {
@@ -58,6 +61,9 @@ func checkOutput(s *cli.Session, v api.Approval, file *cli.StoreFile) error {
 	case v.Action == plan.ExportKey:
 		return fault.New(fault.Invalid, "usage", "this request takes a private key, which needs the flags of its own command").
 			Do("repeat `csm certificate take-key %s` with the same --recipient, if any", cli.Finger(resource.Last(v.Plan.Name)))
+	case v.Plan.Secret:
+		return fault.New(fault.Invalid, "usage", "this request sends or returns a secret, which an approval does not store").
+			Do("repeat the command that asked for the approval")
 	case givesCertificate(v):
 		return file.Prepare(s, false)
 	case file.Out != "" || file.Format != "":

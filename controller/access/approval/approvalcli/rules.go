@@ -17,6 +17,7 @@ func rulesView(_ *cli.Session, v api.ApprovalRules) ui.View {
 	var p ui.Pairs
 	p.Add("actions", "%s", cli.Pick(strings.Join(v.Actions, ", "), "none"))
 	p.Add("templates", "%s", cli.Pick(strings.Join(v.Templates, ", "), "none"))
+	p.Add("approvers", "%d", max(v.Approvers, 1))
 	p.Add("expire after", "%s", v.ExpireAfter)
 	return ui.View{Pairs: p}
 }
@@ -56,17 +57,23 @@ func waive(a *cli.App) *cobra.Command {
 func changeRules(a *cli.App, c *cobra.Command, edit func(what string, have, named []string) ([]string, error)) *cobra.Command {
 	var actions, templates []string
 	var expiry cli.Span
+	var approvers int
 	c.Args = cobra.NoArgs
-	c.Flags().StringSliceVar(&actions, "action", nil, "change-policy, export-key, remediate, retire-root, shred or sign-ca")
+	c.Flags().StringSliceVar(&actions, "action", nil,
+		"add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred or sign-ca")
 	c.Flags().StringSliceVar(&templates, "template", nil, "template of the certificates; '*' for all")
 	c.Flags().Var(&expiry, "expire-after", "time to decide on a request, and then to run it; 5m to 30d (at first 24h)")
-	c.MarkFlagsOneRequired("action", "template", "expire-after")
+	c.Flags().IntVar(&approvers, "approvers", 0, "people who must approve each request: 1 or 2 (at first 1)")
+	c.MarkFlagsOneRequired("action", "template", "expire-after", "approvers")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if approvers == 0 && c.Flags().Changed("approvers") {
+			return fault.New(fault.Invalid, "bad-approvers", "a request cannot have 0 approvers").Do("use 1 or 2")
+		}
 		old, _, err := cli.Get(s, op.GetApprovalRules(s.TenantName()))
 		if err != nil {
 			return err
 		}
-		body := api.ApprovalRulesBody{ExpireAfter: cli.Pick(expiry.String(), old.ExpireAfter)}
+		body := api.ApprovalRulesBody{ExpireAfter: cli.Pick(expiry.String(), old.ExpireAfter), Approvers: approvers}
 		if body.Actions, err = edit("action", old.Actions, actions); err != nil {
 			return err
 		}

@@ -58,6 +58,7 @@ func (s *api) ruleRoutes() {
 	storedapi.Create(c, storedapi.Op{Summary: "Create a trust rule"}, s.create)
 	storedapi.Update(c, storedapi.Op{Summary: "Replace what a trust rule accepts, and end its access tokens",
 		Description: "The caller must hold every permission of the rule."}, s.update)
+	s.plans()
 	storedapi.Delete(c, storedapi.Op{Summary: "Delete a trust rule",
 		Danger: &rest.Danger{Effects: []string{"its access tokens stop working", "it loses its roles, groups and applications"}}},
 		func(ctx context.Context, name string) error {

@@ -77,10 +77,11 @@ func (s *api) routes() {
 	rest.Handle(s.API, op("revokeBundle", http.MethodPost, "/{bundle}:revoke", "Revoke a bundle or one of its versions"),
 		rest.Authenticated, s.revoke)
 
-	s.Dangerous(rest.Danger{Verb: "create", Action: plan.Issue, Describe: s.describeCreate}, "createBundle")
-	s.Dangerous(rest.Danger{Action: plan.Issue, Describe: s.describeRenew}, "renewBundle")
+	s.Dangerous(rest.Danger{Verb: "create", Action: plan.Issue, Also: []string{plan.ReachData}, Describe: s.describeCreate},
+		"createBundle")
+	s.Dangerous(rest.Danger{Action: plan.Issue, Also: []string{plan.ReachData}, Describe: s.describeRenew}, "renewBundle")
 	s.Dangerous(rest.Danger{Action: plan.ExportKey, Describe: s.describeDownload}, "downloadBundle", "linkBundle")
-	s.Dangerous(rest.Danger{Describe: s.describeRevoke}, "revokeBundle")
+	s.Dangerous(rest.Danger{Action: plan.Revoke, Describe: s.describeRevoke}, "revokeBundle")
 }
 
 // covers reports whether a permission holds on the cluster or the application of a bundle.

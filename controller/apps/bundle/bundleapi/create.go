@@ -178,10 +178,12 @@ func (s *api) describeRenew(ctx context.Context, c *rest.Call, p *plan.Plan) err
 
 func describeDraft(d *lifecycle.Draft, p *plan.Plan) {
 	p.Name, p.Template = d.Name, d.Template
-	p.Version = fmt.Sprintf("%q", append([]string{d.Spec.Application, d.Spec.Cluster, d.Template}, d.Spec.Roles...))
+	p.Version = fmt.Sprintf("%q", slices.Concat([]string{d.Spec.Application, d.Spec.Cluster}, d.Spec.Roles, d.Contents))
 	p.Add("%s gets access to %s with the database roles %s", resource.Last(d.Spec.Application), resource.Last(d.Spec.Cluster),
 		strings.Join(d.Spec.Roles, ", "))
 	p.Add("login: %s", d.Login)
+	p.Add("owner: %s", d.Spec.Owner)
+	p.Effects = append(p.Effects, d.Contents...)
 	for _, w := range d.Warnings {
 		p.Add("warning: %s", w)
 	}

@@ -33,6 +33,9 @@ func (s *api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	if err != nil {
 		return err
 	}
+	if b.Temporary() {
+		p.Action = ""
+	}
 	number := rest.BodyOf[RevokeBundleBody](c).Version
 	if number != 0 {
 		if _, err := b.Version(number); err != nil {

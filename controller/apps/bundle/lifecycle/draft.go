@@ -41,6 +41,8 @@ type Draft struct {
 	// Login is "certificate", "password" or "none". Template is that of the certificate.
 	Login, Template string
 	Warnings        []string
+	// Contents lists what the certificate will say. A * stands for the random part of its names.
+	Contents []string
 
 	target      target
 	unrevocable string
@@ -101,6 +103,9 @@ func (s *Service) draftCertificate(ctx context.Context, d *Draft) error {
 	preview, err := s.Issuance.Validate(ctx, d.request)
 	if err == nil {
 		d.Template = preview.Template
+		for _, line := range preview.Contents {
+			d.Contents = append(d.Contents, strings.ReplaceAll(line, unique, "*"))
+		}
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
@@ -123,6 +124,7 @@ func (s *Service) encode(d *Draft, number uint32, issued *issuance.Issued, end t
 func (s *Service) abandon(ctx context.Context, d *Draft, number uint32, issued *issuance.Issued, cause error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
+	ctx = approval.Exempt(ctx) // the version was never handed out
 	err := s.propose(ctx, d.Name, d.Actor, &clusterv1.RevokeBundle{Name: d.Name, Number: number,
 		Failure: fmt.Sprintf("%.250s", fault.From(cause).Message)})
 	if issued != nil {

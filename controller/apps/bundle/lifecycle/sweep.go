@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
@@ -55,8 +56,8 @@ func (s *Service) finish(ctx context.Context, b bundle.Bundle, v bundle.Version)
 		return err
 	}
 	if revoke {
-		_, err := s.Issuance.Revoke(ctx, v.Certificate, ledger.CessationOfOperation, systemActor)
-		if err != nil && !fault.Is(err, fault.NotFound) { // the ledger archives expired certificates
+		_, err := s.Issuance.Revoke(approval.Exempt(ctx), v.Certificate, ledger.CessationOfOperation, systemActor) // its version has ended
+		if err != nil && !fault.Is(err, fault.NotFound) {                                                          // the ledger archives expired certificates
 			return err
 		}
 	}

@@ -40,7 +40,7 @@ func (s api) planRoutes() {
 		})
 	rest.Handle(s.API, operation("applyDatabase", http.MethodPost, "/database:apply", "Declare the roles of a ring; the leader then changes it"),
 		"database:apply", s.apply)
-	s.Dangerous(rest.Danger{Action: plan.RemoveAccess, Describe: s.describeApply}, "applyDatabase")
+	s.Dangerous(rest.Danger{Action: plan.RemoveAccess, Also: []string{plan.ReachData}, Describe: s.describeApply}, "applyDatabase")
 }
 
 func (s api) plan(ctx context.Context, cluster string, body RolesFile) (*database.Plan, error) {
@@ -60,7 +60,7 @@ func (s api) describeApply(ctx context.Context, c *rest.Call, out *plan.Plan) er
 		return err
 	}
 	if out.Version = p.Version(); len(p.MassRemovals) == 0 {
-		out.Action = ""
+		out.Action = plan.ReachData
 	}
 	effects := slices.Clone(p.MassRemovals)
 	for _, statement := range p.Statements {

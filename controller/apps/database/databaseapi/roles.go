@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -93,6 +94,8 @@ func (s api) roleRoutes() {
 	rest.Handle(s.API, operation("deleteDatabaseRole", http.MethodDelete, one, "End a Cassandra role, and wait up to 20 s for the proof"),
 		"databaseRole:delete", s.deleteRole)
 	s.Dangerous(rest.Danger{Effects: []string{"the role is dropped; its sessions and its members lose its permissions"}}, "deleteDatabaseRole")
+	s.Dangerous(rest.Approvable(plan.ReachData, "add a role to", "the ring gets this role"), "createDatabaseRole")
+	s.Dangerous(rest.Approvable(plan.ReachData, "update", "these settings of the role are replaced"), "updateDatabaseRole")
 }
 
 func oneRole(r database.Role, err error) (*rest.One[DatabaseRole], error) {

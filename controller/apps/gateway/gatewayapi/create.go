@@ -121,11 +121,7 @@ func (s *service) rehearse(ctx context.Context, g gateway.Gateway, ring gateway.
 
 // futureRequests returns the requests that the gateway and each node will make once the gateway exists.
 func (s *service) futureRequests(ctx context.Context, g gateway.Gateway, ring gateway.Ring) ([]issuance.Request, error) {
-	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	csr, err := certificate.NewRequest(key, certificate.Names{})
+	csr, err := throwawayCSR()
 	if err != nil {
 		return nil, err
 	}
@@ -151,4 +147,12 @@ func (s *service) futureRequests(ctx context.Context, g gateway.Gateway, ring ga
 		all = append(all, r)
 	}
 	return all, nil
+}
+
+func throwawayCSR() ([]byte, error) {
+	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	return certificate.NewRequest(key, certificate.Names{})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -19,9 +20,11 @@ func (s *service) register(a *rest.API) {
 	c := &storedapi.Collection[gateway.Gateway, Gateway]{API: a, Store: s.Store, Kind: gateway.Kind, Parent: storedapi.Cluster,
 		Singular: "gateway", Example: "main", Tag: "gateways", View: s.describe}
 	c.Serve("List gateways", "Get a gateway with the route to each node")
-	storedapi.Create(c, storedapi.Op{Summary: "Create a gateway"}, s.create)
+	storedapi.Create(c, storedapi.Op{Summary: "Create a gateway",
+		Danger: &rest.Danger{Verb: "create", Action: plan.Issue, Unconfirmed: true, Describe: s.describeCreate}}, s.create)
 	storedapi.Update(c, storedapi.Op{Summary: "Replace the host, the ports and the data centre of a gateway",
-		Danger: &rest.Danger{Effects: []string{"bundles that name another host or port stop working",
+		Danger: &rest.Danger{Action: plan.Issue, Describe: s.describeUpdate, Effects: []string{
+			"bundles that name another host or port stop working",
 			"a new host works only after the nodes have renewed their certificates"}}}, s.update)
 	storedapi.Delete(c, storedapi.Op{Summary: "Delete a gateway", Danger: &rest.Danger{
 		Effects: []string{"its processes close all connections within seconds", "bundles that name this gateway stop working"}}},

@@ -3,6 +3,7 @@ package gatewayapi
 import (
 	"context"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/proxy"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
@@ -35,7 +36,8 @@ func (s *service) routingTable(ctx context.Context, name string) (proxy.RoutingT
 	})
 }
 
-// certify signs a certificate that carries the gateway's host and no other name.
+// certify signs a certificate that carries the gateway's host and no other name. A process asks at each start and
+// renewal, so a second person approves the host instead (describeHost).
 func (s *service) certify(ctx context.Context, name string, csr []byte, actor string) (proxy.MetadataCertificate, error) {
 	r, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (issuance.Request, error) {
 		g, err := gateway.Kind.Read(ctx, q, name)
@@ -48,7 +50,7 @@ func (s *service) certify(ctx context.Context, name string, csr []byte, actor st
 	if err != nil {
 		return proxy.MetadataCertificate{}, err
 	}
-	issued, err := s.Issuance.Issue(ctx, r)
+	issued, err := s.Issuance.Issue(approval.Exempt(ctx), r)
 	if err != nil {
 		return proxy.MetadataCertificate{}, err
 	}
@@ -58,5 +60,5 @@ func (s *service) certify(ctx context.Context, name string, csr []byte, actor st
 func metadataRequest(g gateway.Gateway, ring gateway.Ring, csr []byte, actor string) issuance.Request {
 	return issuance.Request{Actor: actor, Reason: "metadata service of gateway " + gateway.ShortName(g.Name),
 		Tenant: resource.Segment(g.Name, "tenants"), Authority: ring.ServedAuthority(), Region: ring.Region, Template: "server",
-		CSR: csr, Names: certificate.Names{DNS: []string{g.Host}}}
+		ServerOnly: true, CSR: csr, Names: certificate.Names{DNS: []string{g.Host}}}
 }

@@ -83,7 +83,8 @@ func (s api) routes() {
 	op := operation("createAccessRequest", http.MethodPost, "", "Request temporary access; send it again once it is approved")
 	op.DefaultStatus = http.StatusCreated
 	rest.Handle(s.API, op, "accessRequest:create", s.create)
-	s.Dangerous(rest.Danger{Verb: "request temporary access to", Action: plan.GrantAccess, Describe: s.describe}, "createAccessRequest")
+	s.Dangerous(rest.Danger{Verb: "request temporary access to", Action: plan.GrantAccess, Also: []string{plan.Issue, plan.ReachData},
+		Describe: s.describe}, "createAccessRequest")
 
 	rest.Handle(s.API, operation("revokeAccessRequest", http.MethodPost, "/{accessRequest}:revoke", "End temporary access early"),
 		"accessRequest:revoke", s.revoke)

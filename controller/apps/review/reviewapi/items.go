@@ -14,6 +14,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -55,7 +56,7 @@ func (s api) itemRoutes() {
 		"accessReview:get", s.items)
 	rest.Handle(s.API, operation("decideAccessReview", http.MethodPost, "/{accessReview}:decide", "Keep or revoke one login"),
 		"accessReview:decide", s.decide)
-	s.Dangerous(rest.Danger{Describe: s.describeDecision}, "decideAccessReview")
+	s.Dangerous(rest.Danger{Action: plan.Revoke, Describe: s.describeDecision}, "decideAccessReview")
 
 	op := operation("exportAccessReview", http.MethodGet, "/{accessReview}:export", "Export a review with all its decisions")
 	op.Responses = map[string]*huma.Response{"200": {Description: "the file, with the media type of its format",
@@ -103,6 +104,9 @@ func (s api) decidable(ctx context.Context, name string, d AccessDecision) (revi
 func (s api) describeDecision(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	d := rest.BodyOf[AccessDecision](c)
 	item, err := s.decidable(ctx, c.Name, d)
+	if d.Decision != review.Revoke || item.Source != database.FromBundle { // only a bundle has a certificate
+		p.Action = ""
+	}
 	switch p.Version = d.Decision + " " + d.Role; {
 	case d.Decision == review.Keep:
 		p.Add("the role %q keeps its access", d.Role)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -52,6 +53,7 @@ func routes(a *rest.API, p pods.Pods) {
 		}
 		return c.Answer(ctx, name)
 	})
+	a.Dangerous(rest.Approvable(plan.AddNode, "set a rule in", "the pods that match get the certificates of nodes"), op.OperationID)
 	storedapi.Delete(c, storedapi.Op{Summary: "Delete a pod rule",
 		Danger: &rest.Danger{Effects: []string{"its nodes stay, but a pod that is created from now on cannot join or renew"}}},
 		func(ctx context.Context, name string) error {

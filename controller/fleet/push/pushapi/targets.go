@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -93,6 +94,7 @@ func (s api) targetRoutes() {
 			return &rest.Body[PushTarget]{Body: v}, err
 		})
 	rest.Handle(s.API, operation("setPushTarget", http.MethodPost, "/pushTargets", "Create or replace a push target"), "pushTarget:set", s.set)
+	s.Dangerous(rest.Approvable(plan.AddNode, "set a target in", "the host gets the node's certificates"), "setPushTarget")
 	rest.Handle(s.API, operation("deletePushTarget", http.MethodDelete, "/pushTargets/{target}", "Stop pushing to a node"),
 		"pushTarget:delete", func(ctx context.Context, in *targetChange) (*struct{}, error) {
 			return nil, s.pusher.Propose(ctx, rest.Actor(ctx), in.Name(), &clusterv1.DeletePushTarget{Name: in.name()})

@@ -26,7 +26,7 @@ func (s *service) remediationRoutes(a *rest.API) {
 	op := operation("remediateFinding", http.MethodPost, "findings/{finding}:remediate", "Start the remedy that a finding proposes")
 	op.DefaultStatus = http.StatusAccepted
 	rest.Handle(a, op, "finding:remediate", s.remediate)
-	a.Dangerous(rest.Danger{Action: plan.Remediate, Describe: s.describeRemedy}, op.OperationID)
+	a.Dangerous(rest.Danger{Action: plan.Remediate, Also: []string{plan.Revoke}, Describe: s.describeRemedy}, op.OperationID)
 
 	op = operation("listRemediations", http.MethodGet, "remediations", "List the running and the latest remediations")
 	rest.Handle(a, a.Watchable(rest.Filtered(op)), "remediation:list",
@@ -67,6 +67,9 @@ func (s *service) describeRemedy(ctx context.Context, c *rest.Call, p *plan.Plan
 	step := f.Body.Remedy
 	if err != nil || step == nil {
 		return err
+	}
+	if step.Action != compliance.Revoke {
+		p.Also = nil
 	}
 	p.Version = step.Action + " " + step.Target
 	p.Add("not met: %s (%s)", f.Body.Title, f.Body.Label)

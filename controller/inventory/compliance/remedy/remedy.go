@@ -131,7 +131,8 @@ func (r *Remedies) Automate(ctx context.Context) error {
 }
 
 func (r *Remedies) automate(ctx context.Context, tenant string) error {
-	if rules, err := r.Approvals.Rules(ctx, tenant); err != nil || rules.MayRequire(plan.Remediate) {
+	rules, err := r.Approvals.Rules(ctx, tenant)
+	if err != nil || rules.MayRequire(plan.Remediate) {
 		return err
 	}
 	now := r.Env.Clock.Now()
@@ -142,7 +143,8 @@ func (r *Remedies) automate(ctx context.Context, tenant string) error {
 		}
 		all, err := compliance.ReadFindings(ctx, q, tenant, now)
 		return slices.DeleteFunc(all, func(f compliance.RiskFinding) bool {
-			return f.State != compliance.Open || f.Remedy == nil || !slices.Contains(settings.Automatic, f.Remedy.Action)
+			return f.State != compliance.Open || f.Remedy == nil || !slices.Contains(settings.Automatic, f.Remedy.Action) ||
+				f.Remedy.Action == compliance.Revoke && rules.MayRequire(plan.Revoke)
 		}), err
 	})
 	for _, f := range findings {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/acme"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -63,7 +64,7 @@ func (e *Endpoint) revoke(ctx context.Context, q *request) (response, error) {
 	if q.account.ID == "" {
 		actor += "certificate-key"
 	}
-	_, err = e.Issuance.Revoke(ctx, c.Name, in.Reason, actor)
+	_, err = e.Issuance.Revoke(approval.Exempt(ctx), c.Name, in.Reason, actor) // a holder can always give up its certificate
 	return response{}, err
 }
 

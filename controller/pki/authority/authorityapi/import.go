@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"crypto"
+	"crypto/sha256"
 	"crypto/x509"
+	"fmt"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -23,6 +25,15 @@ type ImportAuthority struct {
 	Region string `json:"region,omitempty" maxLength:"63" doc:"region for which an issuing CA signs; under a root, an issuing CA is made for it"`
 	CRL    []byte `json:"crl,omitempty" maxLength:"131072" doc:"newest complete revocation list of the CA: DER in base64. The lists of CSM keep its entries."`
 	Reason string `json:"reason,omitempty" maxLength:"1024" doc:"for the audit entry"`
+}
+
+// Redacted implements rest.Redactor. The chain identifies the key, whose URI may hold a PIN. A list may be too large to store.
+func (in ImportAuthority) Redacted() any {
+	out := map[string]any{"chain": in.Chain, "region": in.Region, "reason": in.Reason, "keyInHsm": in.KeyURI != ""}
+	if len(in.CRL) > 0 {
+		out["crlSha256"] = fmt.Sprintf("%x", sha256.Sum256(in.CRL))
+	}
+	return out
 }
 
 // keyAndChain reads the certificates of an import and its key, or finds the key in an HSM.
@@ -56,7 +67,9 @@ func (s *api) importing(base string, tags []string) {
 			rest.Created
 			Body ImportAuthority
 		}) (*rest.One[Issuer], error) {
-			defer clear(in.Body.Key)
+			if !in.ValidateOnly { // the real run of an approved request follows its dry run, with the same body
+				defer clear(in.Body.Key)
+			}
 			taken := authority.Import{Region: in.Body.Region, Actor: rest.Actor(ctx),
 				Reason: cmp.Or(in.Body.Reason, "an existing CA is imported")}
 			var err error

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
@@ -53,6 +54,7 @@ func (s *api) checkParent(ctx context.Context, parent, name string, p keyring.Pr
 
 // issueUnder makes the key of an issuing CA, has the parent sign it, and installs the chain.
 func (s *api) issueUnder(ctx context.Context, parent, name string, o authority.RequestOptions) (*authority.Issuer, []string, error) {
+	ctx = approval.Exempt(ctx) // the new key stays in CSM, and the caller needs issuer:sign on the parent
 	if ca, ours := strings.CutPrefix(parent, caParent); ours {
 		i, err := s.issueBelow(ctx, ca, name, o)
 		return i, nil, err

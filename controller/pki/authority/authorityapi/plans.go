@@ -1,13 +1,16 @@
 package authorityapi
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 func (s *api) plans() {
@@ -18,6 +21,10 @@ func (s *api) plans() {
 	s.Dangerous(rest.Danger{Grave: true, Describe: describeReplacement,
 		Effects: []string{"an issuing CA with a new key signs for its region"}}, "rekeyIssuer")
 	s.Dangerous(rest.Danger{Action: plan.SignCA, Describe: describeCertification}, "signCA", "crossSignCA")
+	s.Dangerous(rest.Danger{Action: plan.ImportCA, Unconfirmed: true, Secret: true, Describe: describeChain,
+		Effects: []string{"the tenant signs with a CA whose key has been outside CSM"}}, "importAuthority")
+	s.Dangerous(rest.Danger{Action: plan.ImportCA, Unconfirmed: true, Describe: describeChain,
+		Effects: []string{"the clusters of this authority trust the root of the chain"}}, "installIssuer")
 }
 
 func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) error {
@@ -50,5 +57,26 @@ func describeCertification(ctx context.Context, c *rest.Call, p *plan.Plan) erro
 	} else {
 		p.Add("its holder can issue certificates for any name that the CAs above it allow")
 	}
-	return nil
+	if ca.PathLength == nil {
+		p.Add("levels of CAs below it: any number")
+	} else {
+		p.Add("levels of CAs below it: %d", *ca.PathLength)
+	}
+	p.Add("key: %s, %s", ca.Algorithm, ca.Signatures)
+	return rest.DescribeBody(ctx, c, p)
+}
+
+// describeChain describes a request whose body has a chain of CAs.
+func describeChain(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	var b struct{ Chain string }
+	body, err := c.Body()
+	if err := cmp.Or(err, json.Unmarshal(body, &b)); err != nil {
+		return err
+	}
+	chain, err := certificate.ReadCertificates([]byte(b.Chain))
+	for _, ca := range chain {
+		d := certificate.Describe(ca)
+		p.Add("CA %s, valid until %s, SHA-256 %s", d.Subject, d.NotAfter.Format(time.DateOnly), d.SHA256)
+	}
+	return cmp.Or(err, rest.DescribeBody(ctx, c, p))
 }

@@ -46,6 +46,9 @@ type IssuedCertificate struct {
 	Stored   string            `json:"stored,omitempty" doc:"where it is in Vault"`
 	Problem  string            `json:"problem,omitempty" doc:"why it was not stored in Vault; the certificate is issued all the same"`
 	Key      *CertificateKey   `json:"key,omitempty" doc:"the private key that the controller made; :takeKey gives it out"`
+
+	// preview is set in a dry run.
+	preview *issuance.Preview
 }
 
 func (s *api) issuing() {
@@ -132,7 +135,7 @@ func (s *api) preview(ctx context.Context, req issuance.Request) (*IssuedCertifi
 		return nil, err
 	}
 	return &IssuedCertificate{Certificate: Certificate{State: "active", DNS: p.Names.DNS, IPs: p.Names.IPStrings(), URIs: p.Names.URIs,
-		Template: p.Template, Subject: p.Subject, Issuer: p.Issuer}, Changes: p.Changes, Warnings: p.Warnings}, nil
+		Template: p.Template, Subject: p.Subject, Issuer: p.Issuer}, Changes: p.Changes, Warnings: p.Warnings, preview: p}, nil
 }
 
 func (s *api) issue(ctx context.Context, req issuance.Request) (*IssuedCertificate, error) {

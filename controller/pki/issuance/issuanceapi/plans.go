@@ -6,15 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func (s *api) plans() {
+	ofRoot := []string{plan.RetireRoot}
 	s.Dangerous(rest.Danger{Verb: "get a certificate in", Action: plan.Issue, Describe: describeIssue}, "issueCertificate")
-	s.Dangerous(rest.Danger{Describe: s.describeRevoke}, "revokeCertificate")
-	s.Dangerous(rest.Danger{Grave: true, Describe: describeRevokeMany}, "revokeCertificates")
+	s.Dangerous(rest.Danger{Grave: true, Action: plan.Revoke, Also: ofRoot, Describe: s.describeRevoke}, "revokeCertificate")
+	s.Dangerous(rest.Danger{Grave: true, Action: plan.Revoke, Also: ofRoot, Describe: s.describeRevokeMany}, "revokeCertificates")
 	s.Dangerous(rest.Danger{Verb: "export the private key of", Action: plan.ExportKey, Describe: s.describeTakeKey},
 		"takeCertificateKey")
 	s.Dangerous(rest.Danger{Verb: "delete the private key of", Effects: []string{"the certificate can never be used"}},
@@ -26,17 +30,15 @@ func describeIssue(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	if err != nil {
 		return err
 	}
-	cert, b := preview.Body, rest.BodyOf[IssueBody](c)
-	names := strings.Join(slices.Concat(cert.DNS, cert.IPs, cert.URIs), ", ")
+	cert, b := preview.Body.preview, rest.BodyOf[IssueBody](c)
 	p.Name = resource.Tenant(c.Tenant)
 	// The issuer is no part of the version, because it depends on the controller's region.
-	p.Template, p.Version = cert.Template, strings.Join([]string{cert.Template, cert.Subject, names}, "\x00")
-	p.Add("CA %s, template %s", resource.Segment(cert.Issuer, "authorities"), cert.Template)
-	p.Add("common name: %s", cmp.Or(cert.Subject, "none"))
-	p.Add("names: %s", cmp.Or(names, "none"))
-	p.Add("validity: %s", cmp.Or(b.Validity, "the template's default"))
+	p.Template, p.Version = cert.Template, strings.Join(cert.Contents, "\x00")
+	p.Effects = append(p.Effects, cert.Contents...)
 	if b.ServerKey != "" {
 		p.Add("the controller generates the private key (%s)", b.ServerKey)
+	} else {
+		p.Add("key: %s", cert.Key)
 	}
 	if b.StoreAs != "" {
 		p.Add("the certificate is also stored in Vault as %s", b.StoreAs)
@@ -45,18 +47,52 @@ func describeIssue(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 }
 
 func (s *api) describeRevoke(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	if err := s.authorizeCertificate(ctx, "certificate:revoke", c.Name); err != nil {
+		return err
+	}
 	cert, err := s.oneCertificate(withoutBodies(ctx), c.Name)
 	if err != nil {
 		return err
 	}
-	p.Version = cert.ETag
+	p.Version, p.Grave = cert.ETag, false
 	p.Add("%s", cert.Body.Subject)
 	p.Add("this cannot be undone")
 	p.Add("it enters the revocation list, which Cassandra does not check by default")
-	return nil
+	var cas []string
+	if slices.Contains(ledger.CATemplates, cert.Body.Template) {
+		cas = []string{c.Name}
+	}
+	return s.describeRevokedCAs(ctx, cas, rest.BodyOf[RevokeBody](c).Reason, p)
 }
 
-func describeRevokeMany(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+// describeRevokedCAs completes the plan of a revocation. One that stops an issuer is as grave as retiring that issuer.
+func (s *api) describeRevokedCAs(ctx context.Context, cas []string, reason string, p *plan.Plan) error {
+	why, err := ledger.ParseReason(reason)
+	if p.Also = nil; why != ledger.Unspecified {
+		p.Add("why: %s", why)
+	}
+	for _, name := range cas {
+		p.Add("%.16s is the certificate of a CA: clients that check revocation refuse every certificate below it", resource.Last(name))
+		stopped, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) ([]authority.Issuer, error) {
+			return authority.StoppedBy(ctx, q, name, why)
+		})
+		if err != nil {
+			return err
+		}
+		for _, i := range stopped {
+			if i.Kind == authority.Root {
+				p.Also = []string{plan.RetireRoot}
+			}
+			if p.Grave = true; resource.Segment(i.Name, "tenants") == resource.Segment(name, "tenants") {
+				p.Name, p.Version = i.Name, p.Version+name
+				p.Add("the %s CA %s and all CAs below it sign no more certificates", i.Kind, authority.ShortName(i.Name))
+			}
+		}
+	}
+	return err
+}
+
+func (s *api) describeRevokeMany(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	preview, err := rest.Preview[rest.Body[RevokedMany]](ctx, c)
 	if err != nil {
 		return err
@@ -69,7 +105,7 @@ func describeRevokeMany(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	if b.Issuer != "" {
 		p.Add("certificates of CAs are left out; `csm ca retire` keeps this issuer from signing more")
 	}
-	return nil
+	return s.describeRevokedCAs(ctx, preview.Body.cas, b.Reason, p)
 }
 
 func (s *api) describeTakeKey(ctx context.Context, c *rest.Call, p *plan.Plan) error {

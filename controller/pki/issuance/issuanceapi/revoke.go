@@ -71,15 +71,13 @@ func (s *api) revoking() {
 				return nil, err
 			}
 			out := Revocation{Notice: issuance.RevocationNote}
-			if !in.ValidateOnly {
-				r, err := s.Issuance.Revoke(ctx, in.name(), reason, rest.Actor(ctx))
-				if err != nil {
-					return nil, err
-				}
-				if out.Already = r.Already; r.Already {
-					out.Notice = fmt.Sprintf("It was revoked before, at %s; the reason is now %s. ",
-						r.Time.Format(time.RFC3339), r.Reason) + out.Notice
-				}
+			r, err := s.Issuance.Revoke(ctx, in.name(), reason, rest.Actor(ctx))
+			if rest.Effect(err) != nil {
+				return nil, err
+			}
+			if out.Already = err == nil && r.Already; out.Already {
+				out.Notice = fmt.Sprintf("It was revoked before, at %s; the reason is now %s. ",
+					r.Time.Format(time.RFC3339), r.Reason) + out.Notice
 			}
 			c, err := s.oneCertificate(withoutBodies(ctx), in.name())
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -30,6 +31,9 @@ type RevokedMany struct {
 	Regraded  int    `json:"regraded" doc:"revoked before for a milder reason, which was replaced"`
 	More      bool   `json:"more" doc:"send the same request again: more certificates are left"`
 	Notice    string `json:"notice" doc:"what a revocation does not do"`
+
+	// cas holds the names of the selected CA certificates, in a dry run.
+	cas []string
 }
 
 func (s *api) revokingMany() {
@@ -53,21 +57,75 @@ func (s *api) revokingMany() {
 			ctx = withoutBodies(ctx) // the selection needs no names
 			out := RevokedMany{Notice: issuance.RevocationNote}
 			if in.ValidateOnly {
+				if out.cas, err = s.tryCAs(ctx, f); err != nil {
+					return nil, err
+				}
 				out.Matching, out.Selection, err = s.selection(ctx, f)
+				return &rest.Body[RevokedMany]{Body: out}, err
+			}
+			if approval := rest.RequestOf(ctx).Approval; approval != "" {
+				r, err := s.revokeApproved(ctx, f, approval)
+				out.Revoked, out.Regraded = r.Revoked, r.Regraded
 				return &rest.Body[RevokedMany]{Body: out}, err
 			}
 			some, next, err := s.Ledger.List(ctx, f, ledger.Page{Size: ledger.MaxRevocations})
 			if err != nil {
 				return nil, err
 			}
-			names := make([]string, len(some))
-			for i, c := range some {
-				names[i] = c.Name
-			}
-			r, err := s.Issuance.RevokeAll(ctx, in.Tenant, names, f.Reason, rest.Actor(ctx))
+			r, err := s.Issuance.RevokeAll(ctx, in.Tenant, certificateNames(some), f.Reason, rest.Actor(ctx))
 			out.Revoked, out.Regraded, out.More = r.Revoked, r.Regraded, next != ""
 			return &rest.Body[RevokedMany]{Body: out}, err
 		})
+}
+
+func certificateNames(all []ledger.Certificate) (names []string) {
+	for _, c := range all {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// tryCAs returns the CA certificates that a filter selects, and checks that the caller may revoke them.
+func (s *api) tryCAs(ctx context.Context, f ledger.Filter) (names []string, err error) {
+	if f.Leaves {
+		return nil, nil
+	}
+	for _, f.Template = range ledger.CATemplates {
+		some, _, err := s.Ledger.List(ctx, f, ledger.Page{Size: ledger.MaxRevocations})
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, certificateNames(some)...)
+	}
+	_, err = s.Issuance.RevokeAll(state.OnlyTry(ctx), f.Tenant, names, f.Reason, rest.Actor(ctx))
+	return names, rest.Effect(err)
+}
+
+// revokeApproved revokes all batches, because an approval covers one request. It spares certificates that are newer than
+// the approval's plan.
+func (s *api) revokeApproved(ctx context.Context, f ledger.Filter, approval string) (total issuance.Revoked, err error) {
+	a, err := s.approvals.Get(ctx, approval)
+	if err != nil {
+		return total, err
+	}
+	for page := (ledger.Page{Size: ledger.MaxRevocations}); ; {
+		some, next, err := s.Ledger.List(ctx, f, page)
+		if err != nil {
+			return total, err
+		}
+		some = slices.DeleteFunc(some, func(c ledger.Certificate) bool { return c.CreateTime.After(a.CreateTime) })
+		r, err := s.Issuance.RevokeAll(ctx, f.Tenant, certificateNames(some), f.Reason, rest.Actor(ctx))
+		if err != nil {
+			return total, err
+		}
+		total.Add(r)
+		if rest.RequestOf(ctx).Repeated.Swap(false) { // the outcome is that of an earlier attempt's batch, so this page is left
+			continue
+		}
+		if page.Token = next; next == "" {
+			return total, nil
+		}
+	}
 }
 
 // revocable is the filter of what is left to revoke: each batch makes it smaller.

@@ -17,6 +17,7 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 		Long: "CERTIFICATE is a fingerprint or its beginning, or a serial number in any common format.\n" +
 			"--public-key revokes every certificate of a key. With --why keyCompromise CSM issues no new certificate for that key.\n" +
 			"--issuer revokes all unexpired certificates of an issuer; it needs the hash that --dry-run prints.\n" +
+			"Revoking a CA stops it and all CAs below it. That needs the permission issuer:retire, and the hash too.\n" +
 			"If the certificate is already revoked, a more serious reason replaces the old one.\n" +
 			"Cassandra does not check revocation lists by default: a revoked certificate still connects until it expires or the CA is replaced.",
 		Example: "  csm certificate revoke 9f2c01ab --why keyCompromise --yes\n  csm certificate revoke --public-key leaked.crt --why keyCompromise --yes\n" +

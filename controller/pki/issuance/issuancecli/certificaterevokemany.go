@@ -52,7 +52,9 @@ func revokeMany(s *cli.Session, what string, body api.RevokeManyBody) error {
 	for more := true; more; {
 		r, _, err := cli.Send(s, request)
 		if err != nil {
-			s.Say("%d certificates are revoked; run the command again for the rest", total.Revoked+total.Regraded)
+			if cli.PendingApproval(err) == "" {
+				s.Say("%d certificates are revoked; run the command again for the rest", total.Revoked+total.Regraded)
+			}
 			return err
 		}
 		total.Revoked, total.Regraded, more = total.Revoked+r.Revoked, total.Regraded+r.Regraded, r.More

@@ -12,9 +12,10 @@ export function ApprovalRules({ tenant }: { tenant: string }) {
   const query = useRead(api.getApprovalRules, tenant, { enabled })
   if (!enabled) return null
   const rules = query.data
-  const body = ({ templates, actions }: Values) => ({
+  const body = ({ templates, actions, approvers }: Values) => ({
     templates: splitList(templates),
     actions: splitList(actions),
+    approvers: Number(approvers),
     expireAfter: rules?.expireAfter,
   })
   const edit = rules && (
@@ -35,8 +36,15 @@ export function ApprovalRules({ tenant }: { tenant: string }) {
         {
           key: 'actions',
           label: 'Actions',
-          description: 'Any of change-policy, export-key, retire-root, shred, sign-ca',
+          description:
+            'Any of add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca',
           initial: rules.actions?.join(', '),
+        },
+        {
+          key: 'approvers',
+          label: 'Approvers for each request',
+          choices: ['1', '2'],
+          initial: String(rules.approvers ?? 1),
         },
         reasonField,
       ]}
@@ -47,9 +55,13 @@ export function ApprovalRules({ tenant }: { tenant: string }) {
   return (
     <Section title="What needs approval" actions={edit}>
       <Loaded query={query}>
-        {({ templates, actions }) => (
+        {({ templates, actions, approvers }) => (
           <Facts
-            facts={{ Templates: templates?.join(', ') || 'None', Actions: actions?.map(label).join(', ') || 'None' }}
+            facts={{
+              Templates: templates?.join(', ') || 'None',
+              Actions: actions?.map(label).join(', ') || 'None',
+              Approvers: approvers ?? 1,
+            }}
           />
         )}
       </Loaded>

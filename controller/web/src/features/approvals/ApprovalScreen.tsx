@@ -91,17 +91,19 @@ function Decisions({ approval }: { approval: Approval }) {
         operation={api.approveApproval}
         label="Approve"
         primary
-        hidden={own || state !== 'pending'}
+        hidden={own || state !== 'pending' || approval.firstApprover === subject}
         fields={[optionalReasonField]}
       />
-      <Complete approval={approval} hidden={!own || state !== 'approved'} />
+      <Complete approval={approval} hidden={!own || state !== 'approved' || !!approval.plan.secret} />
     </>
   )
 }
 
 function Progress({ approval }: { approval: Approval }) {
-  const { state, requester, decider, expireTime, result } = approval
+  const { state, requester, firstApprover, decider, expireTime, result } = approval
   const granted = state === 'approved' || state === 'used' || (state === 'expired' && !!decider)
+  const approver = firstApprover ? 'one more approver' : 'a second person'
+  const lastStep = approval.plan.secret ? 'repeat the original request' : 'complete it'
   return (
     <Timeline label="Progress">
       <TimelineItem tone="ok">
@@ -111,6 +113,11 @@ function Progress({ approval }: { approval: Approval }) {
           <Time value={approval.createTime} />
         </Note>
       </TimelineItem>
+      {firstApprover && (
+        <TimelineItem tone="ok">
+          <Text fw={550}>Approved by {actorName(firstApprover)}</Text>
+        </TimelineItem>
+      )}
       {decider && (
         <TimelineItem tone={granted ? 'ok' : 'bad'}>
           <Text fw={550}>
@@ -124,9 +131,7 @@ function Progress({ approval }: { approval: Approval }) {
       )}
       {(state === 'pending' || state === 'approved') && (
         <TimelineItem tone="busy">
-          <Text fw={550}>
-            Waiting for {state === 'pending' ? 'a second person' : `${actorName(requester)} to complete it`}
-          </Text>
+          <Text fw={550}>Waiting for {state === 'pending' ? approver : `${actorName(requester)} to ${lastStep}`}</Text>
           <Note>
             Expires <Time value={expireTime} />
           </Note>

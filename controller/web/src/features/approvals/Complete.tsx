@@ -4,7 +4,7 @@ import { packDriverFiles } from '@/features/certificates/driverFiles'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { saveFile } from '@/ui/download'
-import type { Approval } from './describe'
+import { type Approval, givesCertificate } from './describe'
 
 /** Sends an approved request again. Only its requester can, so the result never passes through the approver. */
 export function Complete({ approval, hidden }: { approval: Approval; hidden: boolean }) {
@@ -16,7 +16,7 @@ export function Complete({ approval, hidden }: { approval: Approval; hidden: boo
     const headers = { 'CSM-Approval': name, 'CSM-Plan': plan.hash }
     const response = await download(held, '', { body: request.body as never, headers })
     const result = response.type.includes('json') ? JSON.parse(await response.text()) : undefined
-    if (action === 'issue' || action === 'grant-access') await navigate({ to: `/${result.name}` })
+    if (givesCertificate(approval) || action === 'grant-access') await navigate({ to: `/${result.name}` })
     else if (result?.keystore || result?.privateKey)
       saveFile(`${lastId(name)}.zip`, await packDriverFiles(result.certificate, result))
     else if (action === 'export-key' || action === 'sign-ca')
@@ -27,7 +27,7 @@ export function Complete({ approval, hidden }: { approval: Approval; hidden: boo
     <Action
       operation={api.getApproval}
       name={name}
-      label={action === 'issue' ? 'Get the certificate' : 'Complete the request'}
+      label={givesCertificate(approval) ? 'Get the certificate' : 'Complete the request'}
       primary
       hidden={hidden}
       description="The controller now runs exactly the request that was approved. An approval works once."

@@ -5,8 +5,12 @@ import { Status } from '@/ui/Status'
 
 export type Approval = Schemas['Approval']
 
-export function titleOf({ action, plan, request }: Approval): string {
-  if (action !== 'issue') return `${label(plan.verb)} ${shortName(plan.name)}`
+/** A gateway waits under the rules for certificates, but its request returns none. */
+export const givesCertificate = ({ action, plan }: Approval) => action === 'issue' && !plan.name.includes('/gateways/')
+
+export function titleOf(approval: Approval): string {
+  const { plan, request } = approval
+  if (!givesCertificate(approval)) return `${label(plan.verb)} ${shortName(plan.name)}`
   const { subject, dns } = (request.body ?? {}) as Partial<Schemas['IssueBody']>
   return `Certificate for ${subject || dns?.[0] || `the template ${plan.template}`}`
 }

@@ -1,0 +1,45 @@
+package approval
+
+import (
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// schemaApprovers opens rules with two approvers, and those for laterActions.
+const schemaApprovers = 9501
+
+const approverTables = `
+CREATE TABLE approver_counts (
+  tenant TEXT PRIMARY KEY,
+  approvers INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE TABLE first_approvers (
+  approval TEXT PRIMARY KEY,
+  first_subject TEXT NOT NULL
+) STRICT, WITHOUT ROWID;
+`
+
+// countApprover reports whether a decision to approve is the last one that the rules need. It records an earlier one.
+func countApprover(a *state.Apply, x Approval, c *clusterv1.DecideApproval, rules Rules) (enough bool, err error) {
+	switch {
+	case rules.Approvers < 2:
+		return true, nil
+	case x.FirstApprover == "":
+		if _, err := a.Exec(`INSERT INTO first_approvers VALUES (?,?)`, x.Name, c.Subject); err != nil {
+			return false, err
+		}
+		a.Record(x.event(eventFirst))
+		return false, update(a, x.Name, `state = 'pending'`)
+	}
+	same, err := samePerson(a, x.FirstApprover, c.Subject)
+	if same {
+		return false, fault.New(fault.Refused, "same-approver", "you have already approved this request, which needs two approvers").
+			Do("ask another person to run `csm approval approve %s -T %s`", resource.Last(x.Name), tenantOf(x.Name))
+	}
+	return err == nil, err
+}
+
+// samePerson reports whether two subjects count as one person.
+func samePerson(_ *state.Apply, x, y string) (bool, error) { return Person(x) == Person(y), nil }
