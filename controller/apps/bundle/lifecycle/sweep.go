@@ -55,9 +55,9 @@ func (s *Service) finish(ctx context.Context, b bundle.Bundle, v bundle.Version)
 	if err != nil && !neverMade {
 		return err
 	}
-	if revoke {
-		_, err := s.Issuance.Revoke(approval.Exempt(ctx), v.Certificate, ledger.CessationOfOperation, systemActor) // its version has ended
-		if err != nil && !fault.Is(err, fault.NotFound) {                                                          // the ledger archives expired certificates
+	if revoke { // the end of the version is already decided
+		_, err := s.Issuance.Revoke(approval.Exempt(ctx), v.Certificate, ledger.CessationOfOperation, systemActor)
+		if err != nil && !fault.Is(err, fault.NotFound) { // the ledger archives expired certificates
 			return err
 		}
 	}

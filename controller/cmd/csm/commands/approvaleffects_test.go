@@ -76,7 +76,8 @@ func TestAccessToDataWaitsForItsRuleAndThenRuns(t *testing.T) {
 	} {
 		ada.prints(0, "approval fetch "+sam.approves(ada.asks(c[0]), c[1]))
 	}
-	ada.awaits("certificate list --filter state=revoked", "bundle_orders")
+	delete(ada.env, "CSM_CLUSTER") // the certificate of a bundle belongs to no cluster
+	ada.awaits("certificate list --filter state=revoked -o json", "bundle_orders")
 }
 
 func TestTheApproverSeesTheWholeCertificateAndGetsExactlyThat(t *testing.T) {
