@@ -1762,6 +1762,11 @@ components:
           description: a pending request must be decided by then, and an approved one run
           format: date-time
           type: string
+        firstApprover:
+          description: the first of two approvers
+          examples:
+            - user:sue
+          type: string
         name:
           examples:
             - tenants/acme/approvals/k3m7q2xw4d
@@ -1823,7 +1828,7 @@ components:
       additionalProperties: false
       properties:
         actions:
-          description: change-policy, export-key, remediate, retire-root, shred, sign-ca
+          description: add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
           examples:
             - - shred
           items:
@@ -1832,6 +1837,12 @@ components:
           type:
             - array
             - "null"
+        approvers:
+          description: 'people who must approve each request: 1 or 2; default: unchanged, at first 1'
+          examples:
+            - 1
+          format: int64
+          type: integer
         etag:
           type: string
         expireAfter:
@@ -1862,7 +1873,7 @@ components:
       additionalProperties: false
       properties:
         actions:
-          description: change-policy, export-key, remediate, retire-root, shred, sign-ca
+          description: add-node, change-policy, export-key, grant-role, import-ca, reach-data, remediate, retire-root, revoke, shred, sign-ca
           examples:
             - - shred
           items:
@@ -1871,6 +1882,12 @@ components:
           type:
             - array
             - "null"
+        approvers:
+          description: 'people who must approve each request: 1 or 2; default: unchanged, at first 1'
+          examples:
+            - 1
+          format: int64
+          type: integer
         expireAfter:
           description: time to decide, and then to run the request; 5m to 30d, default 24h
           examples:
@@ -2402,6 +2419,7 @@ components:
           enum:
             - active
             - retired
+            - revoked
           type: string
         trustDomain:
           description: of all system identities; empty for a tenant's authority
@@ -3305,6 +3323,9 @@ components:
           type: string
         needsApproval:
           description: a second person must approve the request
+          type: boolean
+        secret:
+          description: 'the request or its response holds a secret: once it is approved, repeat the original request'
           type: boolean
         template:
           description: template of the requested certificate
@@ -6987,9 +7008,11 @@ components:
             - classical
           type: string
         state:
+          description: 'revoked: it or a CA above it is revoked'
           enum:
             - active
             - retired
+            - revoked
           type: string
         subject:
           type: string
@@ -27572,6 +27595,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -27632,6 +27656,7 @@ paths:
         - $ref: '#/components/parameters/authority'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28163,6 +28188,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28566,6 +28592,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -28906,6 +28933,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -29913,6 +29941,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -30420,6 +30449,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -30571,6 +30601,7 @@ paths:
         - $ref: '#/components/parameters/databaseRole'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -30673,6 +30704,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -30915,6 +30947,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -31021,6 +31054,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -31736,6 +31770,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -31970,6 +32005,7 @@ paths:
         - $ref: '#/components/parameters/node'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32141,6 +32177,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32263,6 +32300,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -32493,6 +32531,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -32849,6 +32888,7 @@ paths:
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -33166,6 +33206,7 @@ paths:
             type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -37042,6 +37083,7 @@ paths:
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
         - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -37355,6 +37397,7 @@ paths:
             type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -37678,6 +37721,7 @@ paths:
         - $ref: '#/components/parameters/role'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:
@@ -38628,6 +38672,7 @@ paths:
         - $ref: '#/components/parameters/trustDomain'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -39397,6 +39442,7 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
       requestBody:
         content:
           application/json:
@@ -39546,6 +39592,7 @@ paths:
         - $ref: '#/components/parameters/trustRule'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
         - $ref: '#/components/parameters/If-Match'
       requestBody:
         content:

@@ -70,6 +70,8 @@ type Request struct {
 	Approval string
 	// Level goes into the request's commands; see package restriction.
 	Level *clusterv1.RestrictionLevel
+	// Approved lists the actions that this approval covers.
+	Approved []string
 	// Repeated is set when a command was answered from the recorded outcome.
 	Repeated atomic.Bool
 	// Leave releases the request's admission slot. It may be called more than once. It is nil for requests that bypass
