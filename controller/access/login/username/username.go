@@ -2,6 +2,7 @@
 package username
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
@@ -64,4 +65,14 @@ func ID(source, name string) string {
 	words := strings.FieldsFunc(name, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') })
 	readable := source + "." + strings.Join(words, "-")
 	return strings.TrimRight(readable[:min(len(readable), 40)], "-.") + hashMark + hex.EncodeToString(sum[:10])
+}
+
+// IDOfSubject returns the ID for "user:NAME" or "user:SOURCE/NAME", and "" for any other subject.
+func IDOfSubject(subject string) string {
+	qualified, ok := strings.CutPrefix(subject, "user:")
+	if !ok {
+		return ""
+	}
+	source, name := Split(qualified)
+	return ID(cmp.Or(source, Local), name)
 }

@@ -1,0 +1,93 @@
+package person
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// Same reports whether two subjects are one person. It may run in Apply. Until the upgrade is finalized it knows only
+// what earlier releases know, so check Accounts before proposing, too.
+func Same(ctx context.Context, q state.Querier, a, b string) (bool, error) {
+	if inForce, err := state.InForce(ctx, q, Schema); err != nil || !inForce {
+		return a == b || namesake(a) == b, err
+	}
+	accounts, err := Accounts(ctx, q, a)
+	return slices.Contains(accounts, b), err
+}
+
+// Accounts returns a subject, followed by all others that count as the same person. Some of them may not exist.
+func Accounts(ctx context.Context, q state.Querier, subject string) ([]string, error) {
+	all := []string{subject}
+	for i := 0; i < len(all); i++ {
+		linked, err := Links(ctx, q, all[i])
+		if err != nil {
+			return nil, err
+		}
+		matching, err := matchingUsers(ctx, q, all[i])
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range slices.Concat(linked, matching, []string{namesake(all[i])}) {
+			if !slices.Contains(all, other) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all, nil
+}
+
+// namesake pairs a local user with the client certificate of the same name, because an administrator often has both.
+func namesake(subject string) string {
+	switch kind, name, _ := strings.Cut(subject, ":"); {
+	case kind == "certificate":
+		return "user:" + name
+	case kind == "user" && !strings.Contains(name, "/"):
+		return "certificate:" + name
+	}
+	return subject
+}
+
+// matchingUsers returns the users with the same permanent ID at their source, or with the same name and e-mail address.
+func matchingUsers(ctx context.Context, q state.Querier, subject string) ([]string, error) {
+	return state.Collect(ctx, q, scanSubject, `SELECT o.source, o.username FROM login_users u JOIN login_users o
+		ON u.external_id <> '' AND o.source = u.source AND o.external_id = u.external_id
+		OR u.email <> '' AND lower(o.email) = lower(u.email) AND lower(o.username) = lower(u.username)
+		WHERE u.id = ? ORDER BY o.id`, username.IDOfSubject(subject))
+}
+
+func scanSubject(row state.Scanner) (string, error) {
+	var source, name string
+	err := row.Scan(&source, &name)
+	if source == username.Local {
+		source = ""
+	}
+	return rest.UserSubject(source, name), err
+}
+
+// Links returns the subjects that an administrator has linked to this one.
+func Links(ctx context.Context, q state.Querier, subject string) ([]string, error) {
+	return state.Collect(ctx, q, state.Text, `SELECT subject FROM person_links
+		WHERE person = (SELECT person FROM person_links WHERE subject = ?1) AND subject <> ?1 ORDER BY subject`, subject)
+}
+
+// SetLinks replaces the links of a subject. The others keep their links among themselves and to further accounts.
+func SetLinks(a *state.Apply, subject string, others []string) error {
+	if _, err := a.Exec(`DELETE FROM person_links WHERE subject = ?`, subject); err != nil || len(others) == 0 {
+		return err
+	}
+	for _, account := range append([]string{subject}, others...) {
+		if _, err := a.Exec(`UPDATE person_links SET person = ? WHERE person = (SELECT person FROM person_links WHERE subject = ?)`,
+			int64(a.Index), account); err != nil {
+			return err
+		}
+		if _, err := a.Exec(`INSERT OR IGNORE INTO person_links VALUES (?, ?)`, account, int64(a.Index)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
