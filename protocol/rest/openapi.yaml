@@ -833,6 +833,9 @@ components:
           type:
             - array
             - "null"
+        blocked:
+          description: why the subject cannot act at all, whatever its bindings
+          type: string
         roles:
           description: the built-in roles that have the permission
           items:
@@ -2632,6 +2635,10 @@ components:
     Binding:
       additionalProperties: false
       properties:
+        expireTime:
+          description: absent if the binding does not expire
+          format: date-time
+          type: string
         role:
           type: string
         scope:
@@ -2648,6 +2655,10 @@ components:
       properties:
         allows:
           type: boolean
+        expireTime:
+          description: absent if the binding does not expire
+          format: date-time
+          type: string
         reason:
           examples:
             - the resource is outside the scope
@@ -5315,6 +5326,48 @@ components:
         - controller
         - region
       type: object
+    EffectiveRoles:
+      additionalProperties: false
+      properties:
+        applications:
+          description: those that the subject or its groups own
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        bindings:
+          description: each names the subject or the group that has the role
+          items:
+            $ref: '#/components/schemas/Binding'
+          type:
+            - array
+            - "null"
+        displayName:
+          examples:
+            - Alice Example
+          type: string
+        lastLoginTime:
+          format: date-time
+          type: string
+        name:
+          description: the subject
+          examples:
+            - user:corp/alice
+          type: string
+        state:
+          description: 'unknown: a directory''s group, or its user before the first login'
+          enum:
+            - active
+            - disabled
+            - expired
+            - unknown
+          type: string
+      required:
+        - name
+        - state
+        - bindings
+      type: object
     EndProof:
       additionalProperties: false
       properties:
@@ -5484,7 +5537,7 @@ components:
       additionalProperties: false
       properties:
         groups:
-          description: 'with subject: its groups in a directory, which CSM learns only at a login'
+          description: 'with subject: groups to assume besides those that its directory reported last'
           items:
             type: string
           maxItems: 2000
@@ -10379,6 +10432,34 @@ components:
         - items
         - revision
       type: object
+    PageEffectiveRoles:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/EffectiveRoles'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
     PageFoundCertificate:
       additionalProperties: false
       properties:
@@ -14052,6 +14133,10 @@ components:
           type: string
         createdBy:
           type: string
+        expireTime:
+          description: absent if the binding does not expire
+          format: date-time
+          type: string
         name:
           examples:
             - tenants/default/roleBindings/6f1c0a52e7d94b3a81c2d0f4
@@ -14067,7 +14152,7 @@ components:
             - tenants/default
           type: string
         state:
-          description: inactive while the subject is a revoked certificate holder
+          description: inactive if it has expired, or its subject is disabled, revoked or expired
           enum:
             - active
             - inactive
@@ -14099,6 +14184,10 @@ components:
           examples:
             - user:alice
           maxLength: 512
+          type: string
+        ttl:
+          description: 'for a grant: lifetime of the binding, such as 8h; default: no expiry'
+          maxLength: 32
           type: string
       required:
         - subject
@@ -17166,6 +17255,10 @@ components:
           type: string
         etag:
           type: string
+        expireTime:
+          description: set if an API key or a pipeline saved the rule, which ends with that credential
+          format: date-time
+          type: string
         issuer:
           description: the claim iss
           examples:
@@ -17463,10 +17556,19 @@ components:
         createTime:
           format: date-time
           type: string
+        credentials:
+          description: what the user made that works without the user; not in lists
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         disabledBy:
           enum:
             - administrator
             - inactivity
+            - directory
+            - absence
           type: string
         displayName:
           examples:
@@ -17519,6 +17621,13 @@ components:
           format: int64
           minimum: 0
           type: integer
+        samePerson:
+          description: other accounts that count as this person in approvals; not in lists
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         source:
           description: local, or the name of a directory or identity provider
           examples:
@@ -17576,6 +17685,13 @@ components:
             - ada@example.org
           maxLength: 254
           type: string
+          x-csm-zero-differs: true
+        samePerson:
+          description: subjects of the person's other users and client certificates
+          items:
+            type: string
+          maxItems: 16
+          type: array
           x-csm-zero-differs: true
       type: object
     Vault:
@@ -21681,6 +21797,44 @@ paths:
       tags:
         - drills
       x-csm-permission: drill:schedule
+  /v1/system/effectiveRoles:
+    get:
+      description: Lists all users and certificate holders, and the other subjects that have a role. Also needs user:list.
+      operationId: listEffectiveRoles
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageEffectiveRoles'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List people with their effective roles
+      tags:
+        - access
+      x-csm-permission: roleBinding:list
   /v1/system/groups:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -22910,7 +23064,7 @@ paths:
         - access
       x-csm-permission: roleBinding:list
     post:
-      description: The caller must hold every permission of the role in the scope. Granting twice is harmless.
+      description: The caller must hold every permission of the role in the scope. Granting again replaces the expiry.
       operationId: grantSystemRole
       parameters:
         - $ref: '#/components/parameters/Idempotency-Key'
@@ -24211,6 +24365,8 @@ paths:
         - $ref: '#/components/parameters/user'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
         - $ref: '#/components/parameters/If-Match'
       responses:
         "200":
@@ -24218,6 +24374,9 @@ paths:
             application/json:
               schema:
                 $ref: '#/components/schemas/User'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
           description: OK
           headers:
             ETag:
@@ -24556,7 +24715,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Change a local user's name or e-mail address
+      summary: Change a user's name, e-mail address or linked accounts
       tags:
         - users
       x-csm-permission: user:update
@@ -33130,7 +33289,7 @@ paths:
         - access
       x-csm-permission: roleBinding:list
     post:
-      description: The caller must hold every permission of the role in the scope. Granting twice is harmless.
+      description: The caller must hold every permission of the role in the scope. Granting again replaces the expiry.
       operationId: grantClusterRole
       parameters:
         - description: a tenant; - in a list reads across all
@@ -37326,7 +37485,7 @@ paths:
         - access
       x-csm-permission: roleBinding:list
     post:
-      description: The caller must hold every permission of the role in the scope. Granting twice is harmless.
+      description: The caller must hold every permission of the role in the scope. Granting again replaces the expiry.
       operationId: grantTenantRole
       parameters:
         - description: a tenant; - in a list reads across all

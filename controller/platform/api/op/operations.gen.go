@@ -428,6 +428,11 @@ func ScheduleDrill(name string, body api.ScheduleDrillRequest) Request[Empty] {
 	return request[Empty]("POST", named(name, ":schedule", "system/drills/{drill}"), body, nil)
 }
 
+// ListEffectiveRoles: List people with their effective roles.
+func ListEffectiveRoles() Request[Page[api.EffectiveRoles]] {
+	return request[Page[api.EffectiveRoles]]("GET", target{path: "system/effectiveRoles"}, nil, nil)
+}
+
 // ListGroups: List local groups.
 func ListGroups() Request[Page[api.Group]] {
 	return request[Page[api.Group]]("GET", target{path: "system/groups"}, nil, nil)
@@ -748,7 +753,7 @@ func UnlockUser(name string) Request[api.User] {
 	return request[api.User]("POST", named(name, ":unlock", "system/users/{user}"), nil, nil)
 }
 
-// UpdateUser: Change a local user's name or e-mail address.
+// UpdateUser: Change a user's name, e-mail address or linked accounts.
 func UpdateUser(name string, body api.UserChange) Request[api.User] {
 	return request[api.User]("POST", named(name, ":update", "system/users/{user}"), body, nil)
 }

@@ -409,6 +409,11 @@ func (m Methods) ScheduleDrill(ctx context.Context, drill string, body ScheduleD
 	return callEmpty(ctx, m, "POST", fillPath("/v1/system/drills/%s:schedule", drill), body, opts)
 }
 
+// ListEffectiveRoles: List people with their effective roles.
+func (m Methods) ListEffectiveRoles(ctx context.Context, opts ...option.Option) iter.Seq2[EffectiveRoles, error] {
+	return callPages[EffectiveRoles](ctx, m, "GET", "/v1/system/effectiveRoles", nil, opts)
+}
+
 // ListGroups: List local groups.
 func (m Methods) ListGroups(ctx context.Context, opts ...option.Option) iter.Seq2[Group, error] {
 	return callPages[Group](ctx, m, "GET", "/v1/system/groups", nil, opts)
@@ -719,7 +724,7 @@ func (m Methods) UnlockUser(ctx context.Context, user string, opts ...option.Opt
 	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:unlock", user), nil, opts)
 }
 
-// UpdateUser: Change a local user's name or e-mail address.
+// UpdateUser: Change a user's name, e-mail address or linked accounts.
 func (m Methods) UpdateUser(ctx context.Context, user string, body UserChange, opts ...option.Option) (*User, error) {
 	return callJSON[User](ctx, m, "POST", fillPath("/v1/system/users/%s:update", user), body, opts)
 }

@@ -43,8 +43,9 @@ type AccessDecision struct {
 
 type AccessExplanation struct {
 	Allowed  bool             `json:"allowed"`
-	Bindings []BindingVerdict `json:"bindings"` // what each binding of the subject and its groups contributes
-	Roles    []string         `json:"roles"`    // the built-in roles that have the permission
+	Bindings []BindingVerdict `json:"bindings"`         // what each binding of the subject and its groups contributes
+	Blocked  string           `json:"blocked,omitzero"` // why the subject cannot act at all, whatever its bindings
+	Roles    []string         `json:"roles"`            // the built-in roles that have the permission
 	Subject  string           `json:"subject"`
 	Within   []string         `json:"within,omitzero"` // if not allowed: the scopes of the same tenant or cluster in which the permission holds
 }
@@ -506,17 +507,19 @@ type BeginWebauthnLoginRequest struct {
 }
 
 type Binding struct {
-	Role    string `json:"role"`
-	Scope   string `json:"scope"`
-	Subject string `json:"subject"`
+	ExpireTime time.Time `json:"expireTime,omitzero"` // absent if the binding does not expire
+	Role       string    `json:"role"`
+	Scope      string    `json:"scope"`
+	Subject    string    `json:"subject"`
 }
 
 type BindingVerdict struct {
-	Allows  bool   `json:"allows"`
-	Reason  string `json:"reason"`
-	Role    string `json:"role"`
-	Scope   string `json:"scope"`
-	Subject string `json:"subject"`
+	Allows     bool      `json:"allows"`
+	ExpireTime time.Time `json:"expireTime,omitzero"` // absent if the binding does not expire
+	Reason     string    `json:"reason"`
+	Role       string    `json:"role"`
+	Scope      string    `json:"scope"`
+	Subject    string    `json:"subject"`
 }
 
 type Blocker struct {
@@ -1231,6 +1234,15 @@ type Duty struct {
 	Writes     bool     `json:"writes,omitzero"` // measures by small writes whether its region can write
 }
 
+type EffectiveRoles struct {
+	Applications  []string  `json:"applications,omitzero"` // those that the subject or its groups own
+	Bindings      []Binding `json:"bindings"`              // each names the subject or the group that has the role
+	DisplayName   string    `json:"displayName,omitzero"`
+	LastLoginTime time.Time `json:"lastLoginTime,omitzero"`
+	Name          string    `json:"name"`  // the subject
+	State         string    `json:"state"` // unknown: a directory's group, or its user before the first login (known values: active, disabled, expired, unknown)
+}
+
 type EndProof struct {
 	Datacenter string    `json:"datacenter"`
 	EndTime    time.Time `json:"endTime,omitzero"` // when the node's caches have forgotten the role at the latest; absent while unproved
@@ -1283,7 +1295,7 @@ type ExpiryWeek struct {
 }
 
 type ExplainAccessBody struct {
-	Groups     []string `json:"groups,omitzero"` // with subject: its groups in a directory, which CSM learns only at a login
+	Groups     []string `json:"groups,omitzero"` // with subject: groups to assume besides those that its directory reported last
 	Name       string   `json:"name"`            // full name of a resource, a collection or a scope
 	Permission string   `json:"permission"`
 	Subject    *string  `json:"subject,omitzero"` // another subject than the caller; needs roleBinding:list on the resource
@@ -3076,16 +3088,18 @@ type Role struct {
 type RoleBinding struct {
 	CreateTime time.Time `json:"createTime"`
 	CreatedBy  string    `json:"createdBy"`
+	ExpireTime time.Time `json:"expireTime,omitzero"` // absent if the binding does not expire
 	Name       string    `json:"name"`
 	Role       string    `json:"role"`  // a built-in role, or the full name of a custom role
 	Scope      string    `json:"scope"` // system, a tenant or a cluster
-	State      string    `json:"state"` // inactive while the subject is a revoked certificate holder (known values: active, inactive)
+	State      string    `json:"state"` // inactive if it has expired, or its subject is disabled, revoked or expired (known values: active, inactive)
 	Subject    string    `json:"subject"`
 }
 
 type RoleBindingBody struct {
-	Role    string `json:"role"`    // ID or full name of a role
-	Subject string `json:"subject"` // user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME
+	Role    string  `json:"role"`         // ID or full name of a role
+	Subject string  `json:"subject"`      // user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME
+	TTL     *string `json:"ttl,omitzero"` // for a grant: lifetime of the binding, such as 8h; default: no expiry
 }
 
 type RoleBody struct {
@@ -3879,8 +3893,9 @@ type TrustRule struct {
 	Claims     map[string][]string `json:"claims"`      // every claim must have one of its values; * matches any text, and / in a name steps into an object
 	CreateTime time.Time           `json:"createTime"`
 	ETag       string              `json:"etag"`
-	Issuer     string              `json:"issuer"`        // the claim iss
-	JWKS       string              `json:"jwks,omitzero"` // the issuer's keys as JSON; without it, controllers fetch them by discovery
+	ExpireTime time.Time           `json:"expireTime,omitzero"` // set if an API key or a pipeline saved the rule, which ends with that credential
+	Issuer     string              `json:"issuer"`              // the claim iss
+	JWKS       string              `json:"jwks,omitzero"`       // the issuer's keys as JSON; without it, controllers fetch them by discovery
 	Name       string              `json:"name"`
 	Roles      []TrustRuleRole     `json:"roles"`        // its roles in its own tenant and on the system
 	Subject    string              `json:"subject"`      // names the rule in role bindings, groups and applications
@@ -3958,7 +3973,8 @@ type Usage struct {
 
 type User struct {
 	CreateTime        time.Time `json:"createTime"`
-	DisabledBy        string    `json:"disabledBy,omitzero"` // (known values: administrator, inactivity)
+	Credentials       []string  `json:"credentials,omitzero"` // what the user made that works without the user; not in lists
+	DisabledBy        string    `json:"disabledBy,omitzero"`  // (known values: administrator, inactivity, directory, absence)
 	DisplayName       string    `json:"displayName,omitzero"`
 	Email             string    `json:"email,omitzero"`
 	ETag              string    `json:"etag"`
@@ -3972,6 +3988,7 @@ type User struct {
 	Name              string    `json:"name"`
 	RecoveryCodesLeft int64     `json:"recoveryCodesLeft,omitzero"` // not in lists
 	Revision          int64     `json:"revision"`
+	SamePerson        []string  `json:"samePerson,omitzero"`        // other accounts that count as this person in approvals; not in lists
 	Source            string    `json:"source"`                     // local, or the name of a directory or identity provider
 	State             string    `json:"state"`                      // (known values: active, locked, disabled)
 	Subject           string    `json:"subject"`                    // how role bindings name the user
@@ -3982,8 +3999,9 @@ type User struct {
 }
 
 type UserChange struct {
-	DisplayName *string `json:"displayName,omitzero"`
-	Email       *string `json:"email,omitzero"`
+	DisplayName *string  `json:"displayName,omitzero"`
+	Email       *string  `json:"email,omitzero"`
+	SamePerson  []string `json:"samePerson,omitzero"` // subjects of the person's other users and client certificates
 }
 
 type Vault struct {
