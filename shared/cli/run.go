@@ -119,7 +119,7 @@ type Problem struct {
 // -v it shortens an error that would not fit on a screen.
 func (g *Global) Fail(err error) {
 	f := fault.From(err)
-	if f.Code == fault.Differs && f.Message == "" {
+	if f.Message == "" && (f.Code == fault.Differs || f.Code == fault.Refused) { // the command has printed its verdict
 		return
 	}
 	msg, remedy := f.Message, f.Remedy

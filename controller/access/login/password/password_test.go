@@ -26,6 +26,11 @@ func TestWeakPasswordsAreRefusedWithTheirReason(t *testing.T) {
 		"passwordpassword":             "common",
 		"Cassandra2026":                "common",
 		"Jürgen.Müller1":               "user name",
+		"123456789012":                 "keyboard",
+		"abcdefghijkl":                 "keyboard",
+		"qwertyuiopas":                 "keyboard",
+		"Ponmlkj98765!":                "keyboard",
+		"first property answer":        "",
 		"tulip gravel moon tax":        "",
 		"k9#Vq2!xLp0z":                 "",
 	} {

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	_ "embed"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"unicode"
@@ -69,6 +70,9 @@ func Check(password, username string, minLength int) error {
 			return weak("the password is a common one, or a simple variation of one")
 		}
 	}
+	if unpredictable(password) < minDistinct {
+		return weak("the password mostly follows the alphabet, the digits or the keyboard")
+	}
 	return nil
 }
 
@@ -84,6 +88,28 @@ func stems(password string) []string {
 		}
 	}
 	return out
+}
+
+// sequences are the alphabet, the digits, and the rows and columns of common keyboards.
+const sequences = "abcdefghijklmnopqrstuvwxyzab\n0123456789012\n!@#$%^&*()_+\nqwertyuiopasdfghjklzxcvbnm\nqwertzuiopasdfghjklyxcvbnm\n" +
+	"azertyuiopqsdfghjklmwxcvbn\n1qaz2wsx3edc4rfv5tgb6yhn7ujm\nqazwsxedcrfvtgbyhnujm\n1q2w3e4r5t6y7u8i9o0p"
+
+// unpredictable counts the characters of s. A run of three or more along a sequence, in either direction, counts as one.
+func unpredictable(s string) (count int) {
+	for left := []rune(s); len(left) > 0; count++ {
+		run := 1
+		for n := 3; n <= len(left) && isRun(left[:n]); n++ {
+			run = n
+		}
+		left = left[run:]
+	}
+	return count
+}
+
+func isRun(run []rune) bool {
+	backwards := slices.Clone(run)
+	slices.Reverse(backwards)
+	return strings.Contains(sequences, string(run)) || strings.Contains(sequences, string(backwards))
 }
 
 // unrepeated returns the shortest text of which s is a repetition.
