@@ -175,12 +175,15 @@ func applyDeleteApplication(a *state.Apply, c *clusterv1.DeleteApplication) (*cl
 }
 
 // disown removes a subject from the owners of all applications.
-func disown(a *state.Apply, subject string) error {
+func disown(a *state.Apply, subject string, successor ...string) error {
 	owned, err := selectApplications(a.Context(), a.Querier(),
 		`WHERE EXISTS (SELECT 1 FROM json_each(owners) WHERE value = ?) ORDER BY name`, subject)
 	for _, old := range owned {
 		app := old
 		app.Owners = slices.DeleteFunc(slices.Clone(old.Owners), func(owner string) bool { return owner == subject })
+		if len(successor) > 0 {
+			app.Owners = slices.Compact(slices.Sorted(slices.Values(append(app.Owners, successor...))))
+		}
 		if err == nil {
 			err = storeApplication(a, &old, app)
 		}

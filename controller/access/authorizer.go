@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/jonboulle/clockwork"
+
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -13,14 +15,17 @@ import (
 
 // Authorizer decides from the current state. It keeps the whole policy in memory, so a decision needs no query.
 type Authorizer struct {
+	read      Reader
+	clock     clockwork.Clock
 	catalogue rest.Permissions
 	policy    cache[*rbac.Policy]
 }
 
 // NewAuthorizer returns an Authorizer. The catalogue must be complete before the first decision.
-func NewAuthorizer(read Reader, catalogue rest.Permissions) *Authorizer {
-	a := &Authorizer{catalogue: catalogue}
+func NewAuthorizer(read Reader, clock clockwork.Clock, catalogue rest.Permissions) *Authorizer {
+	a := &Authorizer{read: read, clock: clock, catalogue: catalogue}
 	a.policy.read, a.policy.load = read, a.loadPolicy
+	a.policy.outdated = func(p *rbac.Policy) bool { return p.Outdated(clock.Now()) }
 	return a
 }
 
@@ -42,7 +47,7 @@ func (a *Authorizer) loadPolicy(ctx context.Context, q state.Querier) (*rbac.Pol
 		return nil, err
 	}
 	for _, b := range bindings {
-		if !b.Inactive {
+		if !b.Inactive && !b.Expired(a.clock.Now()) {
 			facts.Bindings = append(facts.Bindings, b.Binding)
 		}
 	}
@@ -68,6 +73,11 @@ func (a *Authorizer) RightsOf(ctx context.Context, who *rest.Principal) (*rbac.R
 	policy, err := a.policy.get(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if who.Stored {
+		if who, err = a.present(ctx, who); err != nil {
+			return nil, err
+		}
 	}
 	rights, _ := who.Resolved.Load().(*rbac.Rights)
 	if rights == nil || rights.Policy != policy {

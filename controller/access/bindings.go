@@ -4,10 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
+	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -50,42 +49,67 @@ func bindingsInForce(ctx context.Context, q state.Querier) (bool, error) {
 
 // Bindings returns all bindings. Until the upgrade is finalized, they follow from the certificate holders.
 func Bindings(ctx context.Context, q state.Querier) ([]Binding, error) {
+	return selectBindings(ctx, q, `TRUE`)
+}
+
+func selectBindings(ctx context.Context, q state.Querier, where string, args ...any) ([]Binding, error) {
 	stored, err := bindingsInForce(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	from := "role_bindings"
+	from, expiry := "role_bindings", "0"
+	if expires, err := state.InForce(ctx, q, SchemaExpiry); err != nil {
+		return nil, err
+	} else if expires && stored {
+		expiry = "expire_time"
+	}
 	if !stored {
 		from = "(" + holderBindings + ")"
 	}
 	return state.Collect(ctx, q, func(r state.Scanner) (b Binding, err error) {
-		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, state.Millis(&b.CreateTime), &b.Inactive)
+		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, state.Millis(&b.CreateTime), state.Millis(&b.ExpireTime), &b.Inactive)
 		return b, err
-	}, `SELECT subject, role, scope, created_by, create_time, `+isRevoked("b.subject")+` FROM `+from+` b ORDER BY 1, 2, 3`)
+	}, `SELECT subject, role, scope, created_by, create_time, `+expiry+`, `+isRevoked("b.subject")+`
+		FROM `+from+` b WHERE `+where+` ORDER BY 1, 2, 3`, args...)
 }
 
 func applyGrant(a *state.Apply, c *clusterv1.GrantRole) (*clusterv1.Empty, error) {
-	return &clusterv1.Empty{}, Grant(a, c.Subject, c.Role, c.Scope)
+	b := rbac.Binding{Subject: c.Subject, Role: c.Role, Scope: c.Scope}
+	if c.LifetimeMs == 0 || !a.InForce(SchemaExpiry) {
+		return &clusterv1.Empty{}, bind(a, b)
+	}
+	b.ExpireTime = state.Time(a.Now.UnixMilli() + c.LifetimeMs)
+	return &clusterv1.Empty{}, KeepAdministrator(a, func() error { return bind(a, b) })
 }
 
 // Grant binds a subject to a role, inside another command. The caller must have checked rbac.Rights.MayPassOn.
 func Grant(a *state.Apply, subject, role, scope string) error {
-	b := rbac.Binding{Subject: subject, Role: role, Scope: scope}
+	return bind(a, rbac.Binding{Subject: subject, Role: role, Scope: scope})
+}
+
+func bind(a *state.Apply, b rbac.Binding) error {
 	if err := checkBinding(a, b); err != nil {
 		return err
 	}
-	if exists, err := hasBinding(a, b); err != nil || exists {
+	if exists, err := hasBinding(a, b); err != nil {
+		return err
+	} else if exists {
+		moved, err := setExpiry(a, b)
+		if moved {
+			changed(a, state.Updated, bindingEvent(roleGranted, b))
+		}
 		return err
 	}
-	if err := checkRoom(a, "role_bindings", "role bindings", "scope", scope); err != nil {
+	if err := checkRoom(a, "role_bindings", "role bindings", "scope", b.Scope); err != nil {
 		return err
 	}
 	if _, err := a.Exec(`INSERT INTO role_bindings (subject, role, scope, created_by, create_time) VALUES (?,?,?,?,?)`,
-		subject, role, scope, a.Envelope.GetActor(), a.Now.UnixMilli()); err != nil {
+		b.Subject, b.Role, b.Scope, a.Envelope.GetActor(), a.Now.UnixMilli()); err != nil {
 		return err
 	}
 	changed(a, state.Created, bindingEvent(roleGranted, b))
-	return nil
+	_, err := setExpiry(a, b)
+	return err
 }
 
 func checkBinding(a *state.Apply, b rbac.Binding) error {
@@ -137,48 +161,10 @@ func unbind(a *state.Apply, where string, args ...any) error {
 	return err
 }
 
-// hasAdministrator reports whether an administrator of the system can log in. API keys, trust rules, revoked certificates
-// and disabled users do not count. A group of a directory counts, because its members are unknown.
-func hasAdministrator(a *state.Apply) (found bool, err error) {
-	disabled, err := login.DisabledSubjects(a)
-	if err != nil {
-		return false, err
-	}
-	list, err := json.Marshal(append([]string{}, disabled...))
-	if err != nil {
-		return false, err
-	}
-	canLogIn := func(column string) string {
-		return column + ` NOT GLOB 'apikey:*' AND ` + column + ` NOT GLOB 'trustrule:*' AND NOT ` + isRevoked(column) +
-			` AND ` + column + ` NOT IN (SELECT value FROM json_each(?1))`
-	}
-	query := `SELECT EXISTS (SELECT 1 FROM role_bindings b WHERE role = 'administrator' AND scope = 'system' AND ` +
-		canLogIn("b.subject") + ` AND (b.subject NOT GLOB 'group:*' OR b.subject GLOB '*/*' OR EXISTS (
-			SELECT 1 FROM group_members m WHERE 'group:' || m.group_id = b.subject AND ` + canLogIn("m.member") + `)))`
-	err = a.QueryRow(query, string(list)).Scan(&found)
-	return found, err
-}
-
-// KeepAdministrator makes a change, and refuses it if it removed the system's last administrator.
-func KeepAdministrator(a *state.Apply, change func() error) error {
-	before, err := hasAdministrator(a)
-	if err != nil {
-		return err
-	}
-	if err := change(); err != nil {
-		return err
-	}
-	if after, err := hasAdministrator(a); err != nil || after || !before {
-		return err
-	}
-	return fault.New(fault.Refused, "last-administrator", "this would leave the system without an administrator").
-		Do("first run `csm access grant administrator SUBJECT --system` for another person")
-}
-
 // ForgetSubject removes a subject's bindings, group memberships and ownerships, so that a later user of the same name
 // inherits nothing. Call it in the command that deletes a user or an API key. It refuses for the last administrator.
 func ForgetSubject(a *state.Apply, subject string) error {
-	return KeepAdministrator(a, func() error {
+	forget := func() error {
 		if err := unbind(a, `subject = ?`, subject); err != nil {
 			return err
 		}
@@ -186,7 +172,11 @@ func ForgetSubject(a *state.Apply, subject string) error {
 			return err
 		}
 		return disown(a, subject)
-	})
+	}
+	if kind, _, _ := strings.Cut(subject, ":"); kind == rbac.APIKey || kind == rbac.TrustRule { // never the last administrator
+		return forget()
+	}
+	return KeepAdministrator(a, forget)
 }
 
 // deleteTenant deletes the bindings, roles and applications of a tenant, so that a later one of the same name inherits

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -34,10 +35,10 @@ var forgetting = state.Module{Name: "forgetting", Commands: func(r *state.Regist
 }}
 
 func newFixture(t *testing.T, open func(testing.TB, ...state.Module) *statetest.Log) fixture {
-	log := open(t, access.Module(), forgetting)
+	log := open(t, access.Module(), login.Module(login.Hooks{}), forgetting)
 	catalogue := rest.Permissions{"node:get": rest.Readers, "node:renew": rest.Operator,
 		"certificate:issue": rest.OwningDeveloper}
-	return fixture{t, log, access.New(log.Store, log), access.NewAuthorizer(log.Store, catalogue)}
+	return fixture{t, log, access.New(log.Store, log), access.NewAuthorizer(log.Store, log.Clock, catalogue)}
 }
 
 // run proposes a command that must be refused for a reason, or succeed if the reason is empty.
@@ -143,6 +144,9 @@ func TestTheLastAdministratorStays(t *testing.T) {
 	f.may(true, "certificate:ada", "node:renew", "system")
 
 	f.run("", &clusterv1.ChangeGroup{Id: "admins", Add: []string{"user:bob"}})
+	f.run("", grant("group:crop/admins", "administrator", "system"))
+	f.run("last-administrator", revoke("certificate:ada", "administrator", "system"))
+	f.run("", &clusterv1.CreateUser{Id: "bob", Username: "bob", PasswordHash: "x"})
 	f.run("", revoke("certificate:ada", "administrator", "system"))
 	f.may(false, "certificate:ada", "node:get", "tenants/default")
 	f.run("last-administrator", &clusterv1.ChangeGroup{Id: "admins", Remove: []string{"user:bob"}})

@@ -14,6 +14,8 @@ import (
 type cache[T any] struct {
 	read Reader
 	load func(ctx context.Context, q state.Querier) (T, error)
+	// outdated reports whether a value has ended by time alone.
+	outdated func(T) bool
 
 	current atomic.Pointer[cached[T]]
 	// loading lets one caller reload while the others wait for its result.
@@ -25,18 +27,20 @@ type cached[T any] struct {
 	watch *state.Watch
 }
 
-func (e *cached[T]) fresh() bool { return e != nil && e.watch.Version() == 0 }
+func (c *cache[T]) fresh(e *cached[T]) bool {
+	return e != nil && e.watch.Version() == 0 && (c.outdated == nil || !c.outdated(e.value))
+}
 
 // get returns the current value. The state signals watches before it acknowledges a change, so a call made after this
 // controller acknowledged a revocation sees it.
 func (c *cache[T]) get(ctx context.Context) (value T, err error) {
-	if e := c.current.Load(); e.fresh() {
+	if e := c.current.Load(); c.fresh(e) {
 		return e.value, nil
 	}
 	c.loading.Lock()
 	defer c.loading.Unlock()
 	old := c.current.Load()
-	if old.fresh() {
+	if c.fresh(old) {
 		return old.value, nil
 	}
 	watch := c.read.Watch(rest.AccessChanged, resource.Admin("")) // before reading, so that no change is missed

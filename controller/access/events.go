@@ -3,6 +3,7 @@ package access
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -41,6 +42,9 @@ func changed(a *state.Apply, verb state.Verb, e events.Event) {
 func bindingEvent(t events.Type, b rbac.Binding) events.Event {
 	e := t.On(BindingName(b)).With("subject", b.Subject).With("role", b.Role).With("scope", b.Scope)
 	e.Message = b.Role + " on " + b.Scope + " for " + b.Subject
+	if !b.ExpireTime.IsZero() {
+		e = e.With("expires", b.ExpireTime.UTC().Format(time.RFC3339))
+	}
 	if e.Related = []string{b.Scope}; b.Role == rbac.Administrator {
 		e.Severity = events.High
 	}

@@ -94,13 +94,13 @@ func changeGroup(a *state.Apply, id string, add, remove []string) error {
 	return err
 }
 
-// leaveGroups removes a subject from all groups.
-func leaveGroups(a *state.Apply, subject string) error {
+// leaveGroups removes a subject from all groups, and adds its successor if it has one.
+func leaveGroups(a *state.Apply, subject string, successor ...string) error {
 	ids, err := state.Collect(a.Context(), a.Querier(), scanString,
 		`SELECT group_id FROM group_members WHERE member = ? ORDER BY group_id`, subject)
 	for _, id := range ids {
 		if err == nil {
-			err = changeGroup(a, id, nil, []string{subject})
+			err = changeGroup(a, id, successor, []string{subject})
 		}
 	}
 	return err

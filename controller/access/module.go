@@ -16,6 +16,8 @@ const (
 	schemaRoleTables = 900
 	// SchemaBindings turns the role of each certificate holder into a binding. From then on, only bindings give rights.
 	SchemaBindings = 901
+	// SchemaExpiry lets bindings expire. From then on, only an administrator who can log in counts as the last one.
+	SchemaExpiry = 9512
 )
 
 const roleTables = `
@@ -87,7 +89,9 @@ CREATE TABLE person_roles (
 ) STRICT, WITHOUT ROWID;`}, {Number: schemaRoleTables, SQL: roleTables, Opens: "custom roles, groups and applications"}},
 		Alterations: []state.Alteration{{Number: SchemaBindings,
 			Opens: "roles on the system, a tenant or a cluster (`csm access grant`)",
-			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings}},
+			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings},
+			{Number: SchemaExpiry, Opens: "role bindings that expire (`csm access grant --ttl`)",
+				SQL: `ALTER TABLE role_bindings ADD COLUMN expire_time INTEGER NOT NULL DEFAULT 0`}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, applyAdd)
 			state.Handle(r, applyRevoke)
@@ -95,6 +99,8 @@ CREATE TABLE person_roles (
 			state.HandleSince(r, schemaViewers, applyRenew)
 			handle(r, roleGranted, applyGrant)
 			handle(r, roleRevoked, applyRevokeRole)
+			state.HandleSince(r, SchemaExpiry, applyExpiry)
+			r.Routine(&clusterv1.ExpireRoleBindings{})
 			handle(r, roleSet, applySetRole)
 			handle(r, roleDeleted, applyDeleteRole)
 			handle(r, groupChanged, applyChangeGroup)

@@ -120,7 +120,7 @@ func (s Services) readiness() readiness.Sources {
 
 func (s Services) people() feature.Feature {
 	return accessapi.Feature(accessapi.Deps{Env: s.Env, People: s.People, IssueIdentity: s.Issuance.IssueIdentity,
-		CheckAuthority: s.Authorities.CheckExists})
+		CheckAuthority: s.Authorities.CheckExists, Sources: s.Logins.Sources})
 }
 
 func (s Services) audit() feature.Feature {
@@ -138,7 +138,10 @@ func (s Services) directories() feature.Feature {
 	return directoryapi.Feature(s.Env, s.Logins, s.Config.LDAP, s.Config.OIDC)
 }
 
-func (s Services) logins() feature.Feature { return loginapi.Feature(s.Logins) }
+func (s Services) logins() feature.Feature {
+	return loginapi.Feature(s.Logins, loginapi.Deps{Env: s.Env, Holdings: holdings, Credentials: credentialKinds})
+}
+
 func (s Services) notify() feature.Feature {
 	return notifyapi.Feature(s.Env, notifyapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
 		Audit: s.auditLog(), Conditions: s.systemDeps().AllConditions})

@@ -5,6 +5,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/access/residency/sealing"
 	"github.com/cassandra-security-manager/csm/controller/access/tenant"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
@@ -95,7 +96,8 @@ var features = []struct {
 	{access.Module(), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins
-	{login.Module(login.Hooks{Forget: access.ForgetSubject, KeepAdministrator: access.KeepAdministrator}), Services.logins},
+	{login.Module(loginHooks), Services.logins},
+	{person.Module(credentialKinds), nil},
 	{state.Module{Name: "directory"}, Services.directories},
 	{audit.Module(), Services.audit},
 	{jobs.Module(), Services.jobs},

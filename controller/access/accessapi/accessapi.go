@@ -5,11 +5,13 @@ package accessapi
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -22,6 +24,8 @@ import (
 type Deps struct {
 	Env    feature.Env
 	People *access.People
+	// Sources returns the configured directories and identity providers.
+	Sources login.Sources
 	// IssueIdentity signs a request with the system CA. It returns the chain and the trusted roots.
 	IssueIdentity func(ctx context.Context, id identity.ID, csr []byte, actor, requestID string) (chain, roots [][]byte, err error)
 	// CheckAuthority returns an error if the named authority does not exist.
@@ -46,17 +50,21 @@ var permissions = rest.Permissions{
 
 // Feature returns this package's routes for a controller to serve.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Routes: d.routes, Permissions: permissions, Events: access.EventTypes}
+	return feature.Feature{Routes: d.routes, Permissions: permissions, Events: access.EventTypes,
+		Loops: []feature.Loop{{Name: "remove expired role bindings", Leader: true, Every: time.Minute, Run: func(ctx context.Context) error {
+			return access.RemoveExpired(ctx, d.Env.Store, d.Env.Log, d.Env.Clock.Now())
+		}}}}
 }
 
 func (d Deps) routes(a *rest.API) {
-	s := &api{a, d, access.NewAuthorizer(d.Env.Store, a.Catalogue())}
+	s := &api{a, d, access.NewAuthorizer(d.Env.Store, d.Env.Clock, a.Catalogue())}
 	a.Authorizer = s.authorizer
 	s.whoami()
 	s.renewal()
 	s.checks()
 	s.roles()
 	s.bindings()
+	s.report()
 	s.groups()
 	s.applications()
 }

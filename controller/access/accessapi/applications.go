@@ -192,10 +192,14 @@ func (s *api) authorityOf(ctx context.Context, tenant, ref string) (string, erro
 	return name, s.CheckAuthority(ctx, name)
 }
 
-// ownersWithoutRole warns of owners whose own bindings do not let them issue. Ownership alone gives no right.
+// ownersWithoutRole warns of owners whose bindings do not let them issue. Ownership alone gives no right.
 func (s *api) ownersWithoutRole(ctx context.Context, app access.Application) (warnings []string, err error) {
 	for _, owner := range app.Owners {
-		reach, err := s.authorizer.Reach(ctx, &rest.Principal{Subject: owner}, "certificate:issue")
+		who, _, err := s.resolve(ctx, owner)
+		if err != nil {
+			return nil, err
+		}
+		reach, err := s.authorizer.Reach(ctx, who, "certificate:issue")
 		if err != nil {
 			return nil, err
 		}

@@ -21,15 +21,17 @@ type RoleBinding struct {
 	Subject    string    `json:"subject" example:"user:alice"`
 	Role       string    `json:"role" example:"operator" doc:"a built-in role, or the full name of a custom role"`
 	Scope      string    `json:"scope" example:"tenants/default" doc:"system, a tenant or a cluster"`
-	State      string    `json:"state" enum:"active,inactive" doc:"inactive while the subject is a revoked certificate holder"`
+	State      string    `json:"state" enum:"active,inactive" doc:"inactive if it has expired, or its subject is disabled, revoked or expired"`
 	CreatedBy  string    `json:"createdBy"`
 	CreateTime time.Time `json:"createTime"`
+	ExpireTime time.Time `json:"expireTime,omitzero" doc:"absent if the binding does not expire"`
 }
 
 // RoleBindingBody names a binding within the scope of the URL.
 type RoleBindingBody struct {
 	Subject string `json:"subject" maxLength:"512" example:"user:alice" doc:"user:NAME, group:NAME, user:SOURCE/NAME, group:SOURCE/NAME, apikey:ID, certificate:NAME or trustrule:TENANT/NAME"`
 	Role    string `json:"role" maxLength:"256" example:"operator" doc:"ID or full name of a role"`
+	TTL     string `json:"ttl,omitempty" maxLength:"32" doc:"for a grant: lifetime of the binding, such as 8h; default: no expiry"`
 }
 
 type bindingInput struct {
@@ -37,10 +39,10 @@ type bindingInput struct {
 	Body RoleBindingBody
 }
 
-func bindingOf(b access.Binding) RoleBinding {
+func (s *api) bindingOf(ctx context.Context, b access.Binding) RoleBinding {
 	out := RoleBinding{Name: nameOf(b), Subject: b.Subject, Role: b.Role, Scope: b.Scope, State: "active",
-		CreatedBy: b.CreatedBy, CreateTime: b.CreateTime}
-	if b.Inactive {
+		CreatedBy: b.CreatedBy, CreateTime: b.CreateTime, ExpireTime: b.ExpireTime}
+	if _, blocked, _ := s.resolve(ctx, b.Subject); blocked != "" || b.Inactive || b.Expired(s.Clock.Now()) {
 		out.State = "inactive"
 	}
 	return out
@@ -60,7 +62,7 @@ func (s *api) bindings() {
 		rest.Handle(s.API, s.Watchable(list), "roleBinding:list", s.listBindings)
 
 		grant := l.operation("grant%sRole", http.MethodPost, "/roleBindings", "Grant a role in a %s scope")
-		grant.Description = "The caller must hold every permission of the role in the scope. Granting twice is harmless."
+		grant.Description = "The caller must hold every permission of the role in the scope. Granting again replaces the expiry."
 		grant.DefaultStatus = http.StatusCreated
 		rest.Handle(s.API, grant, "roleBinding:create", s.grant)
 
@@ -78,7 +80,7 @@ func (s *api) binding(ctx context.Context, name string) (RoleBinding, error) {
 	}
 	for _, b := range all {
 		if rest.Contains(b.Scope, name) && nameOf(b) == name {
-			return bindingOf(b), nil
+			return s.bindingOf(ctx, b), nil
 		}
 	}
 	return RoleBinding{}, fault.New(fault.NotFound, "no-binding", "there is no binding %s", name).Do("see `csm access list`")
@@ -101,11 +103,12 @@ func (s *api) listBindings(ctx context.Context, in *struct{ rest.List }) (*rest.
 		return !rest.Selects(scope, b.Scope) || subject != "" && subject != b.Subject ||
 			role != "" && role != b.Role && role != resource.Last(b.Role)
 	})
-	return rest.Listed(ctx, s.API, in.List, all, err, bindingOf, nameOf)
+	return rest.Listed(ctx, s.API, in.List, all, err, func(b access.Binding) RoleBinding { return s.bindingOf(ctx, b) }, nameOf)
 }
 
 // authorizedBinding returns the binding that a request names, if the caller holds all that it gives.
-func (s *api) authorizedBinding(ctx context.Context, body RoleBindingBody) (rbac.Binding, rbac.Role, error) {
+func (s *api) authorizedBinding(ctx context.Context, body RoleBindingBody,
+	check func(*rbac.Rights, rbac.Role, string) error) (rbac.Binding, rbac.Role, error) {
 	b := rbac.Binding{Subject: canonical(body.Subject), Scope: scopeOf(ctx)}
 	if _, err := rbac.ParseSubject(b.Subject); err != nil {
 		return b, rbac.Role{}, err
@@ -119,11 +122,11 @@ func (s *api) authorizedBinding(ctx context.Context, body RoleBindingBody) (rbac
 		return b, role, err
 	}
 	b.Role = role.Name
-	return b, role, rights.MayPassOn(role, b.Scope)
+	return b, role, check(rights, role, b.Scope)
 }
 
 func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBinding], error) {
-	b, role, err := s.authorizedBinding(ctx, in.Body)
+	b, role, err := s.authorizedBinding(ctx, in.Body, (*rbac.Rights).MayPassOn)
 	if err != nil {
 		return nil, err
 	}
@@ -137,21 +140,52 @@ func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBindi
 	if err := s.checkSubjects(ctx, b.Subject); err != nil {
 		return nil, err
 	}
-	if err := s.propose(ctx, b.Scope, &clusterv1.GrantRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope}); err != nil {
+	ttl, err := s.setExpiry(ctx, &b, in.Body.TTL)
+	if err != nil {
+		return nil, err
+	}
+	grant := &clusterv1.GrantRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope, LifetimeMs: ttl.Milliseconds()}
+	if err := s.propose(ctx, b.Scope, grant); err != nil {
 		return nil, err
 	}
 	if in.ValidateOnly {
 		planned := access.Binding{Binding: b, CreatedBy: rest.Actor(ctx), CreateTime: s.Clock.Now().UTC()}
-		return &rest.Body[RoleBinding]{Body: bindingOf(planned)}, nil
+		return &rest.Body[RoleBinding]{Body: s.bindingOf(ctx, planned)}, nil
 	}
 	out, err := s.binding(ctx, access.BindingName(b))
 	return &rest.Body[RoleBinding]{Body: out}, err
 }
 
 func (s *api) revoke(ctx context.Context, in *bindingInput) (*struct{}, error) {
-	b, _, err := s.authorizedBinding(ctx, in.Body)
+	b, _, err := s.authorizedBinding(ctx, in.Body, (*rbac.Rights).CheckHolds)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkMayEnd(ctx, b); err != nil {
+		return nil, err
+	}
 	return nil, s.propose(ctx, b.Scope, &clusterv1.RevokeRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope})
+}
+
+// setExpiry gives a binding the requested lifetime, and returns it. It is 0 if the request has none.
+func (s *api) setExpiry(ctx context.Context, b *rbac.Binding, text string) (time.Duration, error) {
+	ttl, err := rest.Span("ttl", text)
+	switch {
+	case err != nil || text == "":
+		return 0, err
+	case ttl < time.Second:
+		return 0, fault.New(fault.Invalid, "bad-ttl", "a binding must last at least 1s").Do("leave the lifetime out for no expiry")
+	case !s.Env.Store.InForce(access.SchemaExpiry):
+		return 0, state.NotUpgraded("role bindings can expire once the upgrade of the controllers is finalized")
+	}
+	b.ExpireTime = s.Clock.Now().Add(ttl).UTC()
+	return ttl, s.checkMayEnd(ctx, *b)
+}
+
+// checkMayEnd refuses the end of the last administrator's binding.
+func (s *api) checkMayEnd(ctx context.Context, b rbac.Binding) error {
+	if b.Role != rbac.Administrator || b.Scope != rest.SystemScope {
+		return nil
+	}
+	return s.authorizer.CheckAdministratorStays(ctx, s.Sources, func(_, through string) bool { return through == b.Subject })
 }

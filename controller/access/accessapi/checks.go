@@ -39,13 +39,14 @@ type AccessResults struct {
 type ExplainAccessBody struct {
 	AccessCheck
 	Subject string   `json:"subject,omitempty" maxLength:"512" doc:"another subject than the caller; needs roleBinding:list on the resource"`
-	Groups  []string `json:"groups,omitempty" maxItems:"2000" doc:"with subject: its groups in a directory, which CSM learns only at a login"`
+	Groups  []string `json:"groups,omitempty" maxItems:"2000" doc:"with subject: groups to assume besides those that its directory reported last"`
 }
 
 // AccessExplanation gives the reasons for a decision.
 type AccessExplanation struct {
 	AccessResult
 	Subject  string           `json:"subject"`
+	Blocked  string           `json:"blocked,omitempty" doc:"why the subject cannot act at all, whatever its bindings"`
 	Bindings []BindingVerdict `json:"bindings" doc:"what each binding of the subject and its groups contributes"`
 	Roles    []string         `json:"roles" doc:"the built-in roles that have the permission"`
 }
@@ -99,7 +100,7 @@ func (s *api) check(ctx context.Context, rights *rbac.Rights, c AccessCheck) (Ac
 
 func (s *api) explain(ctx context.Context, in *struct{ Body ExplainAccessBody }) (*rest.Body[AccessExplanation], error) {
 	b := in.Body
-	who, visible, err := s.explained(ctx, b)
+	who, blocked, visible, err := s.explained(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -107,13 +108,19 @@ func (s *api) explain(ctx context.Context, in *struct{ Body ExplainAccessBody })
 	if err != nil {
 		return nil, err
 	}
-	out := AccessExplanation{Subject: who.Subject, Bindings: []BindingVerdict{}, Roles: []string{}}
+	out := AccessExplanation{Subject: who.Subject, Blocked: blocked, Bindings: []BindingVerdict{}, Roles: []string{}}
 	if out.AccessResult, err = s.check(ctx, rights, b.AccessCheck); err != nil {
 		return nil, err
+	}
+	if blocked != "" {
+		out.AccessResult = AccessResult{}
 	}
 	out.Within = slices.DeleteFunc(out.Within, func(scope string) bool { return !visible.Covers(scope) })
 	for _, v := range rights.Explain(b.Permission, func(r rest.Reach) bool { return s.InReach(ctx, r, b.Name) }) {
 		if v.Allows || visible.Covers(v.Scope) {
+			if blocked != "" {
+				v.Allows, v.Reason = false, "the subject cannot log in"
+			}
 			out.Bindings = append(out.Bindings, BindingVerdict(v))
 		}
 	}
@@ -126,17 +133,21 @@ func (s *api) explain(ctx context.Context, in *struct{ Body ExplainAccessBody })
 }
 
 // explained returns the principal that a request asks about, and the scopes in which the caller may see its bindings.
-func (s *api) explained(ctx context.Context, b ExplainAccessBody) (*rest.Principal, rest.Reach, error) {
+func (s *api) explained(ctx context.Context, b ExplainAccessBody) (who *rest.Principal, blocked string, visible rest.Reach, err error) {
 	if b.Subject == "" && len(b.Groups) == 0 {
-		return rest.PrincipalOf(ctx), rest.Reach{rest.SystemScope}, nil
+		return rest.PrincipalOf(ctx), "", rest.Reach{rest.SystemScope}, nil
 	}
 	if err := rest.Authorize(ctx, "roleBinding:list", b.Name); err != nil {
-		return nil, nil, err
+		return nil, "", nil, err
 	}
 	b.Subject, b.Groups = canonical(b.Subject), canonicalAll(b.Groups)
 	if err := s.checkSubjects(ctx, append([]string{b.Subject}, b.Groups...)...); err != nil {
-		return nil, nil, err
+		return nil, "", nil, err
 	}
-	visible, err := rest.ReachOf(ctx, "roleBinding:list")
-	return &rest.Principal{Subject: b.Subject, Groups: b.Groups}, visible, err
+	if who, blocked, err = s.resolve(ctx, b.Subject); err != nil {
+		return nil, "", nil, err
+	}
+	who.Groups = slices.Compact(slices.Sorted(slices.Values(append(who.Groups, b.Groups...))))
+	visible, err = rest.ReachOf(ctx, "roleBinding:list")
+	return who, blocked, visible, err
 }

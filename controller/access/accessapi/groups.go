@@ -83,6 +83,13 @@ func (s *api) updateGroup(ctx context.Context, in *struct {
 	if err := s.checkSubjects(ctx, in.Body.Add...); err != nil {
 		return nil, err
 	}
+	if len(in.Body.Add) == 0 { // otherwise a new member may take over, which Apply decides
+		if err := s.authorizer.CheckAdministratorStays(ctx, s.Sources, func(account, through string) bool {
+			return through == rest.GroupSubject("", in.Group) && slices.Contains(in.Body.Remove, account)
+		}); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.propose(ctx, "", &clusterv1.ChangeGroup{Id: in.Group, Add: in.Body.Add, Remove: in.Body.Remove}); err != nil {
 		return nil, err
 	}

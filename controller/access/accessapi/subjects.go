@@ -4,11 +4,13 @@ import (
 	"context"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -78,4 +80,19 @@ func (s *api) checkLocalSubject(ctx context.Context, subject rbac.Subject) (err 
 			Do("check the name, or %s", remedy)
 	}
 	return err
+}
+
+// resolve returns the principal that a subject would be now. blocked says why it cannot act at all, or is empty.
+func (s *api) resolve(ctx context.Context, subject string) (who *rest.Principal, blocked string, err error) {
+	who, err = state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) (*rest.Principal, error) {
+		return access.Resolve(ctx, q, subject, "", s.Clock.Now())
+	})
+	switch {
+	case fault.HasReason(err, "no-user"): // a user of a directory before the first login
+	case fault.Is(err, fault.NotFound), fault.Is(err, fault.Unauthenticated):
+		blocked = fault.From(err).Message
+	default:
+		return who, "", err
+	}
+	return &rest.Principal{Subject: subject}, blocked, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,7 +28,7 @@ const (
 // Access returns the `csm access` command.
 func Access(a *cli.App) *cobra.Command {
 	return cli.Group("access", "Who has which role, and what it allows", grant(a), revoke(a), listBindings(a), canI(a),
-		explain(a))
+		explain(a), report(a))
 }
 
 // subjectOf completes a plain user name.
@@ -75,11 +76,19 @@ func scopeText(scope string) string {
 func bindingsView(s *cli.Session, bindings []api.RoleBinding) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "SUBJECT"}, {Name: "ROLE"}, {Name: "SCOPE"}, {Name: "STATE",
 		Style: cli.StateStyle},
-		{Name: "GRANTED", Wide: true}, {Name: "BY", Wide: true}}}
+		{Name: "EXPIRES"}, {Name: "GRANTED", Wide: true}, {Name: "BY", Wide: true}}}
 	for _, b := range bindings {
-		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, s.Ago(b.CreateTime), resource.ActorName(b.CreatedBy))
+		t.Add(b.Subject, resource.Last(b.Role), scopeText(b.Scope), b.State, expiry(s, b.ExpireTime), s.Ago(b.CreateTime),
+			resource.ActorName(b.CreatedBy))
 	}
 	return ui.View{Table: t}
+}
+
+func expiry(s *cli.Session, t time.Time) string {
+	if t.IsZero() {
+		return "never"
+	}
+	return s.At(t)
 }
 
 func isCluster(scope string) bool { return resource.Segment(scope, "clusters") != "" }
@@ -106,8 +115,11 @@ func grant(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "grant ROLE SUBJECT", Short: "Give a role to a user, group, API key or certificate holder",
 		Long: scopeHelp + "\nYou can grant only permissions that you hold there yourself.\n\n" + subjectHelp,
 		Example: "  csm access grant developer alice\n  csm access grant operator group:corp/dbas -c prod-eu\n" +
-			"  csm access grant auditor bob --system"}
+			"  csm access grant auditor bob --system --ttl 14d"}
+	var ttl cli.Span
+	c.Flags().Var(&ttl, "ttl", "lifetime of the binding (default: no expiry)")
 	return bindingCommand(a, c, func(s *cli.Session, scope string, body api.RoleBindingBody) error {
+		body.TTL = cli.Given(s, "ttl", time.Duration(ttl).String(), "") // a typed 0 must not mean forever
 		r := op.GrantTenantRole(scope, body)
 		if isCluster(scope) {
 			r = op.GrantClusterRole(scope, body)

@@ -99,11 +99,11 @@ func explain(a *cli.App) *cobra.Command {
 	var groups []string
 	c := &cobra.Command{Use: "explain PERMISSION [RESOURCE]", Short: "Show why a permission holds or not, binding by binding",
 		Args: cobra.RangeArgs(1, 2),
-		Long: checkHelp + "\nCSM learns a user's LDAP and OIDC groups only at a login. With --as, name them with --group.",
+		Long: checkHelp + "\n--as uses the groups that the user's source reported last. Before a first login, name them with --group.",
 		Example: "  csm access explain node:renew -c prod-eu\n  csm access explain certificate:issue applications/orders --as alice\n" +
 			"  csm access explain rollout:start -c prod-eu --as corp/bob --group corp/dbas"}
 	c.Flags().StringVar(&subject, "as", "", "explain for this subject instead of you")
-	c.Flags().StringArrayVar(&groups, "group", nil, "with --as: a group of the subject, as SOURCE/NAME")
+	c.Flags().StringArrayVar(&groups, "group", nil, "with --as: a further group of the subject, as SOURCE/NAME")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		name, err := resourceOf(s, args[1:])
 		if err != nil {
@@ -134,6 +134,7 @@ func printExplanation(s *cli.Session, e api.AccessExplanation, raw json.RawMessa
 	p.Add("subject", "%s", e.Subject)
 	p.Add("permission", "%s on %s", permission, name)
 	p.Add("allowed", "%s", verdict(api.AccessResult{Allowed: e.Allowed, Within: e.Within}))
+	p.Add("blocked", "%s", e.Blocked)
 	p.Add("roles that have it", "%s", strings.Join(e.Roles, ", "))
 	if len(e.Bindings) == 0 {
 		p.Add("bindings", "none")

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -180,6 +181,11 @@ func applyDecision(a *state.Apply, c *clusterv1.DecideApproval) (*clusterv1.Empt
 	x, err := read(a.Context(), a.Querier(), c.Name, a.Now)
 	if err != nil {
 		return nil, err
+	}
+	if same, err := person.Same(a.Context(), a.Querier(), c.Subject, x.Requester); err != nil {
+		return nil, err
+	} else if same {
+		x.person = c.Person
 	}
 	if err := checkDecision(x, State(c.State), c.Person); err != nil {
 		return nil, err

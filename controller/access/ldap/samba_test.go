@@ -58,4 +58,9 @@ func TestActiveDirectory(t *testing.T) {
 	}
 	must(t, harness.Set(s.Admin, dbas, "member", it))
 	wantLogin(t, d, name, name)
+
+	must(t, harness.Set(s.Admin, user, "sAMAccountName", "j.meier"))
+	if who, found, err := d.Find(t.Context(), id); !found || who.Username != "j.meier" {
+		t.Errorf("the objectGUID of a renamed user gives %+v, %v", who, err)
+	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -92,6 +94,7 @@ func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Dura
 			"an API key can last %.0f hours (%d days) at most", limit.Hours(), limit/day).
 			Do("choose a shorter lifetime, or raise login.max_api_key_lifetime")
 	}
+	lifetime = s.capLifetime(ctx, lifetime)
 	id := newID()[:16]
 	secret = apiKeyMark + id + "_" + rand.Text() + rand.Text()
 	res, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.CreateAPIKey{Id: id, User: k.User,
@@ -105,6 +108,16 @@ func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Dura
 	}
 	k, err = s.APIKey(ctx, id)
 	return k, secret, err
+}
+
+// capLifetime keeps a new credential from outliving that of a program that asks for it.
+func (s *Service) capLifetime(ctx context.Context, wanted time.Duration) time.Duration {
+	now := s.env.Clock.Now()
+	capped := rest.CapExpiry(ctx, now.Add(wanted)).Sub(now)
+	if capped < wanted {
+		capped -= time.Second // the lifetime counts from the leader's later stamp
+	}
+	return capped
 }
 
 // DeleteAPIKey revokes a key on all controllers.
@@ -156,7 +169,7 @@ func applyCreateAPIKey(a *state.Apply, c *clusterv1.CreateAPIKey) (*clusterv1.Em
 	return &clusterv1.Empty{}, err
 }
 
-func applyDeleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clusterv1.Empty, error) {
+func (hooks Hooks) deleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clusterv1.Empty, error) {
 	k, err := loadAPIKey(a.Context(), a.Querier(), c.Id)
 	if err != nil {
 		return nil, err
@@ -166,8 +179,18 @@ func applyDeleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clusterv1.Em
 		return nil, err
 	}
 	record(a, apiKeyDeleted, u, "key", k.ID, "label", k.Label)
-	_, err = deleteWhere(a, "login_api_keys", APIKeyPrefix, `id = ?`, k.ID)
-	return &clusterv1.Empty{}, err
+	return &clusterv1.Empty{}, hooks.deleteAPIKeys(a, `id = ?`, k.ID)
+}
+
+// deleteAPIKeys deletes the keys that match a condition, and what was granted to them.
+func (hooks Hooks) deleteAPIKeys(a *state.Apply, where string, args ...any) error {
+	ids, err := deleteWhere(a, "login_api_keys", APIKeyPrefix, where, args...)
+	for _, id := range ids {
+		if err == nil && hooks.Forget != nil && a.InForce(person.Schema) {
+			err = hooks.Forget(a, rest.APIKeySubject(id))
+		}
+	}
+	return err
 }
 
 func applyAPIKeyUse(a *state.Apply, c *clusterv1.RecordAPIKeyUse) (*clusterv1.Empty, error) {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -48,6 +49,11 @@ func applyUpdateUser(a *state.Apply, c *clusterv1.UpdateUser) (*clusterv1.Empty,
 	if err != nil {
 		return nil, err
 	}
+	if c.SamePerson != nil && a.InForce(person.Schema) {
+		if err := linkAccounts(a, u, c.SamePerson.Subjects); err != nil || c.DisplayName == nil && c.Email == nil {
+			return &clusterv1.Empty{}, err
+		}
+	}
 	if err := u.checkLocal("a changeable name and e-mail address"); err != nil {
 		return nil, err
 	}
@@ -58,47 +64,19 @@ func applyUpdateUser(a *state.Apply, c *clusterv1.UpdateUser) (*clusterv1.Empty,
 	return &clusterv1.Empty{}, updateUser(a, u.ID, `display_name = ?, email = ?,`, displayName, email)
 }
 
+func linkAccounts(a *state.Apply, u User, others []string) error {
+	before, err := person.Links(a.Context(), a.Querier(), u.Subject())
+	if err != nil {
+		return err
+	}
+	a.Record(about(accountsLinked, u).Changed(events.Values{"samePerson": strings.Join(before, ", ")},
+		events.Values{"samePerson": strings.Join(others, ", ")}))
+	return errors.Join(person.SetLinks(a, u.Subject(), others), updateUser(a, u.ID, ""))
+}
+
 func userExists(u User) error {
 	return fault.New(fault.Conflict, "user-exists", "the user %q exists already", u.Username).
 		Do("choose another name; names that differ only in case are the same")
-}
-
-func checkSameIdentity(u User, c *clusterv1.SyncUser) error {
-	if u.Source == c.Source && u.externalID == c.ExternalId {
-		return nil
-	}
-	return fault.New(fault.Refused, "identity-changed",
-		"the name %q belonged to another account of %s before", c.Username, c.Source).
-		Do("ask an administrator to remove the old user and its roles with `csm user delete`")
-}
-
-func applySyncUser(a *state.Apply, c *clusterv1.SyncUser) (*clusterv1.Empty, error) {
-	verb, event := state.Updated, userSynced
-	old, err := loadUser(a.Context(), a.Querier(), c.Id)
-	if fault.Is(err, fault.NotFound) {
-		verb, event, err = state.Created, userCreated, nil
-	} else if err == nil {
-		err = checkSameIdentity(old, c)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if _, err := a.Exec(`INSERT INTO login_users (id, uid, source, external_id, username, display_name, email,
-		epoch, active_time, create_time, update_time, revision)
-		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?9, ?9, ?8)
-		ON CONFLICT (id) DO UPDATE SET username = ?5, display_name = ?6, email = ?7, update_time = ?9, revision = ?8`,
-		c.Id, c.Uid, c.Source, c.ExternalId, c.Username, c.DisplayName, c.Email, int64(a.Index), a.Now.UnixMilli()); err != nil {
-		return nil, err
-	}
-	_, err = a.Exec(`INSERT INTO login_groups (user, packed) VALUES (?1, ?2) ON CONFLICT (user) DO UPDATE SET packed = ?2`,
-		c.Id, blob(c.PackedGroups))
-	u := User{ID: c.Id, Source: c.Source, Username: c.Username}
-	a.Touch(verb, u.Name())
-	if verb == state.Updated {
-		a.Touch(state.Signalled, credentialsChanged)
-	}
-	record(a, event, u)
-	return &clusterv1.Empty{}, err
 }
 
 // updateUser sets columns of a user, and its revision. assignments is empty or ends with a comma.
@@ -124,9 +102,15 @@ func logOut(a *state.Apply, id, keep string) error {
 	return err
 }
 
-func disable(a *state.Apply, u User, by string) error {
+func (hooks Hooks) disable(a *state.Apply, u User, by string) error {
 	record(a, userDisabled, u, "cause", by)
-	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by))
+	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by), hooks.Holdings.Stop(a, u.Subject()))
+}
+
+func enable(a *state.Apply, u User) error {
+	record(a, userEnabled, u)
+	a.Touch(state.Signalled, credentialsChanged)
+	return updateUser(a, u.ID, `disabled_by = '', active_time = ?,`, a.Now.UnixMilli())
 }
 
 // DisabledSubjects returns the subjects of the users who cannot log in, and so do not count as administrators.
@@ -141,8 +125,8 @@ func DisabledSubjects(a *state.Apply) ([]string, error) {
 	}, `SELECT source, username FROM login_users WHERE disabled_by <> '' ORDER BY id`)
 }
 
-func (hooks Hooks) disable(a *state.Apply, u User) error {
-	change := func() error { return disable(a, u, byAdministrator) }
+func (hooks Hooks) disableByAdministrator(a *state.Apply, u User) error {
+	change := func() error { return hooks.disable(a, u, byAdministrator) }
 	if hooks.KeepAdministrator == nil {
 		return change()
 	}
@@ -156,11 +140,9 @@ func (hooks Hooks) changeUser(a *state.Apply, c *clusterv1.ChangeUser) (*cluster
 	}
 	switch c.Action {
 	case clusterv1.ChangeUser_ACTION_DISABLE:
-		err = hooks.disable(a, u)
+		err = hooks.disableByAdministrator(a, u)
 	case clusterv1.ChangeUser_ACTION_ENABLE:
-		record(a, userEnabled, u)
-		a.Touch(state.Signalled, credentialsChanged)
-		err = updateUser(a, u.ID, `disabled_by = '', active_time = ?,`, a.Now.UnixMilli())
+		err = enable(a, u)
 	case clusterv1.ChangeUser_ACTION_UNLOCK:
 		record(a, userUnlocked, u)
 		err = updateUser(a, u.ID, unlocked)
@@ -188,16 +170,21 @@ func (hooks Hooks) delete(a *state.Apply, u User) error {
 	if err := logOut(a, u.ID, ""); err != nil {
 		return err
 	}
-	if _, err := deleteWhere(a, "login_api_keys", APIKeyPrefix, `user = ?`, u.ID); err != nil {
+	if err := hooks.deleteAPIKeys(a, `user = ?`, u.ID); err != nil {
 		return err
 	}
-	for _, rows := range []string{`login_factors WHERE user`, `login_groups WHERE user`, `login_users WHERE id`} {
+	record(a, userDeleted, u)
+	return errors.Join(deleteRows(a, u), hooks.Holdings.Release(a, u.Subject()))
+}
+
+func deleteRows(a *state.Apply, u User) error {
+	for _, rows := range []string{`login_factors WHERE user`, `login_moved_factors WHERE user`, `login_groups WHERE user`,
+		`login_users WHERE id`} {
 		if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, u.ID); err != nil {
 			return err
 		}
 	}
 	a.Touch(state.Deleted, u.Name())
-	record(a, userDeleted, u)
 	return nil
 }
 
@@ -212,7 +199,7 @@ func applySetPassword(a *state.Apply, c *clusterv1.SetUserPassword) (*clusterv1.
 	}
 	hashes := append([]string{c.PasswordHash}, u.hashes[:min(len(u.hashes), passwordHistory-1)]...)
 	record(a, passwordChanged, u, "temporary", strconv.FormatBool(c.Temporary))
-	return &clusterv1.Empty{}, errors.Join(logOut(a, u.ID, c.KeepSession),
+	return &clusterv1.Empty{}, errors.Join(logOut(a, u.ID, c.KeepSession), person.AddMaker(a, u.Name()),
 		updateUser(a, u.ID, unlocked+`password_hashes = ?, temporary = ?,`, strings.Join(hashes, " "), state.Flag(c.Temporary)))
 }
 
@@ -225,7 +212,7 @@ func applyCreateLink(a *state.Apply, c *clusterv1.CreateLoginLink) (*clusterv1.E
 		VALUES (?1, ?2, ?3)
 		ON CONFLICT (user) DO UPDATE SET sha256 = ?2, expire_time = ?3`, u.ID, c.Sha256, a.Now.UnixMilli()+c.LifetimeMs)
 	record(a, linkCreated, u)
-	return &clusterv1.Empty{}, err
+	return &clusterv1.Empty{}, errors.Join(err, person.AddMaker(a, u.Name()))
 }
 
 // loadCredentialOwner returns a user who may get links or API keys. A directory's user may not, because such a

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -90,7 +91,7 @@ func (s *Service) sessionCaller(ctx context.Context, credential string,
 	}
 	groups, err := s.groupSubjects(ctx, u)
 	c.Required = s.config.requirement(u, x)
-	c.Principal = &rest.Principal{Actor: u.Subject(), Subject: u.Subject(), Groups: groups, Name: u.Name(), MFA: x.MFA,
+	c.Principal = &rest.Principal{Actor: u.Subject(), Subject: u.Subject(), Groups: groups, Name: u.Name(), UID: u.UID, MFA: x.MFA,
 		Method: rest.LoginMethod(x.Method), Expires: c.token.expires, Session: SessionPrefix + x.ID,
 		DependsOn: []string{u.Name(), SessionPrefix + x.ID}}
 	return c, err
@@ -117,9 +118,7 @@ func (s *Service) groupSubjects(ctx context.Context, u User) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	for i, name := range groups {
-		groups[i] = rest.GroupSubject(u.Source, name)
-	}
+	groups = u.subjectsOf(groups)
 	s.callers.mu.Lock()
 	defer s.callers.mu.Unlock()
 	putBounded(&s.callers.groups, u.ID, cachedGroups{packed, groups})
@@ -136,24 +135,8 @@ func (s *Service) apiKeyCaller(ctx context.Context, credential string) (*cachedC
 		return nil, unknownCredential("the API key is wrong or was deleted").
 			Do("check that it was copied completely, or create one with `csm apikey create`")
 	}
-	if !s.env.Clock.Now().Before(k.ExpireTime) {
-		return nil, fault.New(fault.Unauthenticated, "api-key-expired",
-			"the API key %q expired at %s", k.Label, k.ExpireTime.Format(time.RFC3339)).
-			Do("create a new one with `csm apikey create`")
-	}
-	u, err := s.User(ctx, k.User)
-	if err != nil {
-		return nil, err
-	}
-	if err := u.checkEnabled(); err != nil {
-		return nil, err
-	}
-	who := &rest.Principal{Actor: rest.APIKeySubject(k.ID), Subject: u.Subject(), Name: APIKeyPrefix + k.ID,
-		Method: rest.ByAPIKey, Expires: k.ExpireTime, DependsOn: []string{u.Name(), APIKeyPrefix + k.ID}}
-	if k.Scope != "" {
-		who.Limit = &rest.Limit{Permissions: k.Permissions, Scopes: []string{k.Scope}}
-	} else if len(k.Permissions) > 0 {
-		who.Limit = &rest.Limit{Permissions: k.Permissions}
-	}
-	return &cachedCaller{Caller: Caller{Principal: who}, key: k.ID, keyUsed: k.UseTime}, nil
+	who, err := state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (*rest.Principal, error) {
+		return k.principal(ctx, q, s.env.Clock.Now())
+	})
+	return &cachedCaller{Caller: Caller{Principal: who}, key: k.ID, keyUsed: k.UseTime}, err
 }

@@ -30,7 +30,11 @@ var (
 	userUpdated = declare("user.update", events.Low, true, "The display name or the e-mail address of a local user changed.")
 	userSynced  = declare("user.sync", events.Low, true,
 		"A directory or identity provider reported other groups or names for a user.")
-	userDisabled    = declare("user.disable", events.Low, true, "A user was disabled by an administrator, or for inactivity.")
+	userRenamed = declare("user.rename", events.Medium, true,
+		"A user has a new name at the directory or identity provider, and keeps the account.")
+	accountsLinked = declare("user.link-accounts", events.Medium, true, "The accounts that count as one person changed.")
+	userDisabled   = declare("user.disable", events.Low, true,
+		"A user was disabled by an administrator, for inactivity, or after leaving the directory.")
 	userEnabled     = declare("user.enable", events.Medium, true, "A disabled user was enabled.")
 	userDeleted     = declare("user.delete", events.Medium, true, "A user was deleted, with all sessions, API keys and roles.")
 	userLocked      = declare("user.lock", events.High, true, "A user was locked after too many failed logins.")

@@ -90,13 +90,26 @@ func (s *Service) Login(ctx context.Context, source, name, secret string, client
 			return s.proceed(ctx, u, pendingLogin{Method: rest.ByPassword}, client)
 		})
 	}
-	return s.attempt(ctx, username.ID(directory.Info().Name, name), client, func(User) (Result, error) {
+	identify := func() (string, error) { return s.idOfLogin(ctx, directory, name) }
+	return s.attemptAs(ctx, identify, client, func(User) (Result, error) {
 		who, err := directory.Authenticate(ctx, name, secret)
 		if err != nil {
 			return Result{}, err
 		}
 		return s.accept(ctx, who, client)
 	})
+}
+
+// idOfLogin returns the user whose lock counts for a typed name, so that all names of a person share one.
+func (s *Service) idOfLogin(ctx context.Context, source Source, name string) (string, error) {
+	if d, ok := source.(Directory); ok {
+		if who, found, err := d.Identify(ctx, name); err != nil {
+			return "", err
+		} else if found {
+			return s.idOf(ctx, who)
+		}
+	}
+	return username.ID(source.Info().Name, name), nil
 }
 
 // directoryFor returns the source that checks a password, or nil for a local user.
@@ -166,11 +179,21 @@ func (s *Service) checkUpgraded() error {
 // attempt runs check, which tests a secret of the user with the given ID, unless the user is locked. check gets the
 // zero User if there is none. A wrong guess is counted before the caller learns of it.
 func (s *Service) attempt(ctx context.Context, id string, client Client, check func(User) (Result, error)) (Result, error) {
+	return s.attemptAs(ctx, func() (string, error) { return id, nil }, client, check)
+}
+
+// attemptAs is attempt for an ID that must be looked up. The limits of the address cover the lookup.
+func (s *Service) attemptAs(ctx context.Context, identify func() (string, error), client Client,
+	check func(User) (Result, error)) (Result, error) {
 	leave, err := s.admit(ctx, client)
 	if err != nil {
 		return Result{}, err
 	}
 	defer leave()
+	id, err := identify()
+	if err != nil {
+		return Result{}, s.fail(ctx, User{}, client, err)
+	}
 	unlock, err := s.locks.lock(ctx, UserPrefix+id) // parallel guesses would all pass the lock
 	if err != nil {
 		return Result{}, err
@@ -232,7 +255,7 @@ func (s *Service) RecordFailure(ctx context.Context, source, name string, client
 
 // Accept logs in a user whom a source has verified by its own flow. It audits its failures.
 func (s *Service) Accept(ctx context.Context, who Identity, client Client) (Result, error) {
-	return s.attempt(ctx, username.ID(who.Source, who.Username), client,
+	return s.attemptAs(ctx, func() (string, error) { return s.idOf(ctx, who) }, client,
 		func(User) (Result, error) { return s.accept(ctx, who, client) })
 }
 
@@ -241,7 +264,7 @@ func (s *Service) accept(ctx context.Context, who Identity, client Client) (Resu
 	if err != nil {
 		return Result{}, err
 	}
-	u, err := s.syncUser(ctx, who)
+	u, err := s.syncUser(ctx, who, rest.UserSubject(who.Source, username.Clean(who.Username)))
 	if err != nil {
 		return Result{}, err
 	}

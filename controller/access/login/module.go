@@ -3,6 +3,7 @@ package login
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -16,6 +17,9 @@ const schemaKeepAdministrator = 1360
 
 // schemaUpdateUser is the alteration since which local users can be changed, and their number is limited.
 const schemaUpdateUser = 9452
+
+// schemaPermanentIDs is the migration that finds users by their permanent IDs.
+const schemaPermanentIDs = 9511
 
 // The collections of this package, as prefixes of resource names.
 const (
@@ -117,25 +121,40 @@ CREATE TABLE login_token_keys (
 	revision INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;`
 
-// Hooks let the package that binds roles take part in changes of users. They run in Apply, and either may be nil.
+const permanentIDs = `
+CREATE INDEX login_users_uid ON login_users (uid);
+CREATE INDEX login_users_external ON login_users (source, external_id);
+-- A TOTP key is sealed for the ID that its user had at the enrolment.
+CREATE TABLE login_moved_factors (
+	user TEXT NOT NULL,
+	id TEXT NOT NULL,
+	sealed_for TEXT NOT NULL,
+	PRIMARY KEY (user, id)
+) STRICT, WITHOUT ROWID;`
+
+// Hooks let other packages take part in changes of users. They run in Apply, and each may be nil.
 type Hooks struct {
-	// Forget removes what is stored for the subject of a deleted user.
+	// Forget removes what is stored for the subject of a deleted user or API key.
 	Forget func(a *state.Apply, subject string) error
 	// KeepAdministrator makes a change, and refuses it if no administrator is left.
 	KeepAdministrator func(a *state.Apply, change func() error) error
+	// Holdings follow a user who is renamed, disabled or deleted.
+	Holdings person.Holdings
 }
 
 // Module returns this package's tables and commands for the state machine.
 func Module(hooks Hooks) state.Module {
 	return state.Module{
-		Name:       "login",
-		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"}},
+		Name: "login",
+		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"},
+			{Number: schemaPermanentIDs, SQL: permanentIDs, Opens: "renamed users keep their second factors"}},
 		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"},
 			{Number: schemaUpdateUser, Opens: "changing a user's name and e-mail address (csm user update)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaLogins, applyCreateUser)
 			state.HandleSince(r, schemaUpdateUser, applyUpdateUser)
-			state.HandleSince(r, schemaLogins, applySyncUser)
+			state.HandleSince(r, schemaLogins, hooks.syncUser)
+			state.HandleSince(r, person.Schema, hooks.disableLeaver)
 			state.HandleSince(r, schemaLogins, hooks.changeUser)
 			state.HandleSince(r, schemaLogins, applySetPassword)
 			state.HandleSince(r, schemaLogins, applyFailure)
@@ -146,14 +165,14 @@ func Module(hooks Hooks) state.Module {
 			state.HandleSince(r, schemaLogins, applyRefresh)
 			state.HandleSince(r, schemaLogins, applyEndSession)
 			state.HandleSince(r, schemaLogins, applyCreateAPIKey)
-			state.HandleSince(r, schemaLogins, applyDeleteAPIKey)
+			state.HandleSince(r, schemaLogins, hooks.deleteAPIKey)
 			state.HandleSince(r, schemaLogins, applyAPIKeyUse)
 			state.HandleSince(r, schemaLogins, applyAddTokenKey)
-			state.HandleSince(r, schemaLogins, applyPrune)
+			state.HandleSince(r, schemaLogins, hooks.prune)
 			r.Audit(&clusterv1.UpdateUser{}, userUpdated)
 			// The Service reports refused logins itself, so that a flood of them is summarised.
 			r.Routine(&clusterv1.StartSession{}, &clusterv1.RecordLoginFailure{}, &clusterv1.RefreshSession{},
-				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{})
+				&clusterv1.RecordAPIKeyUse{}, &clusterv1.PruneLogins{}, &clusterv1.DisableLeaver{})
 			for command, event := range map[proto.Message]events.Type{&clusterv1.SetUserPassword{}: passwordChanged,
 				&clusterv1.AddUserFactor{}: factorAdded, &clusterv1.RemoveUserFactor{}: factorRemoved,
 				&clusterv1.CreateLoginLink{}: linkCreated, &clusterv1.AddTokenKey{}: keyRotated} {
@@ -162,27 +181,27 @@ func Module(hooks Hooks) state.Module {
 		},
 		TenantData: []state.TenantData{{Tables: "login_users login_groups login_factors login_links login_sessions login_api_keys",
 			Readable: "Users with their groups and sessions, and the scopes of their API keys", Kept: "they belong to the system"}},
-		SystemTables: "login_token_keys",
+		SystemTables: "login_token_keys login_moved_factors",
 	}
 }
 
 // deleteWhere deletes the rows of a table that match a condition, and reports each to watches as prefix + its ID.
-func deleteWhere(a *state.Apply, table, prefix, where string, args ...any) (int, error) {
+func deleteWhere(a *state.Apply, table, prefix, where string, args ...any) ([]string, error) {
 	ids, err := state.Collect(a.Context(), a.Querier(), state.Text, `SELECT id FROM `+table+` WHERE `+where+` ORDER BY id`,
 		args...)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	for _, id := range ids {
 		if _, err := a.Exec(`DELETE FROM `+table+` WHERE id = ?`, id); err != nil {
-			return 0, err
+			return nil, err
 		}
 		a.Touch(state.Deleted, prefix+id)
 	}
 	if len(ids) > 0 {
 		a.Touch(state.Signalled, credentialsChanged)
 	}
-	return len(ids), nil
+	return ids, nil
 }
 
 // blob keeps an empty value from being stored as NULL.

@@ -49,16 +49,18 @@ func (s *Service) Prune(ctx context.Context) error {
 	return nil
 }
 
-func applyPrune(a *state.Apply, c *clusterv1.PruneLogins) (*clusterv1.Empty, error) {
+func (hooks Hooks) prune(a *state.Apply, c *clusterv1.PruneLogins) (*clusterv1.Empty, error) {
 	cutoffs := pruneCutoffs(a.Now, c.UnusedMs)
 	for _, t := range []struct{ table, prefix, due string }{
 		{"login_sessions", SessionPrefix, dueSessions},
 		{"login_token_keys", TokenKeyPrefix, dueTokenKeys},
-		{"login_api_keys", APIKeyPrefix, dueAPIKeys},
 	} {
 		if _, err := deleteWhere(a, t.table, t.prefix, `id IN (`+t.due+`)`, cutoffs[t.due]); err != nil {
 			return nil, err
 		}
+	}
+	if err := hooks.deleteAPIKeys(a, `id IN (`+dueAPIKeys+`)`, cutoffs[dueAPIKeys]); err != nil {
+		return nil, err
 	}
 	if _, err := a.Exec(`DELETE FROM login_links WHERE user IN (`+dueLinks+`)`, cutoffs[dueLinks]); err != nil {
 		return nil, err
@@ -69,7 +71,7 @@ func applyPrune(a *state.Apply, c *clusterv1.PruneLogins) (*clusterv1.Empty, err
 		return nil, err
 	}
 	for _, u := range unused {
-		if err := disable(a, u, byInactivity); err != nil {
+		if err := hooks.disable(a, u, byInactivity); err != nil {
 			return nil, err
 		}
 	}

@@ -247,7 +247,7 @@ func (s *Service) askSource(ctx context.Context, x Session, u User) ([]byte, err
 		err = fault.New(fault.Unauthenticated, "user-renamed", "the user's name has changed")
 	}
 	if err == nil {
-		_, err = s.syncUser(ctx, who)
+		_, err = s.syncUser(ctx, who, u.Subject())
 	}
 	if fault.Is(err, fault.Unauthenticated) || fault.Is(err, fault.Refused) {
 		end := &clusterv1.EndSession{Id: x.ID, Cause: "source-refused"}

@@ -14,8 +14,8 @@ const Local = username.Local
 type Identity struct {
 	// Source is the name of the Source.
 	Source string
-	// ExternalID never changes and is never reused: a UUID in a directory, or the sub claim of an ID token. If a known
-	// Username arrives with another ExternalID, the login is refused, so that a newcomer inherits no roles.
+	// ExternalID never changes and is never reused: a UUID in a directory, or the sub claim of an ID token. The account
+	// follows it to a new Username. If a known Username arrives with another ExternalID, the login is refused.
 	ExternalID string
 	// Username is the name as the source spells it, not as the user typed it. It may hold any printable characters.
 	Username           string
@@ -55,6 +55,15 @@ type PasswordSource interface {
 	// Authenticate returns WrongPassword for an unknown user and for a wrong password. Only that error counts towards
 	// the lock-out. Other errors reach the user unchanged. The password is never empty.
 	Authenticate(ctx context.Context, name, password string) (Identity, error)
+}
+
+// Directory is a Source that can be asked about a user who is not present.
+type Directory interface {
+	Source
+	// Identify returns the user, without groups, whom a name at a login means. The name may be an alias, such as a mail address.
+	Identify(ctx context.Context, name string) (who Identity, found bool, err error)
+	// Find returns the enabled user with the ExternalID of previous, under any name. Without a clear answer it returns an error.
+	Find(ctx context.Context, previous Identity) (who Identity, found bool, err error)
 }
 
 // Sources returns the sources that are configured now. It is called at each login and refresh. Sessions of a source

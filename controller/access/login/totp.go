@@ -11,6 +11,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -64,13 +65,23 @@ func (s *Service) ConfirmTOTP(ctx context.Context, sessionID, token, code, label
 		}
 		return nil, fault.New(fault.Invalid, f.Reason, "%s", f.Message).Do("%s", f.Remedy)
 	}
-	if c.Data, err = s.keyring.Seal(ctx, totpPurpose(u, p.ID), keyring.NewSecret([]byte(p.URI))); err != nil {
+	if c.Data, err = s.keyring.Seal(ctx, totpPurpose(u.ID, p.ID), keyring.NewSecret([]byte(p.URI))); err != nil {
 		return nil, err
 	}
 	return s.addFactor(ctx, u, c)
 }
 
-func totpPurpose(u User, factor string) string { return u.Name() + "/factors/" + factor }
+func totpPurpose(user, factor string) string { return UserPrefix + user + "/factors/" + factor }
+
+// openTOTP returns the URI of an authenticator app, which the user may have enrolled under an earlier name.
+func (s *Service) openTOTP(ctx context.Context, u User, f Factor) (uri keyring.Secret, _ error) {
+	ids, err := state.Select(ctx, s.env.Store, state.Text,
+		`SELECT coalesce((SELECT sealed_for FROM login_moved_factors WHERE user = ?1 AND id = ?2), ?1)`, u.ID, f.ID)
+	if err != nil {
+		return uri, err
+	}
+	return s.keyring.Open(ctx, totpPurpose(ids[0], f.ID), f.data)
+}
 
 // matchTOTP finds the authenticator app that shows a code.
 func (s *Service) matchTOTP(ctx context.Context, u User, factors []Factor, code string) (*clusterv1.FactorProof, error) {
@@ -79,7 +90,7 @@ func (s *Service) matchTOTP(ctx context.Context, u User, factors []Factor, code 
 		if f.Kind != TOTP {
 			continue
 		}
-		uri, err := s.keyring.Open(ctx, totpPurpose(u, f.ID), f.data)
+		uri, err := s.openTOTP(ctx, u, f)
 		if err != nil {
 			return nil, err
 		}

@@ -20,6 +20,9 @@ import (
 const (
 	byAdministrator = "administrator"
 	byInactivity    = "inactivity"
+	// These two last until the source confirms the user again.
+	byDirectory = "directory"
+	byAbsence   = "absence"
 )
 
 // User is a local user, or a user of a directory or identity provider who has logged in at least once.
@@ -27,7 +30,7 @@ type User struct {
 	ID, UID, Source, Username, DisplayName, Email string
 	// Temporary means that the user must change the password before doing anything else.
 	Temporary bool
-	// DisabledBy is "administrator", "inactivity" or empty.
+	// DisabledBy is "administrator", "inactivity", "directory", "absence" or empty.
 	DisabledBy string
 	Lock       Lock
 	// MFA reports whether the user has a second factor in CSM.
@@ -36,6 +39,7 @@ type User struct {
 	Revision                          uint64
 
 	externalID string
+	activeTime time.Time
 	hashes     []string
 	epoch      uint64
 }
@@ -61,13 +65,21 @@ func (u User) passwordHash() string {
 	return u.hashes[0]
 }
 
+func (u User) hasLeft() bool { return u.DisabledBy == byDirectory || u.DisabledBy == byAbsence }
+
+// DisabledUnseen reports whether CSM disabled the user by itself, so that no administrator has seen the plan.
+func (u User) DisabledUnseen() bool { return u.DisabledBy != "" && u.DisabledBy != byAdministrator }
+
 func (u User) checkEnabled() error {
 	if u.DisabledBy == "" {
 		return nil
 	}
 	why := "by an administrator"
-	if u.DisabledBy == byInactivity {
+	switch u.DisabledBy {
+	case byInactivity, byAbsence:
 		why = "because it was not used"
+	case byDirectory:
+		why = "because the user has left " + u.Source
 	}
 	return fault.New(fault.Unauthenticated, "user-disabled", "the account of %q was disabled %s", u.Username, why).
 		Do("ask an administrator to run `csm user enable`")
@@ -84,15 +96,15 @@ func (u User) checkLocal(what string) error {
 }
 
 const selectUser = `SELECT id, uid, source, external_id, username, display_name, email, password_hashes,
-	temporary, disabled_by, epoch, failures, locked_until, login_time, create_time, update_time, revision,
+	temporary, disabled_by, epoch, failures, locked_until, login_time, active_time, create_time, update_time, revision,
 	EXISTS (SELECT 1 FROM login_factors WHERE user = login_users.id) FROM login_users `
 
 func scanUser(row state.Scanner) (User, error) {
 	var u User
 	var hashes string
 	err := row.Scan(&u.ID, &u.UID, &u.Source, &u.externalID, &u.Username, &u.DisplayName, &u.Email, &hashes, &u.Temporary,
-		&u.DisabledBy, &u.epoch, &u.Lock.Failures, state.Millis(&u.Lock.Until), state.Millis(&u.LoginTime), state.Millis(&u.CreateTime),
-		state.Millis(&u.UpdateTime), &u.Revision, &u.MFA)
+		&u.DisabledBy, &u.epoch, &u.Lock.Failures, state.Millis(&u.Lock.Until), state.Millis(&u.LoginTime), state.Millis(&u.activeTime),
+		state.Millis(&u.CreateTime), state.Millis(&u.UpdateTime), &u.Revision, &u.MFA)
 	u.hashes = strings.Fields(hashes)
 	return u, err
 }
@@ -120,7 +132,11 @@ func (s *Service) Users(ctx context.Context, after string, limit int) ([]User, e
 
 // Groups returns the groups that the user's source reported last.
 func (s *Service) Groups(ctx context.Context, id string) ([]string, error) {
-	packed, err := s.packedGroups(ctx, id)
+	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) ([]string, error) { return groupsOf(ctx, q, id) })
+}
+
+func groupsOf(ctx context.Context, q state.Querier, id string) ([]string, error) {
+	packed, err := loadGroups(ctx, q, id)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"net/mail"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login/password"
 	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -61,11 +61,18 @@ func (s *Service) CreateUser(ctx context.Context, n NewUser, actor string) (User
 	return u, err
 }
 
-// UpdateUser changes the display name and the e-mail address of a local user. nil keeps a value.
-func (s *Service) UpdateUser(ctx context.Context, id string, displayName, email *string, actor string) error {
+// UpdateUser changes the display name and the e-mail address of a local user, and the linked accounts of any user. nil
+// keeps a value.
+func (s *Service) UpdateUser(ctx context.Context, id string, displayName, email *string, samePerson *[]string, actor string) error {
 	c := &clusterv1.UpdateUser{Id: id, Email: email}
 	if err := checkEmail(c.GetEmail()); err != nil {
 		return err
+	}
+	if samePerson != nil {
+		if !s.env.Store.InForce(person.Schema) {
+			return state.NotUpgraded("accounts can be linked once the upgrade of the controllers is finalized")
+		}
+		c.SamePerson = &clusterv1.LinkedAccounts{Subjects: *samePerson}
 	}
 	if displayName != nil {
 		c.DisplayName = new(oneLine(*displayName))
@@ -172,7 +179,7 @@ func (s *Service) CreateLink(ctx context.Context, id string, ttl time.Duration,
 		return "", expires, fault.New(fault.Invalid, "bad-ttl", "a login link can last 7 days at most").
 			Do("choose a shorter lifetime")
 	}
-	token = "csml_" + rand.Text()
+	token, ttl = "csml_"+rand.Text(), s.capLifetime(ctx, ttl)
 	res, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor,
 		Command: &clusterv1.CreateLoginLink{User: id, Sha256: digest(token), LifetimeMs: ttl.Milliseconds()}})
 	if err != nil {
@@ -189,40 +196,6 @@ func secretNotRepeated(what string) error {
 	return fault.New(fault.Conflict, "secret-not-repeated",
 		"an earlier attempt of this request created the %s, which cannot be shown again", what).
 		Do("create another one")
-}
-
-// syncUser stores what a source says about a user. It writes only if something has changed.
-func (s *Service) syncUser(ctx context.Context, who Identity) (User, error) {
-	name := username.Clean(who.Username)
-	if err := username.Check(who.Source, name); err != nil {
-		return User{}, err
-	}
-	c := &clusterv1.SyncUser{Uid: uuid.NewString(), Id: username.ID(who.Source, name), Source: who.Source,
-		ExternalId: who.ExternalID, Username: name, DisplayName: oneLine(who.DisplayName), Email: oneLine(who.Email)}
-	u, err := s.User(ctx, c.Id)
-	if err != nil && !fault.Is(err, fault.NotFound) {
-		return User{}, err
-	}
-	stored, err := s.Groups(ctx, c.Id)
-	if err != nil {
-		return User{}, err
-	}
-	if u.ID != "" {
-		if err := checkSameIdentity(u, c); err != nil {
-			return User{}, err
-		}
-	}
-	groups := sortedGroups(who.Groups)
-	if u.Username == name && u.DisplayName == c.DisplayName && u.Email == c.Email && slices.Equal(stored, groups) {
-		return u, nil
-	}
-	if c.PackedGroups, err = packGroups(groups); err != nil {
-		return User{}, err
-	}
-	if _, err := s.env.Log.Propose(ctx, state.Proposal{Actor: rest.UserSubject(who.Source, name), Command: c}); err != nil {
-		return User{}, err
-	}
-	return s.User(ctx, c.Id)
 }
 
 // oneLine makes free text safe to store: valid UTF-8, no control characters, at most 256 characters.

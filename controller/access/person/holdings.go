@@ -3,6 +3,7 @@ package person
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -64,7 +65,8 @@ func (all Holdings) Release(a *state.Apply, subject string) error {
 	if !a.InForce(Schema) {
 		return nil
 	}
-	return errors.Join(all.Stop(a, subject), SetLinks(a, subject, nil), all.Rename(a, subject, "deleted:"+subject))
+	deleted := "user:local/deleted/" + strings.TrimPrefix(subject, "user:") // well-formed, but no local name has a slash
+	return errors.Join(all.Stop(a, subject), SetLinks(a, subject, nil), all.Rename(a, subject, deleted))
 }
 
 // Describe lists what stops with a user.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -15,17 +16,19 @@ import (
 type Kind struct {
 	// Collection is the last but one segment of the resources' names.
 	Collection string
-	// Live selects the resources that work at the time ?1, in the columns name, label and actor. The actor stands in for
-	// the maker of a resource that an earlier release created, and may be empty. Apply runs the query too, so a change of
-	// the names that it selects needs a schema number.
+	// Live selects the resources that work at the time ?1, in four columns: the name, a label, an actor and a user's ID.
+	// The actor stands in for the maker of a resource that an earlier release created. The user is the one with whom the
+	// resource stops anyway. Both may be empty. Apply runs the query too, so a change of the names needs a schema number.
 	Live string
 }
+
+func (k Kind) withLive() string { return `WITH live (name, label, actor, user) AS (` + k.Live + `) ` }
 
 // Kinds lists each collection once.
 type Kinds []Kind
 
-// pruneEvery spreads the cost of dropping the makers of ended resources over this many creations.
-const pruneEvery = 64
+// pruneEvery spreads the cost of dropping the makers of ended resources over about this many creations.
+const pruneEvery = 61
 
 func collectionOf(name string) string { return path.Base(path.Dir(name)) }
 
@@ -35,28 +38,19 @@ func (kinds Kinds) recordCreation(a *state.Apply, name string) error {
 	if i < 0 || !a.InForce(Schema) {
 		return nil
 	}
-	var count int
-	if err := a.QueryRow(`SELECT count(*) FROM credential_makers WHERE collection = ?`, collection).Scan(&count); err != nil {
-		return err
-	}
-	if count%pruneEvery == pruneEvery-1 {
-		if _, err := a.Exec(`DELETE FROM credential_makers WHERE collection = ?2 AND name NOT IN (SELECT name FROM (`+
-			kinds[i].Live+`))`, a.Now.UnixMilli(), collection); err != nil {
+	if a.Index%pruneEvery == 0 {
+		if _, err := a.Exec(kinds[i].withLive()+`DELETE FROM credential_makers WHERE collection = ?2
+			AND name NOT IN (SELECT name FROM live)`, a.Now.UnixMilli(), collection); err != nil {
 			return err
 		}
 	}
-	return SetMaker(a, name)
-}
-
-// SetMaker records the user behind the command as the only maker of a credential.
-func SetMaker(a *state.Apply, name string) error {
 	if _, err := a.Exec(`DELETE FROM credential_makers WHERE name = ?`, name); err != nil {
 		return err
 	}
 	return AddMaker(a, name)
 }
 
-// AddMaker is like SetMaker for a change after which earlier makers may still be able to use the credential.
+// AddMaker records the user behind the command as a maker of a credential. Call it for a change that lets the caller use one.
 func AddMaker(a *state.Apply, name string) error {
 	if !a.InForce(Schema) {
 		return nil
@@ -95,22 +89,16 @@ func makersOf(ctx context.Context, q state.Querier, name string) ([]string, erro
 	return state.Collect(ctx, q, state.Text, `SELECT maker FROM credential_makers WHERE name = ? ORDER BY maker`, name)
 }
 
-// Credential is a working resource of a Kind.
-type Credential struct{ Name, Label string }
-
-// ByMaker returns the credentials that work now, by the subjects of their makers.
-func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) (map[string][]Credential, error) {
-	type made struct {
-		Credential
-		actor string
-	}
-	byMaker := map[string][]Credential{}
+// ByMaker returns the labels of the credentials that work without their makers, by the makers' subjects.
+func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) (map[string][]string, error) {
+	type made struct{ label, actor, user string }
+	byMaker := map[string][]string{}
 	for _, k := range kinds {
 		all, err := state.Collect(ctx, q, func(row state.Scanner) (m made, err error) {
-			err = row.Scan(&m.Name, &m.Label, &m.actor)
+			err = row.Scan(&m.label, &m.actor, &m.user)
 			return m, err
-		}, `SELECT DISTINCT l.name, label, coalesce(maker, actor, '') FROM (`+k.Live+`) l
-			LEFT JOIN credential_makers m ON m.name = l.name AND collection = ?2 ORDER BY 1, 2, 3`, now.UnixMilli(), k.Collection)
+		}, k.withLive()+`SELECT DISTINCT label, coalesce(maker, actor, ''), user FROM live
+			LEFT JOIN credential_makers m ON m.name = live.name AND collection = ?2 ORDER BY 1, 2`, now.UnixMilli(), k.Collection)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +108,9 @@ func (kinds Kinds) ByMaker(ctx context.Context, q state.Querier, now time.Time) 
 				return nil, err
 			}
 			for _, maker := range slices.Compact(makers) {
-				byMaker[maker] = append(byMaker[maker], m.Credential)
+				if username.IDOfSubject(maker) != m.user {
+					byMaker[maker] = append(byMaker[maker], m.label)
+				}
 			}
 		}
 	}

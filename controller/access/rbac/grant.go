@@ -10,8 +10,30 @@ import (
 )
 
 // MayPassOn returns an error unless the principal holds every permission of a role in the whole scope. Checking this
-// before a role is defined or granted keeps anyone from gaining a right that they did not have.
+// before a role is defined or granted keeps anyone from gaining a right that they did not have. Bindings that expire do
+// not count, because their holder could otherwise make them last.
 func (r *Rights) MayPassOn(role Role, scope string) error {
+	lasting := *r
+	lasting.Bindings = slices.DeleteFunc(slices.Clone(r.Bindings), func(b Binding) bool { return !b.ExpireTime.IsZero() })
+	if err := r.CheckHolds(role, scope); err != nil || lasting.CheckHolds(role, scope) == nil {
+		return err
+	}
+	return fault.New(fault.Refused, "not-allowed", "you cannot pass on permissions of a role that expires").
+		Do("ask a permanent administrator of %s", scope)
+}
+
+// MayActAs returns an error unless the principal could pass on every right of another one.
+func (r *Rights) MayActAs(other *rest.Principal) error {
+	for _, subject := range append(r.Policy.RightsOf(other).Groups, other.Subject) {
+		if err := r.MayChangeGroup(subject); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckHolds is like MayPassOn, but counts bindings that expire. It is enough for taking a role away.
+func (r *Rights) CheckHolds(role Role, scope string) error {
 	var missing []string
 	for _, permission := range slices.Concat(role.Permissions, role.OwnerPermissions) {
 		if !r.Reach(permission).Covers(scope) {

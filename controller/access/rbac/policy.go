@@ -3,15 +3,22 @@ package rbac
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
 // Binding gives a subject a role within a scope: rest.SystemScope, a tenant or a cluster.
 type Binding struct {
-	Subject string `json:"subject"`
-	Role    string `json:"role"`
-	Scope   string `json:"scope"`
+	Subject    string    `json:"subject"`
+	Role       string    `json:"role"`
+	Scope      string    `json:"scope"`
+	ExpireTime time.Time `json:"expireTime,omitzero" doc:"absent if the binding does not expire"`
+}
+
+// Expired reports whether the binding has ended.
+func (b Binding) Expired(now time.Time) bool {
+	return !b.ExpireTime.IsZero() && !now.Before(b.ExpireTime)
 }
 
 // Policy holds all roles, bindings and application owners of one state.
@@ -20,6 +27,7 @@ type Policy struct {
 	// These are keyed by subject, so a decision costs the same however many users there are.
 	bindings             map[string][]Binding
 	applications, groups map[string][]string
+	firstToExpire        Binding
 }
 
 // Facts is what a Policy is built from.
@@ -39,8 +47,19 @@ func NewPolicy(f Facts) *Policy {
 	}
 	for _, b := range f.Bindings {
 		p.bindings[b.Subject] = append(p.bindings[b.Subject], b)
+		if p.firstToExpire.ExpireTime.IsZero() || b.Expired(p.firstToExpire.ExpireTime) {
+			p.firstToExpire = b
+		}
 	}
 	return p
+}
+
+// Outdated reports whether one of the policy's bindings has expired.
+func (p *Policy) Outdated(now time.Time) bool { return p.firstToExpire.Expired(now) }
+
+// Subjects returns the subjects that have a binding or are in a local group, sorted.
+func (p *Policy) Subjects() []string {
+	return sortedSet(slices.AppendSeq(slices.Collect(maps.Keys(p.bindings)), maps.Keys(p.groups)))
 }
 
 func invert(m map[string][]string) map[string][]string {

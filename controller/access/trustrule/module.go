@@ -6,6 +6,7 @@ package trustrule
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
@@ -68,6 +69,9 @@ func Module() state.Module {
 func applySet(a *state.Apply, c *clusterv1.SetTrustRule) error {
 	err := Kind.Save(a, stored.Change{Name: c.Name, Revision: c.Revision, Set: stored.Columns{"spec": c.Spec},
 		Details: events.Values{"rule": string(c.Spec)}})
+	if err == nil {
+		err = person.AddMaker(a, c.Name)
+	}
 	if err != nil || c.Role == "" {
 		return err
 	}

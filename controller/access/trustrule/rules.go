@@ -66,7 +66,11 @@ func (r *Rules) Verify(ctx context.Context, name, token string) (Rule, idtoken.C
 	if err != nil {
 		return rule, nil, err
 	}
-	return rule, claims, rule.match(claims)
+	if err = rule.match(claims); err == nil && !rule.Expires.IsZero() && !r.clock.Now().Before(rule.Expires) {
+		err = fault.New(fault.Unauthenticated, "trust-rule-expired", "the trust rule has expired with the credential that saved it").
+			Do("ask an administrator to save it again with `csm trust-rule update %s --ttl %s`", resource.Last(name), rule.TTL)
+	}
+	return rule, claims, err
 }
 
 func (r *Rules) verifier(issuer idtoken.Issuer) (*idtoken.Verifier, error) {

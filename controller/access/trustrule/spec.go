@@ -27,9 +27,11 @@ type Spec struct {
 	// Claims maps each claim that a token must have to its accepted values. A star in a value matches any text.
 	Claims map[string][]string `json:"claims"`
 	// TTL is the lifetime of the access token that a login gets.
-	TTL  time.Duration `json:"ttl"`
-	JWKS string        `json:"jwks,omitempty"`
-	CA   string        `json:"ca,omitempty"`
+	TTL time.Duration `json:"ttl"`
+	// Expires is set if a program saved the rule, which then ends with that program's credential.
+	Expires time.Time `json:"expires,omitzero"`
+	JWKS    string    `json:"jwks,omitempty"`
+	CA      string    `json:"ca,omitempty"`
 }
 
 func (s Spec) source() idtoken.Issuer { return idtoken.Issuer{URL: s.Issuer, JWKS: s.JWKS, CA: s.CA} }

@@ -131,6 +131,9 @@ func (s *Reports) startFor(ctx context.Context, c ReportSchedule) (jobs.Job, err
 	if found && t.State != tenant.Active {
 		return jobs.Job{}, t.Refusal()
 	}
+	if len(c.principal) == 0 {
+		return jobs.Job{}, fault.New(fault.Refused, "not-allowed", "%s was renamed or deleted, so the schedule must be saved again", c.Actor)
+	}
 	who, err := jobs.DecodePrincipal(c.principal)
 	if err != nil {
 		return jobs.Job{}, err

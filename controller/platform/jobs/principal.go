@@ -23,6 +23,7 @@ type storedPrincipal struct {
 	Method  rest.LoginMethod `json:"method"`
 	MFA     bool             `json:"mfa,omitempty"`
 	Limit   *rest.Limit      `json:"limit,omitempty"`
+	UID     string           `json:"uid,omitempty"`
 }
 
 // EncodePrincipal compresses, so that a user in thousands of groups fits into a command. It returns nil for the empty
@@ -36,7 +37,7 @@ func EncodePrincipal(p *rest.Principal) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	stored := storedPrincipal{p.Actor, p.Subject, p.Groups, p.Name, p.Method, p.MFA, p.Limit}
+	stored := storedPrincipal{p.Actor, p.Subject, p.Groups, p.Name, p.Method, p.MFA, p.Limit, p.UID}
 	if err := json.NewEncoder(w).Encode(stored); err != nil {
 		return nil, err
 	}
@@ -57,5 +58,5 @@ func DecodePrincipal(b []byte) (*rest.Principal, error) {
 		return nil, fmt.Errorf("decode the job's principal: %w", err)
 	}
 	return &rest.Principal{Actor: s.Actor, Subject: s.Subject, Groups: s.Groups, Name: s.Name, Method: s.Method, MFA: s.MFA,
-		Limit: s.Limit}, nil
+		Limit: s.Limit, UID: s.UID, Stored: true}, nil
 }

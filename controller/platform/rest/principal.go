@@ -24,6 +24,10 @@ type Principal struct {
 	Groups []string
 	// Name is the resource name of the user, API key or certificate holder, if it has one.
 	Name string
+	// UID is the permanent ID of the user behind a session or an API key.
+	UID string
+	// Stored marks the principal of a job or a schedule. The Authorizer looks its account up again for each decision.
+	Stored bool
 	// Method is how the caller logged in. MFA reports whether the login included a second factor.
 	Method LoginMethod
 	MFA    bool

@@ -24,14 +24,16 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// GrantRole binds a subject to a role in a scope. It changes nothing if the binding exists.
+// GrantRole binds a subject to a role in a scope. If the binding exists, only its expiry changes.
 type GrantRole struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Subject string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
 	// A built-in role, or the full name of a custom role.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// "system", or the full name of a tenant or cluster.
-	Scope         string `protobuf:"bytes,3,opt,name=scope,proto3" json:"scope,omitempty"`
+	Scope string `protobuf:"bytes,3,opt,name=scope,proto3" json:"scope,omitempty"`
+	// 0 for a binding that does not expire. Ignored until schema 9512 is in force.
+	LifetimeMs    int64 `protobuf:"varint,4,opt,name=lifetime_ms,json=lifetimeMs,proto3" json:"lifetime_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -87,6 +89,50 @@ func (x *GrantRole) GetScope() string {
 	return ""
 }
 
+func (x *GrantRole) GetLifetimeMs() int64 {
+	if x != nil {
+		return x.LifetimeMs
+	}
+	return 0
+}
+
+// ExpireRoleBindings removes a batch of expired bindings.
+type ExpireRoleBindings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExpireRoleBindings) Reset() {
+	*x = ExpireRoleBindings{}
+	mi := &file_cluster_v1_access_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExpireRoleBindings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExpireRoleBindings) ProtoMessage() {}
+
+func (x *ExpireRoleBindings) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_access_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExpireRoleBindings.ProtoReflect.Descriptor instead.
+func (*ExpireRoleBindings) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{1}
+}
+
 // RevokeRole removes a binding.
 type RevokeRole struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -99,7 +145,7 @@ type RevokeRole struct {
 
 func (x *RevokeRole) Reset() {
 	*x = RevokeRole{}
-	mi := &file_cluster_v1_access_proto_msgTypes[1]
+	mi := &file_cluster_v1_access_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -111,7 +157,7 @@ func (x *RevokeRole) String() string {
 func (*RevokeRole) ProtoMessage() {}
 
 func (x *RevokeRole) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[1]
+	mi := &file_cluster_v1_access_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -124,7 +170,7 @@ func (x *RevokeRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeRole.ProtoReflect.Descriptor instead.
 func (*RevokeRole) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{1}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RevokeRole) GetSubject() string {
@@ -164,7 +210,7 @@ type SetRole struct {
 
 func (x *SetRole) Reset() {
 	*x = SetRole{}
-	mi := &file_cluster_v1_access_proto_msgTypes[2]
+	mi := &file_cluster_v1_access_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -176,7 +222,7 @@ func (x *SetRole) String() string {
 func (*SetRole) ProtoMessage() {}
 
 func (x *SetRole) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[2]
+	mi := &file_cluster_v1_access_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -189,7 +235,7 @@ func (x *SetRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRole.ProtoReflect.Descriptor instead.
 func (*SetRole) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{2}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *SetRole) GetName() string {
@@ -237,7 +283,7 @@ type DeleteRole struct {
 
 func (x *DeleteRole) Reset() {
 	*x = DeleteRole{}
-	mi := &file_cluster_v1_access_proto_msgTypes[3]
+	mi := &file_cluster_v1_access_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +295,7 @@ func (x *DeleteRole) String() string {
 func (*DeleteRole) ProtoMessage() {}
 
 func (x *DeleteRole) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[3]
+	mi := &file_cluster_v1_access_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +308,7 @@ func (x *DeleteRole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRole.ProtoReflect.Descriptor instead.
 func (*DeleteRole) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{3}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *DeleteRole) GetName() string {
@@ -284,7 +330,7 @@ type ChangeGroup struct {
 
 func (x *ChangeGroup) Reset() {
 	*x = ChangeGroup{}
-	mi := &file_cluster_v1_access_proto_msgTypes[4]
+	mi := &file_cluster_v1_access_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -296,7 +342,7 @@ func (x *ChangeGroup) String() string {
 func (*ChangeGroup) ProtoMessage() {}
 
 func (x *ChangeGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[4]
+	mi := &file_cluster_v1_access_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -309,7 +355,7 @@ func (x *ChangeGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGroup.ProtoReflect.Descriptor instead.
 func (*ChangeGroup) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ChangeGroup) GetId() string {
@@ -352,7 +398,7 @@ type SetApplication struct {
 
 func (x *SetApplication) Reset() {
 	*x = SetApplication{}
-	mi := &file_cluster_v1_access_proto_msgTypes[5]
+	mi := &file_cluster_v1_access_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +410,7 @@ func (x *SetApplication) String() string {
 func (*SetApplication) ProtoMessage() {}
 
 func (x *SetApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[5]
+	mi := &file_cluster_v1_access_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +423,7 @@ func (x *SetApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetApplication.ProtoReflect.Descriptor instead.
 func (*SetApplication) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetApplication) GetName() string {
@@ -453,7 +499,7 @@ type DeleteApplication struct {
 
 func (x *DeleteApplication) Reset() {
 	*x = DeleteApplication{}
-	mi := &file_cluster_v1_access_proto_msgTypes[6]
+	mi := &file_cluster_v1_access_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +511,7 @@ func (x *DeleteApplication) String() string {
 func (*DeleteApplication) ProtoMessage() {}
 
 func (x *DeleteApplication) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_access_proto_msgTypes[6]
+	mi := &file_cluster_v1_access_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +524,7 @@ func (x *DeleteApplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteApplication.ProtoReflect.Descriptor instead.
 func (*DeleteApplication) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_access_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_access_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *DeleteApplication) GetName() string {
@@ -492,11 +538,14 @@ var File_cluster_v1_access_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_access_proto_rawDesc = "" +
 	"\n" +
-	"\x17cluster/v1/access.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"j\n" +
+	"\x17cluster/v1/access.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\x8b\x01\n" +
 	"\tGrantRole\x12!\n" +
 	"\asubject\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\asubject\x12\x1b\n" +
 	"\x04role\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04role\x12\x1d\n" +
-	"\x05scope\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x05scope\"k\n" +
+	"\x05scope\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x05scope\x12\x1f\n" +
+	"\vlifetime_ms\x18\x04 \x01(\x03R\n" +
+	"lifetimeMs\"\x14\n" +
+	"\x12ExpireRoleBindings\"k\n" +
 	"\n" +
 	"RevokeRole\x12!\n" +
 	"\asubject\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\asubject\x12\x1b\n" +
@@ -542,15 +591,16 @@ func file_cluster_v1_access_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_access_proto_rawDescData
 }
 
-var file_cluster_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_cluster_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_cluster_v1_access_proto_goTypes = []any{
-	(*GrantRole)(nil),         // 0: csm.cluster.v1.GrantRole
-	(*RevokeRole)(nil),        // 1: csm.cluster.v1.RevokeRole
-	(*SetRole)(nil),           // 2: csm.cluster.v1.SetRole
-	(*DeleteRole)(nil),        // 3: csm.cluster.v1.DeleteRole
-	(*ChangeGroup)(nil),       // 4: csm.cluster.v1.ChangeGroup
-	(*SetApplication)(nil),    // 5: csm.cluster.v1.SetApplication
-	(*DeleteApplication)(nil), // 6: csm.cluster.v1.DeleteApplication
+	(*GrantRole)(nil),          // 0: csm.cluster.v1.GrantRole
+	(*ExpireRoleBindings)(nil), // 1: csm.cluster.v1.ExpireRoleBindings
+	(*RevokeRole)(nil),         // 2: csm.cluster.v1.RevokeRole
+	(*SetRole)(nil),            // 3: csm.cluster.v1.SetRole
+	(*DeleteRole)(nil),         // 4: csm.cluster.v1.DeleteRole
+	(*ChangeGroup)(nil),        // 5: csm.cluster.v1.ChangeGroup
+	(*SetApplication)(nil),     // 6: csm.cluster.v1.SetApplication
+	(*DeleteApplication)(nil),  // 7: csm.cluster.v1.DeleteApplication
 }
 var file_cluster_v1_access_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -571,7 +621,7 @@ func file_cluster_v1_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_access_proto_rawDesc), len(file_cluster_v1_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,7 +84,7 @@ func (x ChangeUser_Action) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ChangeUser_Action.Descriptor instead.
 func (ChangeUser_Action) EnumDescriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5, 0}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{7, 0}
 }
 
 // AwaitRevocationRequest names the log entry of a revocation.
@@ -266,10 +266,12 @@ func (x *CreateUser) GetTemporary() bool {
 
 // UpdateUser changes the fields of a local user that are present.
 type UpdateUser struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	DisplayName   *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
-	Email         *string                `protobuf:"bytes,3,opt,name=email,proto3,oneof" json:"email,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	DisplayName *string                `protobuf:"bytes,2,opt,name=display_name,json=displayName,proto3,oneof" json:"display_name,omitempty"`
+	Email       *string                `protobuf:"bytes,3,opt,name=email,proto3,oneof" json:"email,omitempty"`
+	// Replaces the links to the person's other accounts, for a user of any source. Ignored until schema 9510 is in force.
+	SamePerson    *LinkedAccounts `protobuf:"bytes,4,opt,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -325,6 +327,121 @@ func (x *UpdateUser) GetEmail() string {
 	return ""
 }
 
+func (x *UpdateUser) GetSamePerson() *LinkedAccounts {
+	if x != nil {
+		return x.SamePerson
+	}
+	return nil
+}
+
+// LinkedAccounts names users and certificate holders.
+type LinkedAccounts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subjects      []string               `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkedAccounts) Reset() {
+	*x = LinkedAccounts{}
+	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkedAccounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkedAccounts) ProtoMessage() {}
+
+func (x *LinkedAccounts) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkedAccounts.ProtoReflect.Descriptor instead.
+func (*LinkedAccounts) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *LinkedAccounts) GetSubjects() []string {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
+// DisableLeaver disables the user of a directory or identity provider until that source confirms the user again.
+type DisableLeaver struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The command changes nothing if the user has another revision.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// "directory" or "absence".
+	Cause         string `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DisableLeaver) Reset() {
+	*x = DisableLeaver{}
+	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DisableLeaver) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DisableLeaver) ProtoMessage() {}
+
+func (x *DisableLeaver) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DisableLeaver.ProtoReflect.Descriptor instead.
+func (*DisableLeaver) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *DisableLeaver) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *DisableLeaver) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *DisableLeaver) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // SyncUser creates or updates the user of a directory or identity provider.
 type SyncUser struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -343,7 +460,7 @@ type SyncUser struct {
 
 func (x *SyncUser) Reset() {
 	*x = SyncUser{}
-	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	mi := &file_cluster_v1_login_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -355,7 +472,7 @@ func (x *SyncUser) String() string {
 func (*SyncUser) ProtoMessage() {}
 
 func (x *SyncUser) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[4]
+	mi := &file_cluster_v1_login_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -368,7 +485,7 @@ func (x *SyncUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncUser.ProtoReflect.Descriptor instead.
 func (*SyncUser) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{4}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SyncUser) GetUid() string {
@@ -438,7 +555,7 @@ type ChangeUser struct {
 
 func (x *ChangeUser) Reset() {
 	*x = ChangeUser{}
-	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	mi := &file_cluster_v1_login_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +567,7 @@ func (x *ChangeUser) String() string {
 func (*ChangeUser) ProtoMessage() {}
 
 func (x *ChangeUser) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[5]
+	mi := &file_cluster_v1_login_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +580,7 @@ func (x *ChangeUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeUser.ProtoReflect.Descriptor instead.
 func (*ChangeUser) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ChangeUser) GetId() string {
@@ -496,7 +613,7 @@ type SetUserPassword struct {
 
 func (x *SetUserPassword) Reset() {
 	*x = SetUserPassword{}
-	mi := &file_cluster_v1_login_proto_msgTypes[6]
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -508,7 +625,7 @@ func (x *SetUserPassword) String() string {
 func (*SetUserPassword) ProtoMessage() {}
 
 func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[6]
+	mi := &file_cluster_v1_login_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -521,7 +638,7 @@ func (x *SetUserPassword) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUserPassword.ProtoReflect.Descriptor instead.
 func (*SetUserPassword) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetUserPassword) GetId() string {
@@ -574,7 +691,7 @@ type RecordLoginFailure struct {
 
 func (x *RecordLoginFailure) Reset() {
 	*x = RecordLoginFailure{}
-	mi := &file_cluster_v1_login_proto_msgTypes[7]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +703,7 @@ func (x *RecordLoginFailure) String() string {
 func (*RecordLoginFailure) ProtoMessage() {}
 
 func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[7]
+	mi := &file_cluster_v1_login_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +716,7 @@ func (x *RecordLoginFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLoginFailure.ProtoReflect.Descriptor instead.
 func (*RecordLoginFailure) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RecordLoginFailure) GetId() string {
@@ -658,7 +775,7 @@ type AddUserFactor struct {
 
 func (x *AddUserFactor) Reset() {
 	*x = AddUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -670,7 +787,7 @@ func (x *AddUserFactor) String() string {
 func (*AddUserFactor) ProtoMessage() {}
 
 func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[8]
+	mi := &file_cluster_v1_login_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -683,7 +800,7 @@ func (x *AddUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddUserFactor.ProtoReflect.Descriptor instead.
 func (*AddUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{8}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AddUserFactor) GetUser() string {
@@ -755,7 +872,7 @@ type RemoveUserFactor struct {
 
 func (x *RemoveUserFactor) Reset() {
 	*x = RemoveUserFactor{}
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +884,7 @@ func (x *RemoveUserFactor) String() string {
 func (*RemoveUserFactor) ProtoMessage() {}
 
 func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[9]
+	mi := &file_cluster_v1_login_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +897,7 @@ func (x *RemoveUserFactor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveUserFactor.ProtoReflect.Descriptor instead.
 func (*RemoveUserFactor) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{9}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RemoveUserFactor) GetUser() string {
@@ -816,7 +933,7 @@ type CreateLoginLink struct {
 
 func (x *CreateLoginLink) Reset() {
 	*x = CreateLoginLink{}
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -828,7 +945,7 @@ func (x *CreateLoginLink) String() string {
 func (*CreateLoginLink) ProtoMessage() {}
 
 func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[10]
+	mi := &file_cluster_v1_login_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -841,7 +958,7 @@ func (x *CreateLoginLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateLoginLink.ProtoReflect.Descriptor instead.
 func (*CreateLoginLink) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{10}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CreateLoginLink) GetUser() string {
@@ -879,7 +996,7 @@ type FactorProof struct {
 
 func (x *FactorProof) Reset() {
 	*x = FactorProof{}
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -891,7 +1008,7 @@ func (x *FactorProof) String() string {
 func (*FactorProof) ProtoMessage() {}
 
 func (x *FactorProof) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[11]
+	mi := &file_cluster_v1_login_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -904,7 +1021,7 @@ func (x *FactorProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FactorProof.ProtoReflect.Descriptor instead.
 func (*FactorProof) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{11}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FactorProof) GetId() string {
@@ -954,7 +1071,7 @@ type StartSession struct {
 
 func (x *StartSession) Reset() {
 	*x = StartSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -966,7 +1083,7 @@ func (x *StartSession) String() string {
 func (*StartSession) ProtoMessage() {}
 
 func (x *StartSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[12]
+	mi := &file_cluster_v1_login_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -979,7 +1096,7 @@ func (x *StartSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSession.ProtoReflect.Descriptor instead.
 func (*StartSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{12}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StartSession) GetId() string {
@@ -1091,7 +1208,7 @@ type RefreshSession struct {
 
 func (x *RefreshSession) Reset() {
 	*x = RefreshSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1220,7 @@ func (x *RefreshSession) String() string {
 func (*RefreshSession) ProtoMessage() {}
 
 func (x *RefreshSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[13]
+	mi := &file_cluster_v1_login_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1233,7 @@ func (x *RefreshSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSession.ProtoReflect.Descriptor instead.
 func (*RefreshSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{13}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RefreshSession) GetId() string {
@@ -1172,7 +1289,7 @@ type RefreshSessionReply struct {
 
 func (x *RefreshSessionReply) Reset() {
 	*x = RefreshSessionReply{}
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1184,7 +1301,7 @@ func (x *RefreshSessionReply) String() string {
 func (*RefreshSessionReply) ProtoMessage() {}
 
 func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[14]
+	mi := &file_cluster_v1_login_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1197,7 +1314,7 @@ func (x *RefreshSessionReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefreshSessionReply.ProtoReflect.Descriptor instead.
 func (*RefreshSessionReply) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{14}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RefreshSessionReply) GetGeneration() uint64 {
@@ -1226,7 +1343,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1238,7 +1355,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[15]
+	mi := &file_cluster_v1_login_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1251,7 +1368,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{15}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *EndSession) GetId() string {
@@ -1284,7 +1401,7 @@ type CreateAPIKey struct {
 
 func (x *CreateAPIKey) Reset() {
 	*x = CreateAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1413,7 @@ func (x *CreateAPIKey) String() string {
 func (*CreateAPIKey) ProtoMessage() {}
 
 func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[16]
+	mi := &file_cluster_v1_login_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1426,7 @@ func (x *CreateAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAPIKey.ProtoReflect.Descriptor instead.
 func (*CreateAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{16}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateAPIKey) GetId() string {
@@ -1371,7 +1488,7 @@ type DeleteAPIKey struct {
 
 func (x *DeleteAPIKey) Reset() {
 	*x = DeleteAPIKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1500,7 @@ func (x *DeleteAPIKey) String() string {
 func (*DeleteAPIKey) ProtoMessage() {}
 
 func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[17]
+	mi := &file_cluster_v1_login_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1513,7 @@ func (x *DeleteAPIKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAPIKey.ProtoReflect.Descriptor instead.
 func (*DeleteAPIKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{17}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DeleteAPIKey) GetId() string {
@@ -1416,7 +1533,7 @@ type RecordAPIKeyUse struct {
 
 func (x *RecordAPIKeyUse) Reset() {
 	*x = RecordAPIKeyUse{}
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1545,7 @@ func (x *RecordAPIKeyUse) String() string {
 func (*RecordAPIKeyUse) ProtoMessage() {}
 
 func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[18]
+	mi := &file_cluster_v1_login_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1558,7 @@ func (x *RecordAPIKeyUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordAPIKeyUse.ProtoReflect.Descriptor instead.
 func (*RecordAPIKeyUse) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{18}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RecordAPIKeyUse) GetIds() []string {
@@ -1468,7 +1585,7 @@ type AddTokenKey struct {
 
 func (x *AddTokenKey) Reset() {
 	*x = AddTokenKey{}
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1597,7 @@ func (x *AddTokenKey) String() string {
 func (*AddTokenKey) ProtoMessage() {}
 
 func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[19]
+	mi := &file_cluster_v1_login_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1610,7 @@ func (x *AddTokenKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenKey.ProtoReflect.Descriptor instead.
 func (*AddTokenKey) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{19}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AddTokenKey) GetId() string {
@@ -1542,7 +1659,7 @@ type PruneLogins struct {
 
 func (x *PruneLogins) Reset() {
 	*x = PruneLogins{}
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1554,7 +1671,7 @@ func (x *PruneLogins) String() string {
 func (*PruneLogins) ProtoMessage() {}
 
 func (x *PruneLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_login_proto_msgTypes[20]
+	mi := &file_cluster_v1_login_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1567,7 +1684,7 @@ func (x *PruneLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLogins.ProtoReflect.Descriptor instead.
 func (*PruneLogins) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_login_proto_rawDescGZIP(), []int{20}
+	return file_cluster_v1_login_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PruneLogins) GetUnusedMs() int64 {
@@ -1593,14 +1710,22 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\fdisplay_name\x18\x04 \x01(\tR\vdisplayName\x12\x14\n" +
 	"\x05email\x18\x05 \x01(\tR\x05email\x12#\n" +
 	"\rpassword_hash\x18\x06 \x01(\tR\fpasswordHash\x12\x1c\n" +
-	"\ttemporary\x18\a \x01(\bR\ttemporary\"\x95\x01\n" +
+	"\ttemporary\x18\a \x01(\bR\ttemporary\"\xd6\x01\n" +
 	"\n" +
 	"UpdateUser\x12\x17\n" +
 	"\x02id\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x02id\x12/\n" +
 	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x00R\vdisplayName\x88\x01\x01\x12\"\n" +
-	"\x05email\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x01R\x05email\x88\x01\x01B\x0f\n" +
+	"\x05email\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x01R\x05email\x88\x01\x01\x12?\n" +
+	"\vsame_person\x18\x04 \x01(\v2\x1e.csm.cluster.v1.LinkedAccountsR\n" +
+	"samePersonB\x0f\n" +
 	"\r_display_nameB\b\n" +
-	"\x06_email\"\xe9\x01\n" +
+	"\x06_email\"7\n" +
+	"\x0eLinkedAccounts\x12%\n" +
+	"\bsubjects\x18\x01 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x04\x10\x10R\bsubjects\"a\n" +
+	"\rDisableLeaver\x12\x16\n" +
+	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1c\n" +
+	"\x05cause\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b R\x05cause\"\xe9\x01\n" +
 	"\bSyncUser\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\tR\x03uid\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
@@ -1735,41 +1860,44 @@ func file_cluster_v1_login_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_v1_login_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_cluster_v1_login_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_cluster_v1_login_proto_goTypes = []any{
 	(ChangeUser_Action)(0),          // 0: csm.cluster.v1.ChangeUser.Action
 	(*AwaitRevocationRequest)(nil),  // 1: csm.cluster.v1.AwaitRevocationRequest
 	(*AwaitRevocationResponse)(nil), // 2: csm.cluster.v1.AwaitRevocationResponse
 	(*CreateUser)(nil),              // 3: csm.cluster.v1.CreateUser
 	(*UpdateUser)(nil),              // 4: csm.cluster.v1.UpdateUser
-	(*SyncUser)(nil),                // 5: csm.cluster.v1.SyncUser
-	(*ChangeUser)(nil),              // 6: csm.cluster.v1.ChangeUser
-	(*SetUserPassword)(nil),         // 7: csm.cluster.v1.SetUserPassword
-	(*RecordLoginFailure)(nil),      // 8: csm.cluster.v1.RecordLoginFailure
-	(*AddUserFactor)(nil),           // 9: csm.cluster.v1.AddUserFactor
-	(*RemoveUserFactor)(nil),        // 10: csm.cluster.v1.RemoveUserFactor
-	(*CreateLoginLink)(nil),         // 11: csm.cluster.v1.CreateLoginLink
-	(*FactorProof)(nil),             // 12: csm.cluster.v1.FactorProof
-	(*StartSession)(nil),            // 13: csm.cluster.v1.StartSession
-	(*RefreshSession)(nil),          // 14: csm.cluster.v1.RefreshSession
-	(*RefreshSessionReply)(nil),     // 15: csm.cluster.v1.RefreshSessionReply
-	(*EndSession)(nil),              // 16: csm.cluster.v1.EndSession
-	(*CreateAPIKey)(nil),            // 17: csm.cluster.v1.CreateAPIKey
-	(*DeleteAPIKey)(nil),            // 18: csm.cluster.v1.DeleteAPIKey
-	(*RecordAPIKeyUse)(nil),         // 19: csm.cluster.v1.RecordAPIKeyUse
-	(*AddTokenKey)(nil),             // 20: csm.cluster.v1.AddTokenKey
-	(*PruneLogins)(nil),             // 21: csm.cluster.v1.PruneLogins
+	(*LinkedAccounts)(nil),          // 5: csm.cluster.v1.LinkedAccounts
+	(*DisableLeaver)(nil),           // 6: csm.cluster.v1.DisableLeaver
+	(*SyncUser)(nil),                // 7: csm.cluster.v1.SyncUser
+	(*ChangeUser)(nil),              // 8: csm.cluster.v1.ChangeUser
+	(*SetUserPassword)(nil),         // 9: csm.cluster.v1.SetUserPassword
+	(*RecordLoginFailure)(nil),      // 10: csm.cluster.v1.RecordLoginFailure
+	(*AddUserFactor)(nil),           // 11: csm.cluster.v1.AddUserFactor
+	(*RemoveUserFactor)(nil),        // 12: csm.cluster.v1.RemoveUserFactor
+	(*CreateLoginLink)(nil),         // 13: csm.cluster.v1.CreateLoginLink
+	(*FactorProof)(nil),             // 14: csm.cluster.v1.FactorProof
+	(*StartSession)(nil),            // 15: csm.cluster.v1.StartSession
+	(*RefreshSession)(nil),          // 16: csm.cluster.v1.RefreshSession
+	(*RefreshSessionReply)(nil),     // 17: csm.cluster.v1.RefreshSessionReply
+	(*EndSession)(nil),              // 18: csm.cluster.v1.EndSession
+	(*CreateAPIKey)(nil),            // 19: csm.cluster.v1.CreateAPIKey
+	(*DeleteAPIKey)(nil),            // 20: csm.cluster.v1.DeleteAPIKey
+	(*RecordAPIKeyUse)(nil),         // 21: csm.cluster.v1.RecordAPIKeyUse
+	(*AddTokenKey)(nil),             // 22: csm.cluster.v1.AddTokenKey
+	(*PruneLogins)(nil),             // 23: csm.cluster.v1.PruneLogins
 }
 var file_cluster_v1_login_proto_depIdxs = []int32{
-	0,  // 0: csm.cluster.v1.ChangeUser.action:type_name -> csm.cluster.v1.ChangeUser.Action
-	12, // 1: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
-	1,  // 2: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
-	2,  // 3: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
-	3,  // [3:4] is the sub-list for method output_type
-	2,  // [2:3] is the sub-list for method input_type
-	2,  // [2:2] is the sub-list for extension type_name
-	2,  // [2:2] is the sub-list for extension extendee
-	0,  // [0:2] is the sub-list for field type_name
+	5,  // 0: csm.cluster.v1.UpdateUser.same_person:type_name -> csm.cluster.v1.LinkedAccounts
+	0,  // 1: csm.cluster.v1.ChangeUser.action:type_name -> csm.cluster.v1.ChangeUser.Action
+	14, // 2: csm.cluster.v1.StartSession.factor:type_name -> csm.cluster.v1.FactorProof
+	1,  // 3: csm.cluster.v1.LoginService.AwaitRevocation:input_type -> csm.cluster.v1.AwaitRevocationRequest
+	2,  // 4: csm.cluster.v1.LoginService.AwaitRevocation:output_type -> csm.cluster.v1.AwaitRevocationResponse
+	4,  // [4:5] is the sub-list for method output_type
+	3,  // [3:4] is the sub-list for method input_type
+	3,  // [3:3] is the sub-list for extension type_name
+	3,  // [3:3] is the sub-list for extension extendee
+	0,  // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_login_proto_init() }
@@ -1784,7 +1912,7 @@ func file_cluster_v1_login_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_login_proto_rawDesc), len(file_cluster_v1_login_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -127,7 +127,7 @@ func (s *api) listAPIKeys(ctx context.Context, user string, l rest.List) (*rest.
 
 func (s *api) createAPIKey(ctx context.Context, user string, n NewAPIKey) (*rest.Body[APIKey], error) {
 	ttl, err := rest.Span("ttl", n.TTL)
-	if err = cmp.Or(err, refuseLimited(ctx), checkLimits(n, s.Catalogue())); err != nil {
+	if err = cmp.Or(err, s.checkMayActAs(ctx, user), checkLimits(n, s.Catalogue())); err != nil {
 		return nil, err
 	}
 	k, secret, err := s.logins.CreateAPIKey(ctx, login.APIKey{User: user, Label: n.Label, Permissions: n.Permissions,

@@ -10,11 +10,12 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Only administrators can create credentials for another user, because they could then act as that user.
@@ -27,14 +28,25 @@ var permissions = rest.Permissions{
 
 type api struct {
 	*rest.API
-	logins *login.Service
+	Deps
+	logins     *login.Service
+	authorizer *access.Authorizer
+}
+
+// Deps are what the routes need besides the logins.
+type Deps struct {
+	Env feature.Env
+	// Holdings stop with a user, and Credentials do not.
+	Holdings    person.Holdings
+	Credentials person.Kinds
 }
 
 // Feature returns the routes, the authenticator, the loops and the metrics of logins.
-func Feature(logins *login.Service) feature.Feature {
+func Feature(logins *login.Service, d Deps) feature.Feature {
+	s := &api{Deps: d, logins: logins}
 	return feature.Feature{
 		Routes: func(a *rest.API) {
-			s := &api{a, logins}
+			s.API, s.authorizer = a, access.NewAuthorizer(d.Env.Store, d.Env.Clock, a.Catalogue())
 			s.auth()
 			s.account()
 			s.factors()
@@ -48,10 +60,12 @@ func Feature(logins *login.Service) feature.Feature {
 		Peers:          func(r grpc.ServiceRegistrar) { clusterv1.RegisterLoginServiceServer(r, logins) },
 		Loops: []feature.Loop{
 			{Name: "prune sessions and unused users", Leader: true, Every: time.Minute, Run: logins.Prune},
+			{Name: "look for leavers", Leader: true, Every: login.SweepEvery, Run: logins.Sweep},
 			{Name: "rotate the key that signs tokens", Leader: true, Every: time.Minute, Run: logins.RotateKeyIfDue},
 			{Name: "record the use of API keys", Every: time.Minute, Run: logins.FlushKeyUses},
 		},
-		Metrics: []feature.Metrics{metrics(logins)},
+		Diagnose: s.leaverConditions,
+		Metrics:  []feature.Metrics{metrics(logins)},
 	}
 }
 
@@ -80,13 +94,4 @@ func page[S, T any](ctx context.Context, s *api, l rest.List, what string, view 
 		}
 		return items[:l.Size()], id(items[l.Size()-1]), err
 	})
-}
-
-// refuseLimited keeps a limited API key from obtaining a credential without limits.
-func refuseLimited(ctx context.Context) error {
-	if rest.PrincipalOf(ctx).Limit == nil {
-		return nil
-	}
-	return fault.New(fault.Refused, "not-allowed", "an API key with limits cannot create or reset credentials").
-		Do("log in with `csm login`, or use a client certificate")
 }

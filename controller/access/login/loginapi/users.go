@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
-	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -28,7 +28,7 @@ type User struct {
 	Email       string    `json:"email,omitempty" example:"ada@example.org"`
 
 	State             string    `json:"state" enum:"active,locked,disabled"`
-	DisabledBy        string    `json:"disabledBy,omitempty" enum:"administrator,inactivity"`
+	DisabledBy        string    `json:"disabledBy,omitempty" enum:"administrator,inactivity,directory,absence"`
 	Failures          int       `json:"failures" doc:"failed logins in a row"`
 	LockedUntil       time.Time `json:"lockedUntil,omitzero"`
 	LastLoginTime     time.Time `json:"lastLoginTime,omitzero"`
@@ -39,6 +39,8 @@ type User struct {
 	Factors           []Factor `json:"factors,omitempty" doc:"not in lists"`
 	RecoveryCodesLeft int      `json:"recoveryCodesLeft,omitempty" doc:"not in lists"`
 	Groups            []string `json:"groups,omitempty" doc:"as the source last reported them; not in lists"`
+	SamePerson        []string `json:"samePerson,omitempty" doc:"other accounts that count as this person in approvals; not in lists"`
+	Credentials       []string `json:"credentials,omitempty" doc:"what the user made that works without the user; not in lists"`
 }
 
 // Factor is an authenticator app or a security key.
@@ -85,6 +87,9 @@ func (s *api) userDetails(ctx context.Context, id string) (*rest.One[User], erro
 	if out.Groups, err = s.logins.Groups(ctx, id); err != nil {
 		return nil, err
 	}
+	if out.SamePerson, out.Credentials, err = s.outliving(ctx, u); err != nil {
+		return nil, err
+	}
 	factors, err := s.logins.Factors(ctx, id)
 	for _, f := range factors {
 		if f.Kind == login.Recovery {
@@ -118,8 +123,8 @@ func (s *api) users() {
 		})
 	rest.Handle(s.API, created(op(http.MethodPost, usersPath, "createUser", "Create a local user")), "user:create",
 		s.createUser)
-	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:update", "updateUser", "Change a local user's name or e-mail address"),
-		"user:update", s.updateUser)
+	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:update", "updateUser",
+		"Change a user's name, e-mail address or linked accounts"), "user:update", s.updateUser)
 	rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:setPassword", "setUserPassword",
 		"Set a user's password, and end the user's sessions"),
 		"user:setPassword", s.setPassword)
@@ -147,10 +152,7 @@ func (s *api) userActions() {
 	} {
 		rest.Handle(s.API, op(http.MethodPost, usersPath+"/{user}:"+a.verb, a.verb+"User", a.summary), a.permission,
 			func(ctx context.Context, in *input) (*rest.One[User], error) {
-				if err := refuseLimited(ctx); err != nil && a.action == clusterv1.ChangeUser_ACTION_RESET_MFA {
-					return nil, err
-				}
-				if err := s.logins.ChangeUser(ctx, in.User, a.action, rest.Actor(ctx)); err != nil {
+				if err := s.changeUser(ctx, in.User, a.action); err != nil {
 					return nil, err
 				}
 				return s.userDetails(ctx, in.User)
@@ -158,19 +160,29 @@ func (s *api) userActions() {
 	}
 	rest.Handle(s.API, op(http.MethodDelete, usersPath+"/{user}", "deleteUser", "Delete a user"), "user:delete",
 		func(ctx context.Context, in *input) (*struct{}, error) {
-			return nil, s.logins.ChangeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DELETE, rest.Actor(ctx))
+			return nil, s.changeUser(ctx, in.User, clusterv1.ChangeUser_ACTION_DELETE)
 		})
 	s.Dangerous(rest.Danger{Verb: "reset MFA of",
 		Effects: []string{"the user's sessions end", "a password alone logs the user in again"}},
 		"resetMfaUser")
 	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions, API keys, second factors and role bindings are deleted"},
-		Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-			u, err := s.logins.User(ctx, resource.Last(c.Name))
-			if p.Version = u.UID; err == nil && u.Source != login.Local {
-				p.Effects = append(p.Effects, "the user can still log in through "+u.Source+"; disable the user to prevent that")
-			}
-			return err
-		}}, "deleteUser")
+		Describe: s.describeLeaving}, "deleteUser")
+	s.Dangerous(rest.Danger{Effects: []string{"the user's sessions end, and API keys stop working; the roles are kept"},
+		Describe: s.describeLeaving}, "disableUser")
+}
+
+func (s *api) changeUser(ctx context.Context, id string, action clusterv1.ChangeUser_Action) (err error) {
+	switch action {
+	case clusterv1.ChangeUser_ACTION_RESET_MFA:
+		err = s.checkMayActAs(ctx, id)
+	case clusterv1.ChangeUser_ACTION_DISABLE, clusterv1.ChangeUser_ACTION_DELETE:
+		err = s.authorizer.CheckAdministratorStays(ctx, s.logins.Sources,
+			func(account, _ string) bool { return username.IDOfSubject(account) == id })
+	}
+	if err != nil {
+		return err
+	}
+	return s.logins.ChangeUser(ctx, id, action, rest.Actor(ctx))
 }
 
 func (s *api) createUser(ctx context.Context, in *struct {
@@ -184,15 +196,19 @@ func (s *api) createUser(ctx context.Context, in *struct {
 	}
 }) (*rest.One[User], error) {
 	b := in.Body
+	if err := s.checkSetsPasswords(ctx); err != nil && b.Password != "" {
+		return nil, err
+	}
 	u, err := s.logins.CreateUser(ctx, login.NewUser{Username: b.Username, DisplayName: b.DisplayName, Email: b.Email,
 		Password: b.Password, Temporary: b.Temporary}, rest.Actor(ctx))
 	return &rest.One[User]{ETag: rest.Etag(u.Revision), Body: s.userOf(u)}, err
 }
 
-// UserChange changes a local user. A field that is left out keeps its value, and an empty one is cleared.
+// UserChange changes a user. A field that is left out keeps its value, and an empty one is cleared.
 type UserChange struct {
-	DisplayName *string `json:"displayName,omitempty" maxLength:"256" example:"Ada Lovelace"`
-	Email       *string `json:"email,omitempty" maxLength:"254" example:"ada@example.org"`
+	DisplayName *string   `json:"displayName,omitempty" maxLength:"256" example:"Ada Lovelace"`
+	Email       *string   `json:"email,omitempty" maxLength:"254" example:"ada@example.org"`
+	SamePerson  *[]string `json:"samePerson,omitempty" maxItems:"16" doc:"subjects of the person's other users and client certificates"`
 }
 
 func (s *api) updateUser(ctx context.Context, in *struct {
@@ -200,7 +216,11 @@ func (s *api) updateUser(ctx context.Context, in *struct {
 	rest.Created
 	Body UserChange
 }) (*rest.One[User], error) {
-	if err := s.logins.UpdateUser(ctx, in.User, in.Body.DisplayName, in.Body.Email, rest.Actor(ctx)); err != nil {
+	others, err := s.existingAccounts(ctx, in.Body.SamePerson)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.logins.UpdateUser(ctx, in.User, in.Body.DisplayName, in.Body.Email, others, rest.Actor(ctx)); err != nil {
 		return nil, err
 	}
 	return s.userDetails(ctx, in.User)
@@ -214,7 +234,7 @@ func (s *api) setPassword(ctx context.Context, in *struct {
 		Temporary bool   `json:"temporary,omitempty" doc:"the user must choose a new password at the next login"`
 	}
 }) (*rest.One[User], error) {
-	if err := refuseLimited(ctx); err != nil {
+	if err := cmp.Or(s.checkSetsPasswords(ctx), s.checkMayActAs(ctx, in.User)); err != nil {
 		return nil, err
 	}
 	if err := s.logins.SetPassword(ctx, in.User, in.Body.Password, in.Body.Temporary, rest.Actor(ctx)); err != nil {
@@ -232,7 +252,7 @@ func (s *api) createLink(ctx context.Context, in *struct {
 	}
 }) (*rest.Body[LoginLink], error) {
 	ttl, err := rest.Span("ttl", in.Body.TTL)
-	if err = cmp.Or(err, refuseLimited(ctx)); err != nil {
+	if err = cmp.Or(err, s.checkSetsPasswords(ctx), s.checkMayActAs(ctx, in.User)); err != nil {
 		return nil, err
 	}
 	origin := s.origin(in.HTTP)

@@ -23,7 +23,7 @@ func User(a *cli.App) *cobra.Command {
 		userCreate(a), userList(a), userUpdate(a), userPassword(a), userLink(a), userDelete(a),
 		onUser(a, &cobra.Command{Use: "get USER", Short: "Show a user", Example: "  csm user get ada\n  csm user get corp/ada"},
 			func(s *cli.Session, name string) error { return cli.PrintGet(s, op.GetUser(name), userView) }),
-		userAction(a, "disable", op.DisableUser, "Disable a user: sessions end, and API keys stop working", "disabled %s"),
+		userDisable(a),
 		userAction(a, "enable", op.EnableUser, "Enable a disabled user", "enabled %s"),
 		userAction(a, "unlock", op.UnlockUser, "Unlock a user after failed logins", "unlocked %s"),
 		userAction(a, "logout", op.LogoutUser, "End all sessions of a user", "ended all sessions of %s"),
@@ -119,6 +119,10 @@ func userView(s *cli.Session, u api.User) ui.View {
 	}
 	p.Add("groups", "%s", strings.Join(u.Groups, "; "))
 	p.Add("last login", "%s", agoOrNever(s, u.LastLoginTime))
+	p.Add("same person", "%s", strings.Join(u.SamePerson, "; "))
+	for _, credential := range u.Credentials {
+		p.Add("made", "%s", credential)
+	}
 	return ui.View{Pairs: p}
 }
 
@@ -186,6 +190,29 @@ func userAction(a *cli.App, verb string, request func(name string) op.Request[ap
 			return cli.PrintConfirmed(s, request(name), changedUser(message))
 		}
 		return cli.PrintSend(s, request(name), changedUser(message))
+	})
+}
+
+// userDisable asks for no confirmation, because it is the first step after a theft.
+func userDisable(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "disable USER", Short: "Disable a user, and stop all that acts for the user",
+		Long:    "--dry-run shows what stops, and which credentials that the user made keep working.",
+		Example: "  csm user disable ada --dry-run\n  csm user disable ada"}
+	return onUser(a, c, func(s *cli.Session, name string) error {
+		send := cli.PrintSend[api.User]
+		if s.DryRun || s.Plan != "" {
+			send = cli.PrintConfirmed[api.User]
+		}
+		return send(s, op.DisableUser(name), func(s *cli.Session, u api.User) ui.View {
+			view := changedUser("disabled %s")(s, u)
+			for _, account := range u.SamePerson {
+				s.Say("not changed: the same person's account %s", account)
+			}
+			for _, credential := range u.Credentials {
+				s.Say("keeps working: %s", credential)
+			}
+			return view
+		})
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/login/password"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -44,7 +45,7 @@ func New(t testing.TB) *Fixture {
 			t.Fatal(err)
 		}
 	}
-	log, logger := statetest.New(t, keyring.Module(), login.Module(login.Hooks{})), slog.New(slog.DiscardHandler)
+	log, logger := statetest.New(t, keyring.Module(), person.Module(nil), login.Module(login.Hooks{})), slog.New(slog.DiscardHandler)
 	kek, err := keyring.CreateKEK(t.TempDir(), keyring.FileSealer{Path: filepath.Join(t.TempDir(), "master")})
 	must(err)
 	recovery, _, err := keyring.NewRecovery()

@@ -74,6 +74,9 @@ func (s *api) exchange(ctx context.Context, in TokenExchange) (ExchangedToken, e
 		s.env.Events.Record(ctx, event.Failed(err))
 		return ExchangedToken{}, err
 	}
+	if !rule.Expires.IsZero() {
+		rule.TTL = min(rule.TTL, s.Clock.Until(rule.Expires))
+	}
 	g := grant{Rule: rule.Name, Actor: event.Actor, Revision: rule.Revision, Expires: s.Clock.Now().Add(rule.TTL).UTC().Truncate(time.Second)}
 	sealed, err := s.sealer.Seal(ctx, purpose, g, rule.TTL)
 	if err != nil {

@@ -43,6 +43,7 @@ type TrustRule struct {
 	ETag       string          `json:"etag"`
 	CreateTime time.Time       `json:"createTime"`
 	UpdateTime time.Time       `json:"updateTime"`
+	ExpireTime time.Time       `json:"expireTime,omitzero" doc:"set if an API key or a pipeline saved the rule, which ends with that credential"`
 }
 
 // TrustRuleRole is a role that a rule has in a scope.
@@ -72,7 +73,7 @@ func (s *api) rightsOfRule(ctx context.Context, name string) (*rbac.Rights, erro
 func (s *api) view(ctx context.Context, r trustrule.Rule) (TrustRule, error) {
 	out := TrustRule{Name: r.Name, Subject: trustrule.Subject(r.Name), Roles: []TrustRuleRole{}, ETag: rest.Etag(r.Revision),
 		TrustRuleBody: TrustRuleBody{r.Issuer, r.Audience, r.Claims, r.TTL.String(), r.JWKS, r.CA},
-		CreateTime:    r.CreateTime, UpdateTime: r.UpdateTime}
+		CreateTime:    r.CreateTime, UpdateTime: r.UpdateTime, ExpireTime: r.Expires}
 	rights, err := s.rightsOfRule(ctx, r.Name)
 	if err != nil {
 		return out, err
@@ -136,23 +137,14 @@ func (s *api) checkHoldsRightsOf(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	rule, err := s.rightsOfRule(ctx, name)
-	if err != nil {
-		return err
-	}
-	for _, subject := range append(rule.Groups, trustrule.Subject(name)) {
-		if err := own.MayChangeGroup(subject); err != nil {
-			return err
-		}
-	}
-	return nil
+	return own.MayActAs(&rest.Principal{Subject: trustrule.Subject(name)})
 }
 
 func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.Spec, b TrustRuleBody) error {
 	ttl, err := rest.Span("ttl", b.TTL)
 	spec := trustrule.Spec{Issuer: b.Issuer, Audience: b.Audience, Claims: b.Claims, TTL: cmp.Or(ttl, trustrule.DefaultTTL),
 		JWKS: b.JWKS, CA: b.CA}
-	if err := cmp.Or(err, spec.Check()); err != nil {
+	if err := cmp.Or(rest.RefuseLimited(ctx), err, spec.Check()); err != nil {
 		return err
 	}
 	if to := spec.ConnectsTo(); to.URL != "" && to != old.ConnectsTo() {
@@ -163,6 +155,7 @@ func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.
 			return err
 		}
 	}
+	spec.Expires = rest.CapExpiry(ctx, time.Time{})
 	if c.Spec, err = json.Marshal(spec); err != nil {
 		return err
 	}

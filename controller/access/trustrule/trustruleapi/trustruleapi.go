@@ -46,7 +46,7 @@ func Feature(env feature.Env, sealer Sealer) feature.Feature {
 		Events:         trustrule.Events,
 		Authenticators: []rest.Authenticator{s},
 		Routes: func(a *rest.API) {
-			s.API, s.authorizer = a, access.NewAuthorizer(env.Store, a.Catalogue())
+			s.API, s.authorizer = a, access.NewAuthorizer(env.Store, env.Clock, a.Catalogue())
 			s.ruleRoutes()
 			s.exchangeRoute()
 		},

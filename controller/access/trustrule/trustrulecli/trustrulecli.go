@@ -40,7 +40,7 @@ func roles(r api.TrustRule) string {
 	return cli.Pick(strings.Join(all, ", "), "none")
 }
 
-func ruleView(_ *cli.Session, r api.TrustRule) ui.View {
+func ruleView(s *cli.Session, r api.TrustRule) ui.View {
 	keys := "fetched from the issuer"
 	if r.JWKS != "" {
 		keys = "stored in the rule"
@@ -55,6 +55,9 @@ func ruleView(_ *cli.Session, r api.TrustRule) ui.View {
 	}
 	p.Add("roles", "%s", roles(r))
 	p.Add("token lifetime", "%s", r.TTL)
+	if !r.ExpireTime.IsZero() {
+		p.Add("expires", "%s", s.At(r.ExpireTime))
+	}
 	return ui.View{Pairs: p}
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/review"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -90,11 +90,15 @@ func (s api) decidable(ctx context.Context, name string, d AccessDecision) (revi
 		return review.AccessReviewItem{}, err
 	}
 	item, err := s.reviews.Item(ctx, name, d.Role)
+	if err != nil {
+		return item, err
+	}
+	own, err := person.KnownSame(ctx, s.reviews.Database.Store, rest.PrincipalOf(ctx).Subject, item.Holder)
 	switch {
 	case err != nil:
 	case !allowed(item.Login):
 		err = review.NoItem(d.Role)
-	case d.Decision == review.Keep && item.Holder == approval.Person(rest.PrincipalOf(ctx).Subject):
+	case d.Decision == review.Keep && own:
 		err = fault.New(fault.Refused, "own-access", "you cannot keep your own access").Do("ask another owner or a security officer")
 	}
 	return item, err

@@ -1,0 +1,129 @@
+package commands_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/server"
+)
+
+// withKey returns a shell that uses a new API key, and the key's ID.
+func (u user) withKey(flags string, parts ...string) (user, string) {
+	u.t.Helper()
+	program, key := u.anonymous(), strings.TrimSpace(u.prints(0, "apikey create test "+flags, parts...))
+	program.env["CSM_API_KEY"] = key
+	return program, strings.Split(key, "_")[1]
+}
+
+func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
+	t.Parallel()
+	ada := newUserWith(t, func(_ *rest.Deps, s *server.Services) {
+		s.Config.Login.ProgramsSetPasswords = false
+		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
+	})
+	job, issuer := ada.pipeline("viewer")
+	ada.prints(0, "user create ci --no-password")
+	ada.prints(0, "access grant administrator ci --system")
+	const update, capped = "trust-rule update deploy --ttl 2h", "expires with your own credential"
+	limited, _ := ada.withKey("--user ci --scope tenants/default")
+	limited.prints(3, update, "an API key with limits")
+
+	short, _ := ada.withKey("--user ci --ttl 1h")
+	child, _ := short.withKey("--user ci --ttl 30d", capped)
+	child.prints(0, update, capped)
+	child.prints(3, "user link ci", "only a person")
+	child.typing(password).prints(3, "user create puppet --password-stdin", "only a person")
+	logIn := func(code int, parts ...string) string {
+		token := job.file("token", issuer.Token(t, pipelineClaims("acme/orders", "csm")))
+		return strings.TrimSpace(job.prints(code, "trust-rule login deploy --id-token-file "+token, parts...))
+	}
+	job.env["CSM_API_KEY"] = logIn(0)
+	ada.w.Pass(time.Hour)
+	child.prints(7, "whoami", "expired")
+	job.prints(7, "whoami", "expired")
+	logIn(7, "expired with the credential")
+	ada.prints(0, update)
+	logIn(0)
+
+	helpdesk := ada.holderWithoutRole("helpdesk")
+	ada.prints(0, "role create helpdesk --system --allow user:*,apiKey:create")
+	ada.prints(0, "access grant helpdesk certificate:helpdesk --system")
+	for _, line := range []string{"user link ci", "apikey create x --user ci", "user reset-mfa ci --yes", "user password ci --password-stdin"} {
+		helpdesk.typing(password).prints(3, line, "cannot pass on")
+	}
+}
+
+func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) {
+	t.Parallel()
+	ada, bob := withBob(t)
+	ada.w.Cluster("prod")
+	ada.prints(0, "access grant administrator bob --system")
+	bob.logsIn(0, password)
+	bob.prints(0, "report schedule set daily --report expiry --every day")
+	bob.prints(0, "user create ci --no-password")
+	bob.prints(0, "acme create web --ca internal --domain *.apps.test")
+	program, first := bob.withKey("")
+	program.prints(0, "acme key create web")
+	program.prints(0, "cluster join-command prod/n1 --ip 10.0.0.7")
+	_, other := program.withKey("--user ci")
+	bob.prints(0, "apikey delete "+first+" --yes")
+	_, own := bob.withKey("")
+	ada.prints(0, "access grant operator apikey:"+own)
+	for _, verb := range []string{"disable", "delete"} {
+		ada.prints(0, "user "+verb+" bob --dry-run", "stops: the schedule tenants/default/reportSchedules/daily",
+			"keeps working: API key "+other, "keeps working: ACME key", "keeps working: join token", "keeps working: local user ci")
+	}
+	ada.omits("user get bob", own)
+	ada.prints(0, "user disable bob")
+	ada.prints(0, "access list apikey:"+own, "inactive")
+
+	ada.prints(0, "user delete bob --yes")
+	ada.omits("access list", own)
+	ada.prints(0, "user create bob --no-password")
+	ada.prints(0, "access grant administrator bob")
+	ada.omits("user get bob", "made")
+	ada.runSchedules()
+	ada.prints(0, "report schedule list -o json", "the account was deleted")
+}
+
+func TestTemporaryAccessEndsWithItsUser(t *testing.T) {
+	t.Parallel()
+	ada, _ := withDatabase(t)
+	ada.prints(0, "user create bob --no-password")
+	ada.prints(0, "access grant administrator bob")
+	bob, _ := ada.withKey("--user bob")
+	const request = "db access request -c prod --role shop_reader --for 2h --reason incident --out ~/access.zip"
+	id := bob.pending(bob.run(bob.words(request)...))
+	ada.prints(0, "approval approve "+id+" --yes")
+	bob.prints(0, request)
+	ada.prints(0, "db review start q4")
+	ada.prints(0, "user delete bob --dry-run", "access-"+id+" is revoked")
+	ada.prints(0, "user delete bob --yes")
+	ada.awaits("db access get "+id, "no access from")
+	for _, line := range []string{"db access list -o json", "db roles -o json", "db review export q4", "bundle get access-" + id} {
+		ada.omits(line, "user:bob")
+	}
+}
+
+func TestABindingExpiresAndCannotBeMadeToLast(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	otto := ada.holderWithoutRole("otto")
+	const grant = "access grant administrator certificate:otto --system"
+	ada.prints(2, grant+" --ttl 0s")
+	ada.prints(0, grant+" --ttl 1h")
+	ada.prints(0, grant+" --ttl 2h")
+	otto.prints(3, grant, "a role that expires")
+	ada.prints(3, "access grant administrator certificate:ada --system --ttl 1h", "without an administrator")
+	ada.w.Pass(90 * time.Minute)
+	otto.prints(0, "cluster list")
+	ada.w.Pass(31 * time.Minute)
+	otto.prints(3, "cluster list")
+	ada.prints(0, "access list certificate:otto", "inactive")
+	ada.w.RunLoop("remove expired role bindings")
+	ada.omits("access list", "otto")
+	ada.prints(0, "audit search --action role.revoke -o json", "certificate:otto", "expired")
+}
