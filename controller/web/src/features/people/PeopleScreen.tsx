@@ -8,6 +8,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
+import { EffectiveRoles } from './EffectiveRoles'
 import { Groups } from './Groups'
 
 export default function PeopleScreen() {
@@ -36,6 +37,7 @@ export default function PeopleScreen() {
         />
       </Section>
       <Groups />
+      <EffectiveRoles />
     </Page>
   )
 }

@@ -4,7 +4,7 @@ import { Link2 } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import { useScreenName } from '@/app/location'
 import { Bindings } from '@/features/roles/Bindings'
-import { actorName } from '@/text/names'
+import { actorName, subjectOf } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Facts } from '@/ui/Facts'
@@ -36,6 +36,9 @@ export default function PersonScreen() {
                   'Locked until': user.lockedUntil && <Time value={user.lockedUntil} exact />,
                   'Second factors': user.factors?.map(({ label, kind }) => label || kind).join(', ') || 'None',
                   Groups: user.groups?.join(', '),
+                  'Disabled by': user.disabledBy,
+                  'Same person': user.samePerson?.join(', '),
+                  'Credentials made': user.credentials?.map((label) => <div key={label}>{label}</div>),
                 }}
               />
             </Section>
@@ -46,6 +49,14 @@ export default function PersonScreen() {
     </Page>
   )
 }
+
+// A user name may contain commas.
+const subjectsIn = (text = '') =>
+  text
+    .split(';')
+    .map((part) => part.trim())
+    .filter(Boolean)
+    .map(subjectOf)
 
 function Actions({ user }: { user: Schemas['User'] }) {
   const navigate = useNavigate()
@@ -70,6 +81,27 @@ function Actions({ user }: { user: Schemas['User'] }) {
       <Action {...change('enable', 'Enable')} operation={api.enableUser} hidden={state !== 'disabled'} />
       <Action {...change('unlock', 'Unlock')} operation={api.unlockUser} hidden={state !== 'locked'} />
       <Action {...change('reset-mfa', 'Reset MFA')} operation={api.resetMfaUser} danger hidden={!user.mfa} />
+      <Action
+        name={name}
+        label="Link accounts"
+        operation={api.updateUser}
+        description="Linked accounts are one person in approvals. They share no roles."
+        fields={[
+          {
+            key: 'accounts',
+            label: 'Other accounts of this person',
+            placeholder: 'sso/ada; certificate:root',
+            initial: user.samePerson?.join('; '),
+          },
+        ]}
+        body={({ accounts }) => ({ samePerson: subjectsIn(accounts) })}
+        command={({ accounts }) => [
+          'user',
+          'update',
+          id,
+          ...(accounts ? subjectsIn(accounts) : ['']).map((subject) => `--same-person=${subject}`),
+        ]}
+      />
       <Action {...change('logout', 'End sessions')} operation={api.logoutUser} />
       <Action
         {...change('link', 'Create a login link')}

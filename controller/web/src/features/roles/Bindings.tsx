@@ -21,7 +21,7 @@ const operations = {
 const inScope = (scope: string) =>
   scope === 'system' ? { ...operations.system, name: '' } : { ...operations.other, name: scope }
 
-function describeScope(scope: string): string {
+export function describeScope(scope: string): string {
   if (scope === 'system') return 'Whole system'
   const tenant = lastId(ancestor(scope, 'tenants'))
   return ancestor(scope, 'clusters') ? `Ring ${lastId(scope)} of ${tenant}` : `Tenant ${tenant}`
@@ -63,6 +63,7 @@ export function Bindings({ scope, subject }: { scope: string; subject?: string }
           Role: ({ role }) => lastId(role),
           Scope: (binding) => describeScope(binding.scope),
           Granted: ({ createTime }) => <Time value={createTime} />,
+          Expires: ({ expireTime }) => (expireTime ? <Time value={expireTime} /> : 'Never'),
           '': ({ scope, role, subject }) => (
             <Action<'revokeSystemRole' | 'revokeTenantRole'>
               operation={inScope(scope).revoke}
@@ -132,15 +133,17 @@ function Grant({ subject, systemWide }: { subject?: string; systemWide?: boolean
           half: !systemWide,
         },
         { key: 'scope', label: 'Scope', choices: scopes, half: true, when: () => !systemWide },
+        { key: 'ttl', label: 'Expires after', placeholder: 'never, or for example 8h' },
         optionalReasonField,
       ]}
-      body={chosen}
+      body={(values) => ({ ...chosen(values), ttl: values.ttl })}
       command={(values) => [
         'access',
         'grant',
         chosen(values).role,
         chosen(values).subject,
         scopeFlag(values.scope ?? scope),
+        ['--ttl', values.ttl],
         ['--reason', values.reason],
       ]}
     />

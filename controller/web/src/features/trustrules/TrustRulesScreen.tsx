@@ -7,6 +7,7 @@ import { Action } from '@/ui/Action'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Note, Page, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
 
 const lines = (text = '') =>
   text
@@ -82,10 +83,15 @@ export default function TrustRulesScreen() {
           list={rules}
           empty={<Empty icon={Workflow} title="No trust rules" />}
           columns={{
-            Rule: ({ name, subject }) => (
+            Rule: ({ name, subject, expireTime }) => (
               <div>
                 {lastId(name)}
                 <Note>{subject}</Note>
+                {expireTime && (
+                  <Note>
+                    Expires <Time value={expireTime} />
+                  </Note>
+                )}
               </div>
             ),
             Issuer: ({ issuer, audience }) => (
