@@ -5,13 +5,15 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func newApprovals(t *testing.T) *approval.Approvals {
-	log := statetest.New(t, approval.Module())
+	log := statetest.New(t, approval.Module(), person.Module(nil), login.Module(login.Hooks{}))
 	return approval.New(log.Store, log, log.Clock)
 }
 

@@ -64,6 +64,7 @@ var notWatched = exceptions{
 	"listScanEndpoints":                                               "a change is one of the scan",
 	"listAccessRequests":                                              "its state is that of its database role, which has a watch",
 	"listScanRanges":                                                  "the name of a range holds a slash",
+	"listEffectiveRoles":                                              "a view of users, groups and role bindings, which have watches",
 }
 
 func TestEveryStoredCollectionCanBeWatched(t *testing.T) {
