@@ -16,6 +16,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -35,6 +36,8 @@ type Bucket struct {
 	client         minio.Core
 	transport      *transport
 	bucket, prefix string
+	// encryption is nil for the default of the bucket.
+	encryption encrypt.ServerSide
 }
 
 // Open returns the Bucket at s3://BUCKET/PREFIX. It does not contact the store.
@@ -52,7 +55,9 @@ func Open(c Config, location string, lock Lock) (*Bucket, error) {
 		return nil, err
 	}
 	lookup := minio.BucketLookupDNS
-	if _, err := netip.ParseAddr(endpoint.Hostname()); err == nil || c.PathStyle {
+	// A wildcard certificate covers one label, so it does not cover a bucket with dots as part of the host name.
+	dotted := endpoint.Scheme == "https" && strings.Contains(bucket, ".")
+	if _, err := netip.ParseAddr(endpoint.Hostname()); err == nil || c.PathStyle || dotted {
 		lookup = minio.BucketLookupPath
 	}
 	b := &Bucket{Lock: lock, transport: newTransport(roots), bucket: bucket, prefix: prefix}
@@ -62,7 +67,10 @@ func Open(c Config, location string, lock Lock) (*Bucket, error) {
 		return nil, fault.Wrap(err, fault.Invalid, "s3-bad-endpoint", "the endpoint is not the address of an S3 store").
 			Do("correct s3.endpoint; it must not contain the bucket")
 	}
-	return b, nil
+	// The library would replace every endpoint of Amazon with its dual-stack form.
+	b.client.SetS3EnableDualstack(strings.Contains(endpoint.Host, ".dualstack."))
+	b.encryption, err = c.serverSide()
+	return b, err
 }
 
 // Sub returns the files under a longer prefix.

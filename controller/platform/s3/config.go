@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -21,7 +22,7 @@ type Config struct {
 	// Region of the buckets. Default: taken from the endpoint, or else asked of the store.
 	Region string `yaml:"region"`
 	// `true`: the bucket is part of the path, not of the host name. Most stores outside AWS need this. An endpoint with an
-	// IP address implies it.
+	// IP address implies it, and so does a bucket with a dot in its name over HTTPS.
 	PathStyle bool `yaml:"path_style"`
 	// PEM file with the CA certificates that verify the store's certificate. Default: those of the operating system.
 	CA string `yaml:"ca"`
@@ -37,6 +38,26 @@ type Config struct {
 	// `true`: get credentials from the cloud, for the role of this machine, container or pod. Only then does the controller
 	// contact a metadata service.
 	IAMRole bool `yaml:"iam_role"`
+	// Server-side encryption that each upload asks for: `AES256` or `aws:kms`. Default: the bucket decides.
+	Encryption string `yaml:"encryption"`
+	// ARN of the key for `encryption: aws:kms`. Default: the key that AWS manages.
+	KMSKey string `yaml:"kms_key"`
+}
+
+// The values of the header x-amz-server-side-encryption.
+const (
+	encryptionS3  = "AES256"
+	encryptionKMS = "aws:kms"
+)
+
+func (c Config) serverSide() (encrypt.ServerSide, error) {
+	switch c.Encryption {
+	case encryptionS3:
+		return encrypt.NewSSE(), nil
+	case encryptionKMS:
+		return encrypt.NewSSEKMS(c.KMSKey, nil)
+	}
+	return nil, nil
 }
 
 // Check reports every problem in the section. needed says whether another key names a bucket.
@@ -56,6 +77,11 @@ func (c Config) Check(p *config.Problems, needed bool) {
 		if file[1] != "" && !filepath.IsAbs(file[1]) {
 			p.Add(file[0], "is not an absolute path", "begin the path with /")
 		}
+	}
+	if c.Encryption != "" && c.Encryption != encryptionS3 && c.Encryption != encryptionKMS {
+		p.Add("s3.encryption", fmt.Sprintf("%.40q is not a kind of server-side encryption", c.Encryption), "use AES256 or aws:kms")
+	} else if c.KMSKey != "" && c.Encryption != encryptionKMS {
+		p.Add("s3.kms_key", "has no effect without s3.encryption: aws:kms", "set that, or leave the key out")
 	}
 	c.checkCredentials(p)
 }

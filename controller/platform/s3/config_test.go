@@ -32,6 +32,8 @@ func TestCheckNamesEachMistake(t *testing.T) {
 		{"s3.secret_key", Config{Endpoint: endpoint, AccessKey: "env:A"}, bucket, Lock{}},
 		{"s3.secret_key", Config{Endpoint: endpoint, AccessKey: "env:A", SecretKey: "vault://kv/a#b"}, bucket, Lock{}},
 		{"s3", Config{Endpoint: endpoint, CredentialsFile: "/keys", IAMRole: true}, bucket, Lock{}},
+		{"s3.encryption", Config{Endpoint: endpoint, Encryption: "true"}, bucket, Lock{}},
+		{"s3.kms_key", Config{Endpoint: endpoint, KMSKey: "arn:key"}, bucket, Lock{}},
 		{"s3.profile", Config{Endpoint: endpoint, Profile: "csm"}, bucket, Lock{}},
 		{"backup.to", Config{Endpoint: endpoint}, "s3:s3.example.net/acme", Lock{}},
 		{"backup.to", Config{Endpoint: endpoint}, "s3://key:hunter2@acme", Lock{}},

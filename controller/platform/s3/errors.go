@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"net"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -58,8 +60,10 @@ func (b *Bucket) explain(err error, action, name string) error {
 		return fault.New(fault.Unavailable, "s3-wrong-region", "%s: the bucket is in %.64s (%s)", failed,
 			cmp.Or(answer.Region, "another region"), code).Do("correct s3.region and s3.endpoint")
 	case answer.StatusCode == http.StatusForbidden:
-		return fault.New(fault.Unavailable, "s3-denied", "%s: the store denies access (%.64s)", failed, code).
-			Do("give the credentials the permissions that docs/guides/s3.md lists")
+		return fault.New(fault.Unavailable, "s3-denied", "%s: the store denies access (%.64s): %.500q", failed, code,
+			b.withoutCredentials(answer.Message)).
+			Do("give the credentials the permissions that docs/guides/s3.md lists; " +
+				"if the bucket's policy requires encryption, set s3.encryption")
 	case answer.StatusCode >= http.StatusInternalServerError || answer.StatusCode == http.StatusTooManyRequests:
 		return fault.New(fault.Unavailable, "s3-unavailable", "%s: the store answers %d %s", failed, answer.StatusCode,
 			http.StatusText(answer.StatusCode)).Do("check the store at %s, and try again", b.host())
@@ -68,9 +72,24 @@ func (b *Bucket) explain(err error, action, name string) error {
 		answer.Code, answer.Message).Do("check s3.endpoint and the settings of the bucket")
 }
 
+func (b *Bucket) withoutCredentials(text string) string {
+	keys, err := b.client.GetCreds()
+	if err != nil {
+		return ""
+	}
+	for _, key := range []string{keys.SessionToken, keys.SecretAccessKey, keys.AccessKeyID} {
+		if key != "" {
+			text = strings.ReplaceAll(text, key, "[redacted]")
+		}
+	}
+	return text
+}
+
 func (b *Bucket) unreachable(err error, failed string) error {
 	remedy := "check the store at " + b.host() + " and the network, and try again"
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+	if wrong, ok := errors.AsType[x509.HostnameError](err); ok && strings.HasPrefix(wrong.Host, b.bucket+".") {
+		remedy = "set s3.path_style: true, because the store's certificate does not cover the bucket as a host name"
+	} else if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		remedy = "name the store's CA in s3.ca, and use a host name of its certificate in s3.endpoint"
 	} else if _, ok := errors.AsType[*net.DNSError](err); ok {
 		remedy = "check s3.endpoint; a store outside AWS may need s3.path_style: true"

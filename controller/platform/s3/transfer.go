@@ -18,6 +18,7 @@ import (
 // shows a file only when it has all of it.
 func (b *Bucket) Put(ctx context.Context, name string, content io.ReaderAt, size int64) error {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", SendContentMd5: true} // object lock requires it
+	options.ServerSideEncryption = b.encryption
 	if b.Lock != (Lock{}) {
 		if err := b.Check(ctx); err != nil {
 			return err
