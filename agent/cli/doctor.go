@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -146,7 +145,7 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 		c.NextProtos = []string{"h2"}
 		began := time.Now()
 		one, cancel := context.WithTimeout(ctx, 5*time.Second)
-		conn, err := (&tls.Dialer{NetDialer: &net.Dialer{}, Config: c}).DialContext(one, "tcp", a)
+		chain, err := connection.Handshake(one, a, c)
 		cancel()
 		if err != nil {
 			f := fault.From(err)
@@ -157,9 +156,7 @@ func (d *doctor) controllers(ctx context.Context, conf config.Config) {
 			d.err(name, f)
 			continue
 		}
-		chain := conn.(*tls.Conn).ConnectionState().PeerCertificates
 		ends := chain[0]
-		_ = conn.Close()
 		if d.now.Before(ends.NotBefore) {
 			d.add("clock", "bad", "set this host's clock (chrony, systemd-timesyncd)",
 				"it is before %s, when the certificate of %s begins", ends.NotBefore.UTC().Format(time.RFC3339), a)

@@ -237,7 +237,7 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 		if ctx.Err() != nil {
 			return false, noAnswer(address)
 		}
-		return false, fault.FromGRPC(err)
+		return false, NameProxy(address, fault.FromGRPC(err))
 	}
 	hello := c.o.Handler.Hello()
 	hello.TargetSha256 = targetSum(c.target)
@@ -405,11 +405,11 @@ func (a Apart) one(outer context.Context, address string, call func(context.Cont
 	if err != nil && ctx.Err() != nil && outer.Err() == nil {
 		return noAnswer(address)
 	}
-	return fault.FromGRPC(err)
+	return NameProxy(address, fault.FromGRPC(err))
 }
 
 func noAnswer(address string) error {
-	return fault.New(fault.Unavailable, "no-answer", "the controller %s did not answer in time", address)
+	return NameProxy(address, fault.New(fault.Unavailable, "no-answer", "the controller %s did not answer in time", address))
 }
 
 // Call runs a call on the connection of the open stream, and waits for one until ctx ends. It returns the controller's

@@ -82,7 +82,7 @@ func Join(ctx context.Context, f *state.Folder, o Options) (*state.Identity, err
 		if r, err = ask(ctx, a, conf, o.Dialer, req, inUse); err == nil {
 			return keep(f, key, r, o)
 		}
-		if final(err) || fault.HasReason(err, "approval-pending") {
+		if err = connection.NameProxy(a, err); final(err) || fault.HasReason(err, "approval-pending") {
 			return nil, err
 		}
 	}

@@ -104,8 +104,9 @@ func (c *client) dial() {
 	t := c.login.tls(c.g.Now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.http = &http.Client{Transport: &http.Transport{TLSClientConfig: t, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 4,
-		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second}}
+	direct := &http.Transport{TLSClientConfig: t, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 4,
+		DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second}
+	c.http = &http.Client{Transport: newProxyFallback(direct, http.ProxyFromEnvironment)}
 }
 
 func (c *client) connections() *http.Client {
