@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"fmt"
 	"log/slog"
 	"net/url"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -51,6 +53,8 @@ type Exporter struct {
 
 	recorded, exported atomic.Uint64
 	failure            atomic.Pointer[fault.Error]
+	// partial belongs to the last export. The queue runs one export at a time.
+	partial *collector.ExportTracePartialSuccess
 }
 
 // Open starts the export for a checked configuration, without waiting for the receiver. It returns nil if tracing is off.
@@ -72,7 +76,7 @@ func Open(ctx context.Context, c Config, controller, region string, logger *slog
 	}
 	e := &Exporter{config: c, controller: controller, logger: logger}
 	if e.conn, err = grpc.NewClient(u.Host, grpc.WithTransportCredentials(security),
-		grpc.WithDisableServiceConfig()); err != nil {
+		grpc.WithDisableServiceConfig(), grpc.WithUnaryInterceptor(e.takePartialSuccess)); err != nil {
 		return nil, err
 	}
 	// Without retries, an error names its real cause instead of a deadline.
@@ -144,6 +148,20 @@ func (q countingQueue) OnEnd(s sdktrace.ReadOnlySpan) {
 	q.SpanProcessor.OnEnd(s)
 }
 
+// takePartialSuccess removes a partial success from an answer. The library would make it an error that hides the count.
+func (e *Exporter) takePartialSuccess(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	err := invoke(ctx, method, request, reply, conn, options...)
+	if answer, ok := reply.(*collector.ExportTraceServiceResponse); ok {
+		if warning := answer.PartialSuccess.GetErrorMessage(); warning != "" && e.partial.GetErrorMessage() == "" {
+			e.logger.Warn("the receiver of spans sent a warning", "warning", fmt.Sprintf("%.300s", warning),
+				"rejected", answer.PartialSuccess.GetRejectedSpans())
+		}
+		e.partial, answer.PartialSuccess = answer.PartialSuccess, nil
+	}
+	return err
+}
+
 // sender exports batches. It reports failures itself, because the SDK would print each one to stderr.
 type sender struct{ *Exporter }
 
@@ -152,8 +170,12 @@ func (s sender) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpan) 
 	if err == nil {
 		err = s.client.ExportSpans(metadata.AppendToOutgoingContext(ctx, headers...), spans)
 	}
+	accepted := int64(len(spans)) - max(s.partial.GetRejectedSpans(), 0)
+	if err == nil && accepted <= 0 {
+		err = fmt.Errorf("the receiver rejected all spans: %s", s.partial.GetErrorMessage())
+	}
 	if err == nil {
-		s.exported.Add(uint64(len(spans)))
+		s.exported.Add(uint64(accepted))
 		if s.failure.Swap(nil) != nil {
 			s.logger.Info("spans reach the receiver again", "endpoint", s.config.Endpoint)
 		}

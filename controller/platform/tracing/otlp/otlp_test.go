@@ -27,7 +27,8 @@ func (guardedReceiver) Export(ctx context.Context,
 	if !slices.Equal(metadata.ValueFromIncomingContext(ctx, "authorization"), []string{"Bearer a:b"}) {
 		return nil, status.Error(codes.Unauthenticated, "wrong key")
 	}
-	return &collector.ExportTraceServiceResponse{}, nil
+	return &collector.ExportTraceServiceResponse{PartialSuccess: &collector.ExportTracePartialSuccess{ErrorMessage: "a warning",
+		RejectedSpans: int64(len(metadata.ValueFromIncomingContext(ctx, "x-reject")))}}, nil
 }
 
 func TestAFailedExportIsCountedAndReportedUntilOneSucceeds(t *testing.T) {
@@ -49,6 +50,7 @@ func TestAFailedExportIsCountedAndReportedUntilOneSucceeds(t *testing.T) {
 	for _, c := range []struct{ headers, problem string }{
 		{"Authorization: Bearer other", "wrong key"},
 		{"authorization=Bearer a:b", "is not a header"},
+		{"X-Reject: 1\nAuthorization: Bearer a:b", "rejected all spans"},
 		{"X-Scope: a\r\nAuthorization: Bearer a:b\r\n", ""},
 	} {
 		t.Setenv("TEST_HEADERS", c.headers)
@@ -62,8 +64,8 @@ func TestAFailedExportIsCountedAndReportedUntilOneSucceeds(t *testing.T) {
 			t.Errorf("%q: the conditions are %+v, want %q", c.headers, got, c.problem)
 		}
 	}
-	if e.recorded.Load() != 3 || e.exported.Load() != 1 {
-		t.Errorf("%d of %d spans count as exported, want 1 of 3", e.exported.Load(), e.recorded.Load())
+	if e.recorded.Load() != 4 || e.exported.Load() != 1 {
+		t.Errorf("%d of %d spans count as exported, want 1 of 4", e.exported.Load(), e.recorded.Load())
 	}
 }
 
