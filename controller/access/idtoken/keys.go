@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -120,8 +121,12 @@ func (d *discovery) find(ctx context.Context, id string) (keySet, error) {
 	}
 	found := d.keys.withID(id)
 	if d.failure != nil && (len(found) == 0 || d.clock.Since(d.fetched) > useFor) {
+		remedy := "check the issuer's address and CA, the firewall and HTTPS_PROXY, or store its keys in the trust rule"
+		if errors.Is(d.failure, errLoginRequired) {
+			remedy = "store its keys in the trust rule with --jwks; for Kubernetes, `kubectl get --raw /openid/v1/jwks` prints them"
+		}
 		return nil, fault.New(fault.Unavailable, "issuer-unreachable", "cannot get the keys of %s: %.300s", d.issuer, d.failure.Error()).
-			Do("check the issuer's address and CA, the firewall and HTTPS_PROXY, or store its keys in the trust rule")
+			Do("%s", remedy)
 	}
 	return found, nil
 }
@@ -147,6 +152,9 @@ func (d *discovery) fetch(ctx context.Context) (keySet, error) {
 	return parseKeys(document)
 }
 
+// errLoginRequired is the default of a Kubernetes API server, which shows its keys only to service accounts.
+var errLoginRequired = errors.New("it does not show its keys without a login")
+
 func (d *discovery) get(ctx context.Context, address string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -157,6 +165,9 @@ func (d *discovery) get(ctx context.Context, address string) ([]byte, error) {
 		return nil, err
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden {
+		return nil, fmt.Errorf("%s answered with status %d: %w", address, response.StatusCode, errLoginRequired)
+	}
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s answered with status %d", address, response.StatusCode)
 	}
