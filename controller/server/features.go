@@ -49,6 +49,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/drill"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/logfile"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/residencyapi"
@@ -102,6 +103,7 @@ var features = []struct {
 	{notify.Module(), Services.notify},
 	{alert.Module(), nil},
 	{state.Module{Name: "keyspace"}, Services.keyspace},
+	{state.Module{Name: "logfile"}, func(s Services) feature.Feature { return logfile.Feature(s.Env, s.Config.AuditLog, s.auditLog()) }},
 	{outbox.Module(), Services.ledger},
 	{archive.Module(archiveSources, ledger.PruneHistory, history.Prune, rotation.PruneRollouts), Services.archive},
 	{archivering.Module(auditarchive.Source(), outbox.ToCassandra), Services.history},

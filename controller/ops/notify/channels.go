@@ -6,11 +6,11 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -80,6 +80,9 @@ type Notifier struct {
 	Owners func(ctx context.Context, name string) ([]string, error)
 	// Timeout replaces sender.DefaultTimeout.
 	Timeout time.Duration
+
+	// judged is when this controller last judged health, in Unix nanoseconds.
+	judged atomic.Int64
 }
 
 // Create creates a channel, which delivers events from now on. Without rules, it gets the default rule of its type.
@@ -114,25 +117,17 @@ func (n *Notifier) Create(ctx context.Context, name string, spec *clusterv1.Chan
 	return n.propose(ctx, name, set, actor)
 }
 
-// Update replaces the spec of the channel old, and those of its secrets that are not empty in given. A new URL needs
-// the secret again. Otherwise an update could send a secret to a server of someone who may not read it.
+// Update replaces the spec of the channel old, and those of its secrets that are not empty in given.
 func (n *Notifier) Update(ctx context.Context, old Channel, spec *clusterv1.ChannelSpec, given sender.Secrets,
 	actor string) error {
 	kept, err := n.open(ctx, old)
 	if err != nil {
 		return err
 	}
-	secrets := sender.Secrets{Secret: cmp.Or(given.Secret, kept.Secret), ClientKey: cmp.Or(given.ClientKey, kept.ClientKey)}
-	if spec.Username == "" && old.Spec.Username != "" {
-		secrets.Secret = given.Secret
-	}
-	if spec.ClientCertificate == "" {
-		secrets.ClientKey = given.ClientKey
-	}
+	secrets, err := mergeSecrets(old.Spec, spec, kept, given)
 	switch {
-	case spec.Url != old.Spec.Url && secrets.Secret != "" && given.Secret == "":
-		return fault.New(fault.Invalid, "secret-needed", "a new URL does not get the stored secret").
-			Do("give the secret again with --secret-file")
+	case err != nil:
+		return err
 	case len(spec.Rules) == 0:
 		return badRule("a channel needs at least one rule").Do("add another rule first, or delete the channel")
 	}
@@ -148,7 +143,7 @@ func (n *Notifier) Update(ctx context.Context, old Channel, spec *clusterv1.Chan
 	return n.propose(ctx, old.Name, set, actor)
 }
 
-// Skip gives up the events that a channel has not delivered yet.
+// Skip gives up the events that a channel has not delivered yet, and those that it has set aside.
 func (n *Notifier) Skip(ctx context.Context, name, actor string) error {
 	next, err := n.NextEvent(ctx)
 	if err != nil {
@@ -165,10 +160,18 @@ func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
 		return err
 	}
 	defer s.Close()
-	m := sender.Message{ID: "test-" + rand.Text(), Time: n.Clock.Now().UTC(), System: n.SystemID, Type: "notification.test",
+	m := sender.Message{ID: "test-" + rand.Text(), Time: n.Clock.Now().UTC(), System: n.SystemID, Type: sender.TestType,
 		Severity: events.Info.String(), Tenant: c.tenant(), Resource: c.Name, Actor: actor,
 		Summary: fmt.Sprintf("test message for channel %s, sent by %s", c.ShortName(), n.Controller)}
-	if err = s.Send(ctx, []sender.Message{m}); err == nil && c.kind() == sender.PagerDuty {
+	missed, err := s.SendTo(ctx, c.Spec.To, []sender.Message{m})
+	if err == nil {
+		n.noteRecipients(ctx, c, c.Spec.To, missed)
+	}
+	if len(missed) > 0 {
+		err = fmt.Errorf("%d of %d recipients got it, but not %s: %s", len(c.Spec.To)-len(missed), len(c.Spec.To),
+			missed[0].Recipient, missed[0].Problem)
+	}
+	if err == nil && c.kind() == sender.PagerDuty {
 		m.Resolved = true
 		err = s.Send(ctx, []sender.Message{m})
 	}
@@ -186,6 +189,9 @@ func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
 // Conditions reports the channels that cannot deliver.
 func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := Channels.All(ctx, n.Store)
+	if err == nil {
+		out, err = n.refusalConditions(ctx, all)
+	}
 	for _, c := range all {
 		if c.Problem == "" {
 			continue
@@ -219,6 +225,9 @@ func (n *Notifier) check(c Channel, secrets sender.Secrets) error {
 	if _, err := sender.New(destinationOf(c.Spec), secrets, sender.Options{}); err != nil {
 		return err
 	}
+	if err := n.checkType(c); err != nil {
+		return err
+	}
 	for _, r := range c.Spec.Rules {
 		if err := completeRule(r, c); err != nil {
 			return err
@@ -229,6 +238,7 @@ func (n *Notifier) check(c Channel, secrets sender.Secrets) error {
 
 func destinationOf(s *clusterv1.ChannelSpec) sender.Destination {
 	return sender.Destination{Type: sender.Type(s.Type), URL: s.Url, From: s.From, To: s.To, Username: s.Username,
+		Helo: s.Helo, OAuth: sender.OAuth{URL: s.OauthUrl, ClientID: s.OauthClientId, Scope: s.OauthScope},
 		CACertificates: s.CaCertificates, ClientCertificate: s.ClientCertificate}
 }
 

@@ -16,6 +16,9 @@ func (n *Notifier) CheckTakesReports(ctx context.Context, channel, tenant string
 	case c.tenant() != "" && c.tenant() != tenant:
 		return fault.New(fault.Invalid, "bad-channel", "%s belongs to another tenant", channel).
 			Do("use a channel of tenant %s, or of the system", tenant)
+	case c.kind() == sender.Heartbeat:
+		return fault.New(fault.Invalid, "bad-channel", "the channel %s sends only heartbeats", c.ShortName()).
+			Do("use a channel of type email, webhook, slack or teams")
 	case c.kind() == sender.PagerDuty:
 		return fault.New(fault.Invalid, "bad-channel", "a report would open an incident in the PagerDuty channel %s", c.ShortName()).
 			Do("use a channel of type email, webhook or slack")
@@ -37,5 +40,9 @@ func (n *Notifier) Send(ctx context.Context, channel string, m sender.Message) e
 	if c.kind() != sender.Email && c.kind() != sender.Webhook {
 		m.Attachment = nil
 	}
-	return s.Send(ctx, []sender.Message{m})
+	missed, err := s.SendTo(ctx, c.Spec.To, []sender.Message{m})
+	if err == nil {
+		n.noteRecipients(ctx, c, c.Spec.To, missed)
+	}
+	return err
 }

@@ -38,7 +38,7 @@ var (
 )
 
 // EventTypes are the types of the events about channels and alerts.
-var EventTypes = []events.Type{channelCreated, channelUpdated, channelDeleted, channelSkipped, channelTested,
+var EventTypes = []events.Type{channelCreated, channelUpdated, channelDeleted, channelSkipped, channelTested, channelSetAside,
 	settingsUpdated,
 	alert.Raised, alert.Updated, alert.Resolved}
 
@@ -55,7 +55,8 @@ var Channels = &stored.Kind[Channel]{
 			"next_event": &c.NextEvent, "checkpoint_size": &c.checkpointSize, "open_alerts_sent": &c.openAlertsSent,
 			"deliver_ms": state.Millis(&c.Delivered), "failing_ms": state.Millis(&c.FailingSince)}
 	},
-	Created: channelCreated, Updated: channelUpdated, Deleted: channelDeleted, Signal: configChanged,
+	Dependents: "channel_refusals.channel",
+	Created:    channelCreated, Updated: channelUpdated, Deleted: channelDeleted, Signal: configChanged,
 	Reasons: stored.Reasons{Missing: "no-channel", Exists: "channel-exists", TooMany: "too-many-channels", Changed: "changed"},
 }
 
@@ -83,11 +84,13 @@ CREATE TABLE notification_settings (
 	id INTEGER PRIMARY KEY CHECK (id = 1),
 	settings BLOB NOT NULL,
 	revision INTEGER NOT NULL
-) STRICT;`}},
+) STRICT;`}, deliveryMigration},
 		Commands: func(r *state.Registry) {
 			stored.Handle(r, Schema, channelUpdated, applySet)
 			stored.Handle(r, Schema, channelDeleted, applyDelete)
 			stored.Handle(r, Schema, channelSkipped, applySkip)
+			state.HandleSince(r, schemaDelivery, applyRefusals)
+			r.Routine(&clusterv1.RecordRefusals{})
 			state.HandleSince(r, Schema, applyDelivery)
 			state.HandleSince(r, Schema, applySettings)
 			r.Audit(&clusterv1.SetNotificationSettings{}, settingsUpdated)
@@ -130,11 +133,19 @@ func auditValues(s *clusterv1.ChannelSpec) events.Values {
 	for _, r := range s.GetRules() {
 		rules = append(rules, describeRule(r))
 	}
-	return events.Values{
+	values := events.Values{
 		"type": s.GetType(), "url": s.GetUrl(), "from": s.GetFrom(), "to": strings.Join(s.GetTo(), ", "),
 		"username": s.GetUsername(), "rules": strings.Join(rules, "; "),
 		"caCertificates": digest(s.GetCaCertificates()), "clientCertificate": digest(s.GetClientCertificate()),
 	}
+	// These are empty until schemaDelivery is in force. Earlier releases write no key for them.
+	for key, value := range map[string]string{"helo": s.GetHelo(), "oauthUrl": s.GetOauthUrl(),
+		"oauthClientId": s.GetOauthClientId(), "oauthScope": s.GetOauthScope()} {
+		if value != "" {
+			values[key] = value
+		}
+	}
+	return values
 }
 
 func applyDelete(a *state.Apply, c *clusterv1.DeleteChannel) error {
@@ -154,6 +165,11 @@ func applySkip(a *state.Apply, c *clusterv1.SkipChannelEvents) error {
 	position := func(seq uint64) events.Values { return events.Values{"nextEvent": strconv.FormatUint(seq, 10)} }
 	a.Record(channelSkipped.On(c.Name).Changed(position(old.NextEvent), position(next)))
 	Channels.Announce(a, state.Updated, c.Name)
+	if a.InForce(schemaDelivery) {
+		if _, err := a.Exec(`DELETE FROM channel_refusals WHERE channel = ? AND recipient = 0`, c.Name); err != nil {
+			return err
+		}
+	}
 	_, err = a.Exec(`UPDATE channels SET next_event = ?, open_alerts_sent = 1, revision = ? WHERE name = ?`,
 		int64(next), int64(a.Index), c.Name)
 	return err

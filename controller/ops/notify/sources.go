@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/partial"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -39,6 +40,18 @@ func (l StoredLog) Events(ctx context.Context, from uint64, limit int) ([]events
 	return out, nil
 }
 
+// Messages returns one page of events as a channel of the system gets them.
+func (l StoredLog) Messages(ctx context.Context, system string, from uint64) (out []sender.Message, err error) {
+	page, err := l.Events(ctx, from, eventPage)
+	for _, e := range page {
+		out = append(out, eventMessage(system, e))
+	}
+	return out, err
+}
+
+// missingType is the type of the marker for an event that cannot be read.
+const missingType = "audit.missing"
+
 // archived returns at least one event. An event that retention has deleted leaves a marker, so a SIEM sees the gap.
 func (l StoredLog) archived(ctx context.Context, from uint64, limit int) (out []events.Event, err error) {
 	bounds, err := state.Read(ctx, l.Store, state.ReadEventBounds)
@@ -47,7 +60,7 @@ func (l StoredLog) archived(ctx context.Context, from uint64, limit int) (out []
 	}
 	records, err := l.Records(ctx, from, min(from+uint64(limit), bounds.First))
 	for _, r := range records {
-		e := events.Event{Seq: r.Seq, Time: l.Store.Now(), ID: r.Hash.String(), Type: "audit.missing",
+		e := events.Event{Seq: r.Seq, Time: l.Store.Now(), ID: r.Hash.String(), Type: missingType,
 			Severity: events.Medium,
 			Actor:    "system", Result: events.OK, Message: "this event was archived before it was delivered, and is deleted or readable only in its tenant's regions"}
 		if len(r.Body) > 0 {

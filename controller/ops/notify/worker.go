@@ -3,7 +3,6 @@ package notify
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
@@ -34,7 +33,7 @@ type worker struct {
 	channel Channel
 	at      position
 	tail    *tail
-	sender  *sender.Sender
+	courier *courier
 
 	failures int
 	// delivered is set between a delivery and the next save.
@@ -46,17 +45,15 @@ type worker struct {
 }
 
 func newWorker(n *Notifier, c Channel, t *tail) *worker {
-	return &worker{Notifier: n, channel: c, at: c.position, tail: t}
+	w := &worker{Notifier: n, channel: c, at: c.position, tail: t}
+	w.courier = newCourier(n, c, func([]sender.Message) { w.delivered = true })
+	return w
 }
 
 func (w *worker) run(ctx context.Context) {
 	watch := w.Store.Watch(events.Name, audit.Checkpoints)
 	defer watch.Close()
-	defer func() {
-		if w.sender != nil {
-			w.sender.Close()
-		}
-	}()
+	defer w.courier.close()
 	for ctx.Err() == nil {
 		pause, idle := w.step(ctx)
 		if pause > 0 {
@@ -77,6 +74,10 @@ func (w *worker) run(ctx context.Context) {
 // step delivers for about a second and stores the result. It returns the pause before the next step, and whether that
 // step can wait for a new event.
 func (w *worker) step(ctx context.Context) (pause time.Duration, idle bool) {
+	if w.channel.kind() == sender.Heartbeat {
+		return w.stepHeartbeat(ctx), false
+	}
+	w.courier.retryDeferred(ctx)
 	more, err := w.deliver(ctx)
 	if ctx.Err() != nil {
 		return 0, false
@@ -91,15 +92,24 @@ func (w *worker) step(ctx context.Context) (pause time.Duration, idle bool) {
 		w.Logger.Warn("failed to store a channel's position; will retry", "channel", w.channel.Name, "error", err)
 		return max(pause, gather), false
 	}
-	return pause, idle
+	return pause, idle && len(w.courier.deferred) == 0
+}
+
+// retryPause returns the pause after a failure that follows so many others.
+func retryPause(err error, failures int) time.Duration {
+	pause := backoff.Policy{First: firstRetry, Max: lastRetry}.Pause(failures)
+	if refusal, ok := errors.AsType[*sender.Error](err); ok {
+		return max(pause, min(refusal.RetryAfter, longestRetry))
+	}
+	return pause
 }
 
 // failed returns the problem to store and the pause. A single failure is not yet a problem.
 func (w *worker) failed(err error) (problem string, pause time.Duration) {
-	pause = backoff.Policy{First: firstRetry, Max: lastRetry}.Pause(w.failures)
-	if refusal, ok := errors.AsType[*sender.Error](err); ok {
-		pause = max(pause, min(refusal.RetryAfter, longestRetry))
+	if sender.CauseOf(err) == sender.Gone && w.channel.Problem == err.Error() {
+		return w.channel.Problem, day
 	}
+	pause = retryPause(err, w.failures)
 	if w.failures++; w.failures == 1 {
 		w.Logger.Warn("failed to deliver notifications; will retry", "channel", w.channel.Name, "error", err)
 		return w.channel.Problem, pause
@@ -140,15 +150,19 @@ func (w *worker) deliver(ctx context.Context) (more bool, err error) {
 	var batch []sender.Message
 	began := w.Clock.Now()
 	for i, e := range page {
-		selected, err := w.selects(ctx, w.channel, e)
+		m, selected, err := w.messageFor(ctx, w.channel, e)
 		if err != nil {
 			return false, err
 		}
 		if selected {
-			if e, err = w.opened(ctx, e); err != nil {
+			batch = append(batch, m)
+		}
+		if e.Type == channelSkipped.Name && e.Resource == w.channel.Name && e.Result == events.OK {
+			open, err := w.openAlerts(ctx, func(a alert.Alert) bool { return !a.Announced.After(e.Time) })
+			if err != nil {
 				return false, err
 			}
-			batch = append(batch, eventMessage(w.SystemID, e))
+			batch = append(batch, open...)
 		}
 		if len(batch) > 0 && len(batch) < w.channel.kind().BatchSize() && i < len(page)-1 {
 			continue
@@ -164,43 +178,56 @@ func (w *worker) deliver(ctx context.Context) (more bool, err error) {
 	return more || len(page) == eventPage, w.sendCheckpoint(ctx)
 }
 
+// messageFor returns the message for an event, if the channel selects it.
+func (n *Notifier) messageFor(ctx context.Context, c Channel, e events.Event) (m sender.Message, selected bool, err error) {
+	if selected, err = n.selects(ctx, c, e); err != nil || !selected {
+		return m, false, err
+	}
+	e, err = n.opened(ctx, c, e)
+	return eventMessage(n.SystemID, e), true, err
+}
+
 // opened returns an event as the channel may see it. A payload whose key is shredded stays sealed.
-func (w *worker) opened(ctx context.Context, e events.Event) (events.Event, error) {
-	if w.Open == nil || w.channel.tenant() == "" {
+func (n *Notifier) opened(ctx context.Context, c Channel, e events.Event) (events.Event, error) {
+	if n.Open == nil || c.tenant() == "" {
 		return e, nil
 	}
-	e, err := w.Open(ctx, e)
+	e, err := n.Open(ctx, e)
 	if fault.HasReason(err, "shredded") {
 		return e, nil
 	}
 	return e, err
 }
 
-// sendOpenAlerts tells a new channel about the alerts that began before it. A SIEM gets only the log.
+// sendOpenAlerts tells a new channel about the alerts that began before it.
 func (w *worker) sendOpenAlerts(ctx context.Context) error {
+	messages, err := w.openAlerts(ctx, func(a alert.Alert) bool { return a.Revision < w.channel.createRevision })
+	if err != nil {
+		return err
+	}
+	return w.send(ctx, messages)
+}
+
+// openAlerts returns the messages for the open alerts that the channel has missed. A SIEM gets only the log.
+func (w *worker) openAlerts(ctx context.Context, missed func(alert.Alert) bool) ([]sender.Message, error) {
 	if w.channel.kind().IsSIEM() {
-		return nil
+		return nil, nil
 	}
 	open, err := alert.List(ctx, w.Store, "")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var messages []sender.Message
 	for _, a := range open {
 		selected, err := w.selects(ctx, w.channel, a.Event(alert.Raised))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if selected && a.Revision < w.channel.createRevision {
+		if selected && missed(a) {
 			messages = append(messages, openAlertMessage(w.SystemID, a))
 		}
 	}
-	for batch := range slices.Chunk(messages, w.channel.kind().BatchSize()) {
-		if err := w.send(ctx, batch); err != nil {
-			return err
-		}
-	}
-	return nil
+	return messages, nil
 }
 
 // sendCheckpoint sends the newest checkpoint to a SIEM. It covers all events of the earlier ones that were not sent.
@@ -222,17 +249,6 @@ func (w *worker) sendCheckpoint(ctx context.Context) error {
 	return nil
 }
 
-func (w *worker) send(ctx context.Context, batch []sender.Message) (err error) {
-	if len(batch) == 0 {
-		return nil
-	}
-	if w.sender == nil {
-		if w.sender, err = w.senderFor(ctx, w.channel); err != nil {
-			return err
-		}
-	}
-	if err = w.sender.Send(ctx, batch); err == nil {
-		w.delivered = true
-	}
-	return err
+func (w *worker) send(ctx context.Context, messages []sender.Message) error {
+	return w.courier.send(ctx, messages)
 }

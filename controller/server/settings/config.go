@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive/archivebucket"
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/logfile"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
@@ -96,6 +97,8 @@ type Config struct {
 	HSM hsm.Config `yaml:"hsm"`
 	// HashiCorp Vault or OpenBao.
 	Vault vault.Config `yaml:"vault"`
+	// A copy of the audit log as JSON lines ([channels.md](../guides/channels.md#a-file-or-stdout)).
+	AuditLog logfile.Config `yaml:"audit_log"`
 	// OpenTelemetry traces ([tracing.md](../guides/tracing.md)).
 	Tracing otlp.Config `yaml:"tracing"`
 	// The controller's log, on stderr.
@@ -172,6 +175,7 @@ func (c *Config) Check(p *config.Problems) {
 	gateway.Check(p, c.Gateways)
 	c.checkLog(p)
 	c.Tracing.Check(p)
+	c.AuditLog.Check(p, c.DataDir)
 	if c.Timers != "lan" && c.Timers != "wan" {
 		p.Add("timers", fmt.Sprintf("%.40q is no set of timers", c.Timers), "use lan (controllers within 10 ms) or wan (within 150 ms)")
 	}

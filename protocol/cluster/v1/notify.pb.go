@@ -36,8 +36,16 @@ type ChannelSpec struct {
 	CaCertificates    string         `protobuf:"bytes,6,opt,name=ca_certificates,json=caCertificates,proto3" json:"ca_certificates,omitempty"`
 	ClientCertificate string         `protobuf:"bytes,7,opt,name=client_certificate,json=clientCertificate,proto3" json:"client_certificate,omitempty"`
 	Rules             []*ChannelRule `protobuf:"bytes,8,rep,name=rules,proto3" json:"rules,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The secrets include a token for the Authorization header.
+	HasToken bool `protobuf:"varint,20,opt,name=has_token,json=hasToken,proto3" json:"has_token,omitempty"`
+	// The name in SMTP's EHLO.
+	Helo string `protobuf:"bytes,21,opt,name=helo,proto3" json:"helo,omitempty"`
+	// The OAuth client that logs in to the mail server.
+	OauthUrl      string `protobuf:"bytes,22,opt,name=oauth_url,json=oauthUrl,proto3" json:"oauth_url,omitempty"`
+	OauthClientId string `protobuf:"bytes,23,opt,name=oauth_client_id,json=oauthClientId,proto3" json:"oauth_client_id,omitempty"`
+	OauthScope    string `protobuf:"bytes,24,opt,name=oauth_scope,json=oauthScope,proto3" json:"oauth_scope,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChannelSpec) Reset() {
@@ -124,6 +132,41 @@ func (x *ChannelSpec) GetRules() []*ChannelRule {
 		return x.Rules
 	}
 	return nil
+}
+
+func (x *ChannelSpec) GetHasToken() bool {
+	if x != nil {
+		return x.HasToken
+	}
+	return false
+}
+
+func (x *ChannelSpec) GetHelo() string {
+	if x != nil {
+		return x.Helo
+	}
+	return ""
+}
+
+func (x *ChannelSpec) GetOauthUrl() string {
+	if x != nil {
+		return x.OauthUrl
+	}
+	return ""
+}
+
+func (x *ChannelSpec) GetOauthClientId() string {
+	if x != nil {
+		return x.OauthClientId
+	}
+	return ""
+}
+
+func (x *ChannelSpec) GetOauthScope() string {
+	if x != nil {
+		return x.OauthScope
+	}
+	return ""
 }
 
 // ChannelRule selects the events that match all of its fields. An empty list matches every event.
@@ -381,6 +424,130 @@ func (x *SkipChannelEvents) GetNextEvent() uint64 {
 	return 0
 }
 
+// RecordRefusals changes the list of what a channel's destination refuses. It records no audit event. Replies Empty.
+type RecordRefusals struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Refused []*ChannelRefusal      `protobuf:"bytes,2,rep,name=refused,proto3" json:"refused,omitempty"`
+	// The subjects that leave the list.
+	Cleared       []string `protobuf:"bytes,3,rep,name=cleared,proto3" json:"cleared,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRefusals) Reset() {
+	*x = RecordRefusals{}
+	mi := &file_cluster_v1_notify_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRefusals) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRefusals) ProtoMessage() {}
+
+func (x *RecordRefusals) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_notify_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRefusals.ProtoReflect.Descriptor instead.
+func (*RecordRefusals) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RecordRefusals) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordRefusals) GetRefused() []*ChannelRefusal {
+	if x != nil {
+		return x.Refused
+	}
+	return nil
+}
+
+func (x *RecordRefusals) GetCleared() []string {
+	if x != nil {
+		return x.Cleared
+	}
+	return nil
+}
+
+// ChannelRefusal is one message or one recipient that a destination refused.
+type ChannelRefusal struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A recipient, the position of an event, or the type of a message that is no event.
+	Subject       string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Recipient     bool   `protobuf:"varint,2,opt,name=recipient,proto3" json:"recipient,omitempty"`
+	Problem       string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChannelRefusal) Reset() {
+	*x = ChannelRefusal{}
+	mi := &file_cluster_v1_notify_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChannelRefusal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChannelRefusal) ProtoMessage() {}
+
+func (x *ChannelRefusal) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_notify_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChannelRefusal.ProtoReflect.Descriptor instead.
+func (*ChannelRefusal) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ChannelRefusal) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *ChannelRefusal) GetRecipient() bool {
+	if x != nil {
+		return x.Recipient
+	}
+	return false
+}
+
+func (x *ChannelRefusal) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 // RecordDelivery stores how far a channel has delivered. It records no audit event. Replies Empty.
 type RecordDelivery struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -402,7 +569,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_cluster_v1_notify_proto_msgTypes[5]
+	mi := &file_cluster_v1_notify_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +581,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_notify_proto_msgTypes[5]
+	mi := &file_cluster_v1_notify_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,7 +594,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{5}
+	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RecordDelivery) GetName() string {
@@ -494,7 +661,7 @@ type SetNotificationSettings struct {
 
 func (x *SetNotificationSettings) Reset() {
 	*x = SetNotificationSettings{}
-	mi := &file_cluster_v1_notify_proto_msgTypes[6]
+	mi := &file_cluster_v1_notify_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -506,7 +673,7 @@ func (x *SetNotificationSettings) String() string {
 func (*SetNotificationSettings) ProtoMessage() {}
 
 func (x *SetNotificationSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_notify_proto_msgTypes[6]
+	mi := &file_cluster_v1_notify_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -519,7 +686,7 @@ func (x *SetNotificationSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetNotificationSettings.ProtoReflect.Descriptor instead.
 func (*SetNotificationSettings) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SetNotificationSettings) GetRevision() uint64 {
@@ -583,7 +750,7 @@ type ChangeAlert struct {
 
 func (x *ChangeAlert) Reset() {
 	*x = ChangeAlert{}
-	mi := &file_cluster_v1_notify_proto_msgTypes[7]
+	mi := &file_cluster_v1_notify_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -595,7 +762,7 @@ func (x *ChangeAlert) String() string {
 func (*ChangeAlert) ProtoMessage() {}
 
 func (x *ChangeAlert) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_notify_proto_msgTypes[7]
+	mi := &file_cluster_v1_notify_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -608,7 +775,7 @@ func (x *ChangeAlert) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAlert.ProtoReflect.Descriptor instead.
 func (*ChangeAlert) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_notify_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChangeAlert) GetName() string {
@@ -699,7 +866,7 @@ var File_cluster_v1_notify_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_notify_proto_rawDesc = "" +
 	"\n" +
-	"\x17cluster/v1/notify.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xc8\x02\n" +
+	"\x17cluster/v1/notify.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\x83\x04\n" +
 	"\vChannelSpec\x12\x1a\n" +
 	"\x04type\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04type\x12\x19\n" +
 	"\x03url\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x03url\x12\x1b\n" +
@@ -708,7 +875,13 @@ const file_cluster_v1_notify_proto_rawDesc = "" +
 	"\busername\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\xc0\x02R\busername\x121\n" +
 	"\x0fca_certificates\x18\x06 \x01(\tB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x0ecaCertificates\x127\n" +
 	"\x12client_certificate\x18\a \x01(\tB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x11clientCertificate\x129\n" +
-	"\x05rules\x18\b \x03(\v2\x1b.csm.cluster.v1.ChannelRuleB\x06\xea\xe0\x18\x02\x10 R\x05rules\"\xc2\x01\n" +
+	"\x05rules\x18\b \x03(\v2\x1b.csm.cluster.v1.ChannelRuleB\x06\xea\xe0\x18\x02\x10 R\x05rules\x12\x1b\n" +
+	"\thas_token\x18\x14 \x01(\bR\bhasToken\x12\x1b\n" +
+	"\x04helo\x18\x15 \x01(\tB\a\xea\xe0\x18\x03\b\xfd\x01R\x04helo\x12$\n" +
+	"\toauth_url\x18\x16 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\boauthUrl\x12/\n" +
+	"\x0foauth_client_id\x18\x17 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\roauthClientId\x12(\n" +
+	"\voauth_scope\x18\x18 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\n" +
+	"oauthScope\"\xc2\x01\n" +
 	"\vChannelRule\x12\"\n" +
 	"\bseverity\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\bseverity\x12\"\n" +
 	"\atenants\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b?\x10 R\atenants\x12!\n" +
@@ -728,7 +901,16 @@ const file_cluster_v1_notify_proto_rawDesc = "" +
 	"\x11SkipChannelEvents\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1d\n" +
 	"\n" +
-	"next_event\x18\x02 \x01(\x04R\tnextEvent\"\xfc\x01\n" +
+	"next_event\x18\x02 \x01(\x04R\tnextEvent\"\x95\x01\n" +
+	"\x0eRecordRefusals\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12@\n" +
+	"\arefused\x18\x02 \x03(\v2\x1e.csm.cluster.v1.ChannelRefusalB\x06\xea\xe0\x18\x02\x102R\arefused\x12$\n" +
+	"\acleared\x18\x03 \x03(\tB\n" +
+	"\xea\xe0\x18\x06\b\xc0\x02\x10\xe8\aR\acleared\"t\n" +
+	"\x0eChannelRefusal\x12!\n" +
+	"\asubject\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\xc0\x02R\asubject\x12\x1c\n" +
+	"\trecipient\x18\x02 \x01(\bR\trecipient\x12!\n" +
+	"\aproblem\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\aproblem\"\xfc\x01\n" +
 	"\x0eRecordDelivery\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1d\n" +
@@ -773,25 +955,28 @@ func file_cluster_v1_notify_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_notify_proto_rawDescData
 }
 
-var file_cluster_v1_notify_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_v1_notify_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_cluster_v1_notify_proto_goTypes = []any{
 	(*ChannelSpec)(nil),             // 0: csm.cluster.v1.ChannelSpec
 	(*ChannelRule)(nil),             // 1: csm.cluster.v1.ChannelRule
 	(*SetChannel)(nil),              // 2: csm.cluster.v1.SetChannel
 	(*DeleteChannel)(nil),           // 3: csm.cluster.v1.DeleteChannel
 	(*SkipChannelEvents)(nil),       // 4: csm.cluster.v1.SkipChannelEvents
-	(*RecordDelivery)(nil),          // 5: csm.cluster.v1.RecordDelivery
-	(*SetNotificationSettings)(nil), // 6: csm.cluster.v1.SetNotificationSettings
-	(*ChangeAlert)(nil),             // 7: csm.cluster.v1.ChangeAlert
+	(*RecordRefusals)(nil),          // 5: csm.cluster.v1.RecordRefusals
+	(*ChannelRefusal)(nil),          // 6: csm.cluster.v1.ChannelRefusal
+	(*RecordDelivery)(nil),          // 7: csm.cluster.v1.RecordDelivery
+	(*SetNotificationSettings)(nil), // 8: csm.cluster.v1.SetNotificationSettings
+	(*ChangeAlert)(nil),             // 9: csm.cluster.v1.ChangeAlert
 }
 var file_cluster_v1_notify_proto_depIdxs = []int32{
 	1, // 0: csm.cluster.v1.ChannelSpec.rules:type_name -> csm.cluster.v1.ChannelRule
 	0, // 1: csm.cluster.v1.SetChannel.spec:type_name -> csm.cluster.v1.ChannelSpec
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 2: csm.cluster.v1.RecordRefusals.refused:type_name -> csm.cluster.v1.ChannelRefusal
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_notify_proto_init() }
@@ -805,7 +990,7 @@ func file_cluster_v1_notify_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_notify_proto_rawDesc), len(file_cluster_v1_notify_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,10 +1,15 @@
 package commands_test
 
 import (
+	"encoding/json"
 	"encoding/pem"
 	"net/http"
 	"net/http/httptest"
+	"path"
+	"slices"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestAChannelIsCreatedTestedChangedAndDeleted(t *testing.T) {
@@ -40,4 +45,54 @@ func TestAChannelIsCreatedTestedChangedAndDeleted(t *testing.T) {
 	u.prints(0, "notify list", "team webhook")
 	u.prints(0, "notify delete team --yes")
 	u.prints(4, "notify get team")
+}
+
+func TestAReplaySendsARangeAndThenWhatWasRefused(t *testing.T) {
+	t.Parallel()
+	var repaired atomic.Bool
+	got := make(chan string, 100)
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var m struct{ Type, Resource string }
+		switch _ = json.NewDecoder(r.Body).Decode(&m); {
+		case r.Header.Get("Authorization") != "Bearer t0ken":
+			w.WriteHeader(http.StatusUnauthorized)
+		case path.Base(m.Resource) == "bad" && !repaired.Load():
+			w.WriteHeader(http.StatusBadRequest)
+		case m.Type != "notification.test":
+			got <- path.Base(m.Resource)
+		}
+	}))
+	defer hook.Close()
+	u := newUser(t)
+	replays := func(flags string, want ...string) {
+		t.Helper()
+		u.prints(0, "notify replay team "+flags)
+		u.must(u.w.Env.Jobs.Claim(t.Context()))
+		u.w.WaitForJobs()
+		var names []string
+		for len(got) > 0 {
+			names = append(names, <-got)
+		}
+		if !slices.Equal(names, want) {
+			t.Errorf("%s sent %v, want %v", flags, names, want)
+		}
+	}
+	u.prints(0, "cluster create old --ca internal")
+	u.w.Pass(2 * time.Hour)
+	u.prints(0, "cluster create bad --ca internal")
+	u.prints(0, "cluster create good --ca internal")
+	u.prints(0, "tenant create other")
+	u.file("token", "t0ken\n")
+	u.prints(0, "notify settings --yes --allow "+hook.Listener.Addr().String())
+	u.prints(0, "notify create team --type webhook --bearer-file ~/token --event cluster.create,tenant.create --url "+hook.URL)
+	replays("--since 1h", "good")
+	u.prints(0, "notify get team", "degraded", "HTTP 400")
+	repaired.Store(true)
+	replays("", "bad")
+	u.omits("notify get team", "degraded")
+	replays("--since 0 --until 1h", "old")
+	for _, flags := range []string{"--since 999999", "--since yesterday", "--until 5", "--since 9 --until 3"} {
+		u.prints(2, "notify replay team "+flags)
+	}
+	u.omits("audit search -o json", "t0ken")
 }

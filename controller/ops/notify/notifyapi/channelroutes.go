@@ -2,6 +2,7 @@ package notifyapi
 
 import (
 	"context"
+	"net/http"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -16,7 +17,7 @@ import (
 func (s *api) channelRoutes(in scope) {
 	n, parent := s.notifier, strings.ToLower(in.title)
 	c := &storedapi.Collection[notify.Channel, Channel]{API: s.API, Store: n.Store, Kind: notify.Channels, Parent: in.path,
-		Singular: "channel", Scope: in.title, Example: "siem", Tag: "notifications", View: channelOf}
+		Singular: "channel", Scope: in.title, Example: "siem", Tag: "notifications", View: s.viewChannel}
 	c.Serve("List the notification channels of the "+parent, "Get a notification channel of the "+parent)
 	storedapi.Create(c, storedapi.Op{Summary: "Create a notification channel of the " + parent}, s.createChannel)
 	storedapi.Update(c, storedapi.Op{Summary: "Change a notification channel of the " + parent}, s.updateChannel)
@@ -26,8 +27,11 @@ func (s *api) channelRoutes(in scope) {
 			return storedapi.Propose(ctx, n.Log, name, &clusterv1.DeleteChannel{Name: name})
 		})
 	storedapi.Action(c, storedapi.Op{Verb: "test", Summary: "Send a test message through a " + parent + " channel"}, s.testChannel)
+	storedapi.Action(c, storedapi.Op{Verb: "replay", Summary: "Send events again through a " + parent + " channel, as a job",
+		Status: http.StatusAccepted}, s.replayChannel)
 	storedapi.Action(c, storedapi.Op{Verb: "skip", Summary: "Give up the events that a " + parent + " channel has not delivered",
-		Danger: &rest.Danger{Effects: []string{"the channel never delivers the events that wait; the audit log keeps them"}}},
+		Danger: &rest.Danger{Effects: []string{"the channel gives up the events that wait or are set aside; the audit log keeps them",
+			"a channel for people announces the open alerts again"}}},
 		func(ctx context.Context, channel notify.Channel, _ *storedapi.Write) (*rest.One[Channel], error) {
 			if err := n.Skip(ctx, channel.Name, rest.Actor(ctx)); err != nil {
 				return nil, err

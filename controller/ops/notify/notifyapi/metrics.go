@@ -16,6 +16,8 @@ var (
 		"How long a notification channel has been unable to deliver; 0 while it works.", "channel", "type")
 	backlog = feature.Desc("csm_channel_backlog_events",
 		"Audit events after a channel's stored position, including those that its rules do not select.", "channel", "type")
+	setAside = feature.Desc("csm_channel_refused", "Messages and recipients that a channel has set aside, because its destination refused them.",
+		"channel", "kind")
 	openAlerts = feature.Desc("csm_alerts", "Open alerts for health conditions and expiring certificates.", "severity")
 )
 
@@ -30,6 +32,12 @@ func metrics(n *notify.Notifier) feature.Metrics {
 			return err
 		}
 		for _, c := range channels {
+			refused, err := n.Refusals(ctx, c)
+			if err != nil {
+				return err
+			}
+			feature.Gauge(to, setAside, float64(refused.Messages), c.Name, "message")
+			feature.Gauge(to, setAside, float64(len(refused.Recipients)), c.Name, "recipient")
 			seconds := 0.0
 			if c.Problem != "" {
 				seconds = n.Clock.Since(c.FailingSince).Seconds()
@@ -47,5 +55,5 @@ func metrics(n *notify.Notifier) feature.Metrics {
 		}
 		return err
 	}
-	return feature.Metrics{Descs: []*prometheus.Desc{failingFor, backlog, openAlerts}, Collect: collect}
+	return feature.Metrics{Descs: []*prometheus.Desc{failingFor, backlog, setAside, openAlerts}, Collect: collect}
 }

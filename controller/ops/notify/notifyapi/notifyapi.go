@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -32,6 +33,7 @@ type Deps struct {
 // A channel reads the audit log of its scope, so only a role that may read the log can change one.
 var permissions = rest.Permissions{
 	"channel:create channel:update channel:delete channel:skip": rest.SecurityOfficer,
+	"channel:replay":                      rest.SecurityOfficer,
 	"channel:test":                        rest.SecurityOfficer | rest.Operator,
 	"channel:list channel:get":            rest.SecurityOfficer | rest.Operator | rest.Auditor,
 	"alert:list notificationSettings:get": rest.Readers,
@@ -56,7 +58,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	warn.ByTenant = true
 	return feature.Feature{
 		Permissions: permissions, Events: notify.EventTypes, Conditions: n.Conditions,
-		Metrics: []feature.Metrics{metrics(n)},
+		Metrics: []feature.Metrics{metrics(n)}, Jobs: []jobs.Kind{n.ReplayKind()},
 		Routes: func(a *rest.API) {
 			s := &api{a, n}
 			for _, in := range scopes {
@@ -68,7 +70,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Loops: []feature.Loop{
 			{Name: "deliver notifications", Leader: true, ByTenant: true, Every: time.Second, Run: n.Dispatch},
 			paced(n, "announce changes of health conditions", 6, func(ctx context.Context, s notify.Settings) error {
-				return conditions.Run(ctx, s.Delays)
+				return n.Judged(conditions.Run(ctx, s.Delays))
 			}),
 			warn,
 		},

@@ -20,7 +20,15 @@ var destinationFlags = []struct {
 	{"url", "where to deliver", func(c *api.ChannelChange, v string) { c.URL = &v }},
 	{"from", "email: sender", func(c *api.ChannelChange, v string) { c.From = &v }},
 	{"username", "email: SMTP login", func(c *api.ChannelChange, v string) { c.Username = &v }},
-	{"secret-file", "file with the password, signing secret, Slack URL, PagerDuty key or token; - for stdin",
+	{"helo", "email: name in EHLO (default: the controller's host name, or its address)",
+		func(c *api.ChannelChange, v string) { c.Helo = &v }},
+	{"oauth-url", "email: token URL, for a login with OAuth", func(c *api.ChannelChange, v string) { c.OauthURL = &v }},
+	{"oauth-client-id", "email: OAuth client, whose secret is in --secret-file",
+		func(c *api.ChannelChange, v string) { c.OauthClientID = &v }},
+	{"oauth-scope", "email: OAuth scope (default: that of Microsoft 365)", func(c *api.ChannelChange, v string) { c.OauthScope = &v }},
+	{"bearer-file", "webhook, heartbeat: file with a token for the Authorization header",
+		func(c *api.ChannelChange, v string) { c.Token = &v }},
+	{"secret-file", "file with the password, secret, URL, key or token that the type needs; - for stdin",
 		func(c *api.ChannelChange, v string) { c.Secret = v }},
 	{"trust-file", "PEM file with the CAs to trust, in place of the controller's system roots",
 		func(c *api.ChannelChange, v string) { c.CACertificates = &v }},
@@ -83,16 +91,19 @@ tenant, gets only its events, and reaches only the destinations that ` + "`csm n
   email      smtp:// (STARTTLS), smtps://           password           medium
   webhook    https://                               signing secret     medium
   slack      none                                   webhook URL        medium
+  teams      none                                   workflow URL       medium
+  heartbeat  none                                   ping URL           no events
   pagerduty  optional                               integration key    high
   syslog     tls://HOST:6514                        none               info
   cef        tls://HOST:6514                        none               info
   ocsf       https://                               token, optional    info
+  splunk     https://HOST:8088                      HEC token          info
 
 The flags --severity, --for-tenant, --owner, --event and --resource make the channel's first rule.`,
 		Example: "  csm notify create system/siem --type syslog --url tls://siem.example.net:6514 --trust-file siem-ca.pem\n" +
 			"  csm notify create system/chat --type slack --secret-file slack.url\n" +
 			"  csm notify create team-mail --type email --url smtp://mail.example.net --from csm@example.net --to dba@example.net"}
-	c.Flags().StringVar(&kind, "type", "", "email, webhook, slack, pagerduty, syslog, cef or ocsf")
+	c.Flags().StringVar(&kind, "type", "", "email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk")
 	_ = c.MarkFlagRequired("type")
 	addDestinationFlags(c)
 	addRuleFlags(c, &first)
@@ -105,6 +116,7 @@ The flags --severity, --for-tenant, --owner, --event and --resource make the cha
 		r := op.CreateTenantChannel(scope, api.NewChannel{ID: id, Type: strings.ToLower(kind),
 			Rules: &[]api.ChannelRule{trimmedRule(first)},
 			URL:   body.URL, From: body.From, To: body.To, Username: body.Username, Secret: body.Secret,
+			Helo: body.Helo, OauthURL: body.OauthURL, OauthClientID: body.OauthClientID, OauthScope: body.OauthScope, Token: body.Token,
 			CACertificates: body.CACertificates, ClientCertificate: body.ClientCertificate, ClientKey: body.ClientKey})
 		if err := cli.PrintSend(s, r, channelView); err != nil || s.DryRun {
 			return err
@@ -121,8 +133,8 @@ The flags --severity, --for-tenant, --owner, --event and --resource make the cha
 func update(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "update CHANNEL", Short: "Change the destination or the secret of a channel",
 		Long: "Only the given flags change. The channel keeps its position, so waiting events go to the new destination.\n" +
-			"A new --url needs --secret-file again. An empty --username, --trust-file or --client-cert-file removes that\n" +
-			"setting.",
+			"A new --url or --oauth-url needs the secret and the token again. An empty --username, --helo, --oauth-url,\n" +
+			"--bearer-file, --trust-file or --client-cert-file removes that setting.",
 		Example: "  csm notify update system/mail --secret-file smtp.password\n" +
 			"  csm notify update system/siem --url tls://siem2.example.net:6514"}
 	addDestinationFlags(c)

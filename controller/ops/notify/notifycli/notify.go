@@ -13,14 +13,15 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Command returns the `csm notify` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("notify", "Channels for alerts and audit events: mail, webhooks, Slack, PagerDuty and SIEMs",
-		create(a), list(a), get(a), update(a), test(a), skip(a), remove(a), rules(a), alerts(a), settings(a))
+	return cli.Group("notify", "Channels for alerts and audit events: mail, webhooks, chats, PagerDuty and SIEMs",
+		create(a), list(a), get(a), update(a), test(a), skip(a), replay(a), remove(a), rules(a), alerts(a), settings(a))
 }
 
 // channelName expands ID, system/ID or a full name.
@@ -108,6 +109,13 @@ func channelView(s *cli.Session, c api.Channel) ui.View {
 	p.Add("from", "%s", c.From)
 	p.Add("to", "%s", strings.Join(c.To, ", "))
 	p.Add("username", "%s", c.Username)
+	p.Add("helo", "%s", c.Helo)
+	p.Add("oauth url", "%s", c.OauthURL)
+	p.Add("oauth client", "%s", c.OauthClientID)
+	p.Add("oauth scope", "%s", c.OauthScope)
+	if c.HasToken {
+		p.Add("sends", "an Authorization header")
+	}
 	if c.CACertificates != "" {
 		p.Add("trusts", "its own CA certificates")
 	}
@@ -115,13 +123,19 @@ func channelView(s *cli.Session, c api.Channel) ui.View {
 		p.Add("presents", "a client certificate")
 	}
 	for i, r := range c.Rules {
-		p.Add(fmt.Sprint("rule ", i+1), "%s", ruleAsFlags(r))
+		if c.Type != "heartbeat" {
+			p.Add(fmt.Sprint("rule ", i+1), "%s", ruleAsFlags(r))
+		}
 	}
 	p.Add("state", "%s", c.State)
-	if c.Problem != "" {
+	if !c.FailTime.IsZero() {
 		p.Add("failing since", "%s", s.At(c.FailTime))
-		p.Add("problem", "%s", c.Problem)
 	}
+	p.Add("problem", "%s", c.Problem)
+	if c.RefusedMessages > 0 {
+		p.Add("refused messages", "%s", fmt.Sprint(c.RefusedMessages))
+	}
+	p.Add("refused recipients", "%s", strings.Join(c.RefusedRecipients, ", "))
 	p.Add("delivered", "%s", lastDelivery(s, c))
 	p.Add("next event", "%s", fmt.Sprint(c.NextEvent))
 	return ui.View{Pairs: p}
@@ -142,14 +156,28 @@ func test(a *cli.App) *cobra.Command {
 
 func skip(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "skip CHANNEL", Short: "Give up the events that a channel has not delivered",
-		Long: "A channel retries an event until the destination accepts it. Skip when the destination refuses one for\n" +
-			"good, or when a backlog is no longer wanted. The events stay in the audit log.",
+		Long: "Gives up the events that wait, and the refused messages that are set aside. They stay in the audit log.\n" +
+			"A channel for people then announces the open alerts again.",
 		Example: "  csm notify skip system/chat --reason 'the backlog is stale' --yes"}
 	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
 		}
 		return cli.PrintConfirmed(s, op.SkipTenantChannel(name), channelView)
+	})
+}
+
+func replay(a *cli.App) *cobra.Command {
+	var body api.ChannelReplay
+	c := &cobra.Command{Use: "replay CHANNEL", Short: "Send a range of the audit log, or the refused messages, again",
+		Long: "Starts a job that sends the events that the channel's rules select. Without --since, it sends the messages\n" +
+			"that the destination has refused. The delivery of new events continues meanwhile.",
+		Example: "  csm notify replay system/siem --since 24h --wait\n  csm notify replay system/siem --since 1800 --until 1842\n" +
+			"  csm notify replay system/chat"}
+	c.Flags().StringVar(&body.Since, "since", "", "number of the first event, or a time: 24h, 2027-01-31 (UTC), 2027-01-31T12:00:00Z")
+	c.Flags().StringVar(&body.Until, "until", "", "number of the last event, or the time before which the range ends (default: now)")
+	return onChannel(a, c, func(s *cli.Session, name string, _ []string) error {
+		return jobscli.Submit(s, op.ReplayTenantChannel(name, body))
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,10 +27,16 @@ const (
 	Syslog    Type = "syslog"
 	CEF       Type = "cef"
 	OCSF      Type = "ocsf"
+	Teams     Type = "teams"
+	Splunk    Type = "splunk"
+	Heartbeat Type = "heartbeat"
 )
 
 // IsSIEM reports whether the type feeds a log collector, as opposed to alerting a person.
-func (t Type) IsSIEM() bool { return t == Syslog || t == CEF || t == OCSF }
+func (t Type) IsSIEM() bool { return t == Syslog || t == CEF || t == OCSF || t == Splunk }
+
+// HasSecretURL reports whether the secret of the type is its URL.
+func (t Type) HasSecretURL() bool { return t == Slack || t == Teams || t == Heartbeat }
 
 // BatchSize returns how many messages one Send takes.
 func (t Type) BatchSize() int { return types[t].batch }
@@ -52,12 +59,15 @@ var (
 
 var types = map[Type]typeInfo{
 	Email:     {batch: 50, ports: mailPorts, example: "smtp://mail.example.net:587"},
-	Webhook:   {batch: 1, ports: httpPorts, example: "https://hooks.example.net/csm", secret: "a signing secret"},
+	Webhook:   {batch: 1, ports: httpPorts, example: "https://hooks.example.net/csm"},
 	Slack:     {batch: 10, ports: httpPorts, example: "https://hooks.slack.com/services/…", secret: "its webhook URL"},
 	PagerDuty: {batch: 1, ports: httpPorts, example: pagerDutyURL, secret: "an integration key"},
 	Syslog:    {batch: 1000, ports: syslogPorts, example: "tls://siem.example.net:6514"},
 	CEF:       {batch: 1000, ports: syslogPorts, example: "tls://siem.example.net:6514"},
 	OCSF:      {batch: 200, ports: httpPorts, example: "https://siem.example.net/ocsf"},
+	Teams:     {batch: 10, ports: httpPorts, example: "https://HOST/…/triggers/manual/paths/invoke?…", secret: "its workflow's URL"},
+	Splunk:    {batch: 200, ports: httpPorts, example: "https://splunk.example.net:8088", secret: "an HEC token"},
+	Heartbeat: {batch: 1, ports: httpPorts, example: "https://monitor.example.net/ping/…", secret: "its ping URL"},
 }
 
 const (
@@ -71,12 +81,14 @@ const (
 // Destination says where and how to deliver. It holds no secret.
 type Destination struct {
 	Type Type
-	// URL is empty for Slack, whose URL is the secret. For PagerDuty it is optional.
+	// URL is empty for a type whose URL is the secret. For PagerDuty it is optional.
 	URL string
-	// From, To and Username are for Email.
+	// From, To, Username, Helo and OAuth are for Email.
 	From     string
 	To       []string
 	Username string
+	Helo     string
+	OAuth    OAuth
 	// CACertificates (PEM) replace the trusted roots of the machine.
 	CACertificates string
 	// ClientCertificate (PEM) is presented with Secrets.ClientKey.
@@ -85,9 +97,11 @@ type Destination struct {
 
 // Secrets are the credentials for a destination.
 type Secrets struct {
-	// Secret is the SMTP password, the webhook's signing secret, Slack's URL, PagerDuty's integration key or the OCSF
-	// collector's token.
+	// Secret is the SMTP password or OAuth client secret, the webhook's signing secret, a secret URL, PagerDuty's
+	// integration key or a collector's token.
 	Secret string `json:"secret,omitempty"`
+	// Token goes into the Authorization header of a webhook or a heartbeat.
+	Token string `json:"token,omitempty"`
 	// ClientKey is the private key (PEM) of the client certificate.
 	ClientKey string `json:"clientKey,omitempty"`
 }
@@ -102,20 +116,24 @@ func (d Destination) check(s Secrets) (*url.URL, error) {
 	switch {
 	case !ok:
 		return nil, invalid("unknown channel type %.40q", d.Type).
-			Do("use email, webhook, slack, pagerduty, syslog, cef or ocsf")
-	case d.Type == Slack && d.URL != "":
-		return nil, invalid("the URL of a Slack webhook is a secret").Do("give it with --secret-file, and leave out --url")
+			Do("use email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk")
+	case d.Type.HasSecretURL() && d.URL != "":
+		return nil, invalid("the URL of a %s channel is a secret", d.Type).Do("give it with --secret-file, and leave out --url")
+	case s.Token != "" && d.Type != Webhook && d.Type != Heartbeat:
+		return nil, invalid("--bearer-file is only for channels of type webhook and heartbeat").Do("use --secret-file")
+	case d.Type == Webhook && s.Secret+s.Token == "":
+		return nil, invalid("a channel of type webhook needs a signing secret or a token").Do("give --secret-file or --bearer-file")
 	case info.secret != "" && s.Secret == "":
 		return nil, invalid("a channel of type %s needs %s", d.Type, info.secret).Do("give it with --secret-file")
-	case len(s.Secret) > 4<<10 || len(s.ClientKey) > 16<<10: // not in the API's schema, whose errors quote the value
+	case max(len(s.Secret), len(s.Token)) > 4<<10 || len(s.ClientKey) > 16<<10: // not in the API's schema, whose errors quote the value
 		return nil, invalid("the secret is longer than 4 KiB, or the client key is longer than 16 KiB").Do("check the files")
-	case strings.ContainsFunc(s.Secret, unicode.IsControl):
+	case strings.ContainsFunc(s.Secret+s.Token, unicode.IsControl):
 		return nil, invalid("the secret has several lines or a control character").Do("give one line of text")
 	case (d.Type == Syslog || d.Type == CEF) && s.Secret != "":
 		return nil, invalid("a channel of type %s has no secret", d.Type).Do("authenticate with a client certificate")
-	case d.Type != Email && (d.From != "" || len(d.To) > 0 || d.Username != ""):
-		return nil, invalid("from, to and username are only for channels of type email").Do("leave them out")
-	case d.Type == Webhook && len(signingKey(s.Secret)) < minSigningSecret:
+	case d.Type != Email && (d.From != "" || len(d.To) > 0 || d.Username != "" || d.Helo != "" || d.OAuth != OAuth{}):
+		return nil, invalid("from, to, username, helo and OAuth are only for channels of type email").Do("leave them out")
+	case d.Type == Webhook && s.Secret != "" && len(signingKey(s.Secret)) < minSigningSecret:
 		return nil, invalid("the signing secret is shorter than %d bytes, or is not base64 after whsec_", minSigningSecret).
 			Do("create one: echo whsec_$(openssl rand -base64 32)")
 	}
@@ -129,10 +147,10 @@ func (d Destination) check(s Secrets) (*url.URL, error) {
 // parseURL never quotes the URL in an error, because it may be a secret.
 func (d Destination) parseURL(s Secrets) (*url.URL, error) {
 	raw, info := d.URL, types[d.Type]
-	switch d.Type {
-	case Slack:
+	switch {
+	case d.Type.HasSecretURL():
 		raw = s.Secret
-	case PagerDuty:
+	case d.Type == PagerDuty:
 		raw = cmp.Or(raw, pagerDutyURL)
 	}
 	u, err := url.Parse(raw)
@@ -151,9 +169,16 @@ func (d Destination) parseURL(s Secrets) (*url.URL, error) {
 			info.example)
 	case u.Scheme == "http" && d.Type != Webhook && !isLoopback(u.Hostname()):
 		return nil, invalid("a channel of type %s cannot use http, which is not encrypted", d.Type).Do("use https")
+	case u.Scheme == "http" && s.Token != "" && !isLoopback(u.Hostname()):
+		return nil, invalid("http would send the token without encryption").Do("use https")
+	case d.Type == Splunk && strings.Contains(u.Path, "/collector/raw"):
+		return nil, invalid("Splunk's raw endpoint does not read the time of events").Do("leave the path out of the URL")
 	case (u.Scheme == "http" || u.Scheme == plainSMTP) && d.CACertificates+d.ClientCertificate != "":
 		return nil, invalid("%s does not use TLS, so the certificates would have no effect", u.Scheme).
 			Do("use a URL like %s, or leave them out", info.example)
+	}
+	if d.Type == Splunk && strings.Trim(u.Path, "/") == "" {
+		u.Path = splunkPath
 	}
 	return u, nil
 }
@@ -163,10 +188,17 @@ func isLoopback(host string) bool {
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }
 
+var heloPattern = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9.-]*)?$`)
+
 func (d Destination) checkMail(u *url.URL, s Secrets) error {
 	switch {
 	case d.From == "" || len(d.To) == 0:
 		return invalid("a channel of type email needs a sender and a recipient").Do("add --from and --to")
+	case d.OAuth != OAuth{} && (d.OAuth.URL == "" || d.OAuth.ClientID == "" || d.Username == "" || s.Secret == ""):
+		return invalid("OAuth needs a token URL, a client ID, the client's secret and the mailbox").
+			Do("give --oauth-url, --oauth-client-id, --secret-file and --username")
+	case !heloPattern.MatchString(d.Helo):
+		return invalid("%.80q is not a host name", d.Helo).Do("write --helo csm.example.net")
 	case (d.Username == "") != (s.Secret == ""):
 		return invalid("an SMTP login needs both a user name and a password").Do("give --username and --secret-file")
 	case d.Username != "" && u.Scheme == plainSMTP:

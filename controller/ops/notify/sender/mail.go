@@ -2,11 +2,8 @@ package sender
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/textproto"
 	"slices"
 	"strings"
 
@@ -16,54 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
 
-// sendMail sends all messages in one plain-text mail, so that the end of an outage does not flood a mailbox.
-func (s *Sender) sendMail(ctx context.Context, messages []Message) error {
-	m, err := s.composeMail(messages)
-	if err != nil {
-		return err
-	}
-	client, err := mail.NewClient(s.url.Hostname(), s.mailOptions(ctx)...)
-	if err != nil {
-		return err
-	}
-	session, err := client.DialToSMTPClientWithContext(ctx)
-	var reply *textproto.Error
-	switch {
-	case errors.As(err, &reply) && reply.Code == 535:
-		return fmt.Errorf("the server refused the user name or password: %w", reply)
-	case err != nil:
-		return err
-	}
-	if err := client.SendWithSMTPClient(session, m); err != nil {
-		return err
-	}
-	_ = client.CloseWithSMTPClient(session) // the server has accepted the mail
-	return nil
-}
-
-func (s *Sender) mailOptions(ctx context.Context) []mail.Option {
-	options := []mail.Option{
-		mail.WithTimeout(s.options.Timeout), mail.WithTLSConfig(s.tls), mail.WithoutNoop(), mail.WithoutRset(),
-		// The library's own context ends after the greeting, but the connection must last until ctx ends.
-		mail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) {
-			if s.url.Scheme == "smtps" {
-				return s.dialTLS(ctx)
-			}
-			return s.dial(ctx)
-		}),
-	}
-	if s.url.Scheme == "smtp" {
-		options = append(options, mail.WithTLSPolicy(mail.TLSMandatory))
-	} else {
-		options = append(options, mail.WithTLSPolicy(mail.NoTLS))
-	}
-	if s.dest.Username != "" {
-		options = append(options, mail.WithUsername(s.dest.Username), mail.WithPassword(s.secrets.Secret),
-			mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin))
-	}
-	return options
-}
-
+// composeMail puts all messages into one plain-text mail, so that the end of an outage does not flood a mailbox.
 func (s *Sender) composeMail(messages []Message) (*mail.Msg, error) {
 	m := mail.NewMsg()
 	if err := errors.Join(m.From(s.dest.From), m.To(s.dest.To...)); err != nil {

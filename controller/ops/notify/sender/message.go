@@ -147,6 +147,16 @@ func (m Message) shortened(limit int) Message {
 	return m
 }
 
+// abridged returns the message with its first items only. Its text fits the 2,000 characters that Discord accepts.
+func (m Message) abridged() Message {
+	short := m.shortened(200)
+	for _, item := range m.Items[:min(len(m.Items), 3)] {
+		short.Items = append(short.Items, clip.Ellipsis(item, 150))
+	}
+	short.Items = append(short.Items, "(shortened for this chat; the audit log has the whole message)")
+	return short
+}
+
 // oneLine replaces line ends, control characters and overrides of the writing direction with spaces.
 func oneLine(s string) string {
 	return strings.Map(func(r rune) rune {

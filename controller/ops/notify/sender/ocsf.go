@@ -3,7 +3,6 @@ package sender
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -34,13 +33,7 @@ func (s *Sender) sendOCSF(ctx context.Context, messages []Message) error {
 	for i, m := range messages {
 		events[i] = ocsfEvent(m.withoutFormulas())
 	}
-	header := http.Header{}
-	if token := s.secrets.Secret; strings.Contains(token, " ") { // it names its scheme, as in "Splunk TOKEN"
-		header.Set("Authorization", token)
-	} else if token != "" {
-		header.Set("Authorization", "Bearer "+token)
-	}
-	return s.postJSON(ctx, events, header)
+	return s.postJSON(ctx, events, authorization("Bearer", s.secrets.Secret))
 }
 
 // ocsfEvent converts a message. The field "unmapped" holds the whole message, so nothing is lost.
@@ -67,14 +60,17 @@ func ocsfEvent(m Message) object {
 
 // ocsfClass chooses the class and the activity, and returns the attributes that the class requires.
 func ocsfClass(m Message) (class, activity int, e object) {
-	const created, closed, logon, logoff = 1, 3, 1, 2
+	const created, updated, closed, logon, logoff = 1, 2, 3, 1, 2
 	noun, verb, _ := strings.Cut(m.Type, ".")
 	if m.Alert != "" {
 		e = object{"finding_info": object{"uid": m.Alert, "title": m.Summary}}
-		if m.Resolved {
+		switch {
+		case m.Resolved:
 			return detectionFinding, closed, e
+		case verb == "raise":
+			return detectionFinding, created, e
 		}
-		return detectionFinding, created, e
+		return detectionFinding, updated, e
 	}
 	user := object{"name": cmp.Or(m.Actor, "unknown")}
 	e = object{"actor": object{"user": user}, "src_endpoint": object{"name": m.System}, "status_id": 1}
@@ -86,7 +82,7 @@ func ocsfClass(m Message) (class, activity int, e object) {
 	}
 	activity = cmp.Or(crudActivities[verb], otherActivity)
 	switch {
-	case noun == "login":
+	case noun == "login" || verb == "login":
 		e["user"], e["service"] = user, object{"name": "CSM"}
 		return authentication, logon, e
 	case m.Type == "session.end":

@@ -1,6 +1,6 @@
-// Package sender delivers messages to one destination: a mail server, a webhook, Slack, PagerDuty or a SIEM.
+// Package sender delivers messages to one destination: a mail server, a webhook, a chat, PagerDuty, a monitor or a SIEM.
 //
-// It keeps no state and never retries. A message counts as delivered only when the destination confirmed it. Text from
+// It keeps no messages and never waits to retry. A message counts as delivered only when the destination confirmed it. Text from
 // users stays text in every format, and no error contains a secret.
 package sender
 
@@ -33,13 +33,15 @@ type Options struct {
 	Now func() time.Time
 }
 
-// Sender delivers messages to one destination. Close releases its connections.
+// Sender delivers messages to one destination. It is not safe for concurrent use. Close releases its connections.
 type Sender struct {
 	dest    Destination
 	secrets Secrets
 	options Options
 	url     *url.URL
 	transport
+	// tokens is nil without OAuth.
+	tokens *tokenSource
 }
 
 // New checks the destination and its secrets, and returns a sender. It does not connect.
@@ -58,18 +60,45 @@ func New(d Destination, secrets Secrets, o Options) (*Sender, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Sender{dest: d, secrets: secrets, options: o, url: u, transport: t}, nil
+	s := &Sender{dest: d, secrets: secrets, options: o, url: u, transport: t}
+	if d.OAuth.URL != "" {
+		if s.tokens, err = newTokenSource(d, secrets.Secret, o); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
 }
 
 // Send delivers messages in order: at least one, and at most Type.BatchSize. After an error, some of them may have
-// arrived.
+// arrived. A mail is delivered if one recipient gets it.
 func (s *Sender) Send(ctx context.Context, messages []Message) error {
+	_, err := s.SendTo(ctx, s.dest.To, messages)
+	return err
+}
+
+// SendTo is Send for the given recipients of a mail. It returns those that the server did not accept.
+func (s *Sender) SendTo(ctx context.Context, to []string, messages []Message) ([]Missed, error) {
+	missed, err := s.attempt(ctx, to, messages)
+	// Chats limit the length of a post, each in its own way. A person is better served by a part than by nothing.
+	isChat := s.dest.Type == Slack || s.dest.Type == Teams
+	if isChat && len(messages) == 1 && CauseOf(err) == Rejected {
+		return s.attempt(ctx, to, []Message{messages[0].abridged()})
+	}
+	return missed, err
+}
+
+func (s *Sender) attempt(ctx context.Context, to []string, messages []Message) (missed []Missed, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.options.Timeout)
 	defer cancel()
-	var err error
 	switch s.dest.Type {
 	case Email:
-		err = s.sendMail(ctx, messages)
+		missed, err = s.sendMail(ctx, to, messages)
+	case Teams:
+		err = s.sendTeams(ctx, messages)
+	case Splunk:
+		err = s.sendSplunk(ctx, messages)
+	case Heartbeat:
+		err = s.sendHeartbeat(ctx, messages[0])
 	case Webhook:
 		err = s.sendWebhook(ctx, messages[0])
 	case Slack:
@@ -82,15 +111,38 @@ func (s *Sender) Send(ctx context.Context, messages []Message) error {
 		err = s.sendOCSF(ctx, messages)
 	}
 	if err == nil {
-		return nil
+		return missed, nil
 	}
-	return s.explain(ctx, err)
+	return nil, s.explain(ctx, err)
+}
+
+// Cause says what a failure tells about another attempt.
+type Cause int
+
+const (
+	// Unavailable has nothing to do with the messages.
+	Unavailable Cause = iota
+	// Rejected is an answer that the messages may have caused. Many services also give it for a wrong key.
+	Rejected
+	// ServerError usually passes, but a message can cause it each time.
+	ServerError
+	// Gone means that the destination asks for no more messages.
+	Gone
+)
+
+// CauseOf returns the cause of an *Error, and Unavailable for anything else.
+func CauseOf(err error) Cause {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Cause
+	}
+	return Unavailable
 }
 
 // Error is a failed delivery.
 type Error struct {
 	// Problem is one line without secrets.
 	Problem string
+	Cause   Cause
 	// RetryAfter is the pause that the destination asked for, or zero.
 	RetryAfter time.Duration
 }
@@ -105,31 +157,36 @@ func (s *Sender) explain(ctx context.Context, err error) *Error {
 		request *url.Error
 		network net.Error
 	)
-	if errors.As(err, &request) { // its text has the whole URL, which is Slack's secret
+	if errors.As(err, &request) { // its text has the whole URL, which may be the secret
 		err = request.Err
 	}
 	if errors.As(err, &known) {
-		out.RetryAfter = known.RetryAfter
+		out.Cause, out.RetryAfter = known.Cause, known.RetryAfter
 	}
 	problem := err.Error()
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.As(err, &network) && network.Timeout() {
+	if known == nil && (errors.Is(ctx.Err(), context.DeadlineExceeded) || errors.As(err, &network) && network.Timeout()) {
 		problem = fmt.Sprintf("no answer within %s", s.options.Timeout)
 	}
 	out.Problem = clip.Ellipsis(oneLine(s.url.Host+": "+s.redact(problem)), maxProblem)
 	return out
 }
 
-// redact removes the secret from text that the destination sent back.
+// redact removes the secrets from text that the destination sent back.
 func (s *Sender) redact(text string) string {
-	secret := s.secrets.Secret
-	switch s.dest.Type {
-	case Slack:
-		secret = strings.TrimPrefix(s.url.Path, "/")
-	case OCSF:
-		secret = secret[strings.LastIndexByte(secret, ' ')+1:]
+	withoutScheme := func(token string) string { return token[strings.LastIndexByte(token, ' ')+1:] }
+	secrets := []string{s.secrets.Secret, url.QueryEscape(s.secrets.Secret), withoutScheme(s.secrets.Token)}
+	switch {
+	case s.dest.Type.HasSecretURL():
+		secrets = append(secrets, strings.TrimPrefix(s.url.Path, "/"), s.url.RawQuery, s.url.Query().Get("sig"))
+	case s.dest.Type.IsSIEM():
+		secrets = append(secrets, withoutScheme(s.secrets.Secret))
+	case s.tokens != nil:
+		secrets = append(secrets, s.tokens.token)
 	}
-	if secret == "" {
-		return text
+	for _, secret := range secrets {
+		if secret != "" {
+			text = strings.ReplaceAll(text, secret, "[redacted]")
+		}
 	}
-	return strings.ReplaceAll(text, secret, "[redacted]")
+	return text
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/netip"
 	"os"
 	"strconv"
@@ -55,6 +56,10 @@ func (s *Sender) sendSyslog(ctx context.Context, messages []Message) error {
 	if err := conn.CloseWrite(); err != nil {
 		return err
 	}
+	// Under TLS 1.3 Netty, and so Logstash and Graylog, ignores close_notify and closes only at the end of the TCP stream.
+	if tcp, ok := conn.NetConn().(*net.TCPConn); ok {
+		_ = tcp.CloseWrite() // fails if the receiver has closed already
+	}
 	_, err = io.Copy(io.Discard, conn)
 	return err
 }
@@ -101,12 +106,18 @@ var (
 	cefValue  = strings.NewReplacer(`\`, `\\`, `=`, `\=`)
 )
 
+// cefLimits are the lengths in CEF's extension dictionary. A receiver cuts a longer value without saying so.
+var cefLimits = map[string]int{"msg": 1023, "reason": 1023, "suser": 1023}
+
 // cefText formats a message in the Common Event Format, version 0.
 func cefText(m Message) string {
 	var extension []string
 	add := func(key, value string) {
 		if value == "" {
 			return
+		}
+		if limit := cefLimits[key]; limit > 0 && len(value) > limit {
+			value, m.Truncated = clip.Ellipsis(value, limit), true
 		}
 		lines := strings.Split(value, "\n")
 		for i, line := range lines {
@@ -136,8 +147,12 @@ func cefText(m Message) string {
 	custom("cs2", "resource", m.Resource)
 	custom("cs3", "alert", m.Alert)
 	custom("cs4", "remedy", m.Remedy)
-	if len(m.Details)+len(m.Before)+len(m.After) > 0 {
-		values, _ := json.Marshal(map[string]any{"details": m.Details, "before": m.Before, "after": m.After})
+	fields := object{"details": m.Details, "before": m.Before, "after": m.After}
+	if m.Truncated && len(m.Items) > 0 { // msg has no room for them
+		fields["items"] = m.Items
+	}
+	if len(m.Details)+len(m.Before)+len(m.After) > 0 || fields["items"] != nil {
+		values, _ := json.Marshal(fields)
 		custom("cs5", "values", string(values))
 	}
 	if m.Count > 0 {

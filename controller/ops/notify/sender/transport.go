@@ -95,32 +95,52 @@ func (s *Sender) postJSON(ctx context.Context, payload any, header http.Header) 
 	if err != nil {
 		return err
 	}
-	return s.post(ctx, body, header)
+	_, err = s.post(ctx, body, header)
+	return err
+}
+
+// authorization returns the header for a token, which may be empty. A token with a space names its own scheme.
+func authorization(scheme, token string) http.Header {
+	header := http.Header{}
+	if strings.Contains(token, " ") {
+		header.Set("Authorization", token)
+	} else if token != "" {
+		header.Set("Authorization", scheme+" "+token)
+	}
+	return header
+}
+
+// statusCauses includes 403, with which web application firewalls answer a body that they dislike.
+var statusCauses = map[int]Cause{
+	http.StatusBadRequest: Rejected, http.StatusForbidden: Rejected, http.StatusNotAcceptable: Rejected,
+	http.StatusConflict: Rejected, http.StatusRequestEntityTooLarge: Rejected, http.StatusUnprocessableEntity: Rejected,
+	http.StatusInternalServerError: ServerError, http.StatusGone: Gone,
 }
 
 // post succeeds on status 2xx. It follows no redirect, which would take the message and its credentials elsewhere.
-func (s *Sender) post(ctx context.Context, body []byte, header http.Header) error {
+func (s *Sender) post(ctx context.Context, body []byte, header http.Header) (answer []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url.String(), bytes.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	maps.Copy(req.Header, header)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "csm/"+cli.Version)
 	resp, err := s.http.RoundTrip(req)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer resp.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(resp.Body, 16<<10)) // the status alone decides
+	answer, _ = io.ReadAll(io.LimitReader(resp.Body, 16<<10)) // the status alone decides
 	switch resp.StatusCode / 100 {
 	case 2:
-		return nil
+		return answer, nil
 	case 3:
-		return fmt.Errorf("HTTP %d: redirects are not followed; give the channel the final URL", resp.StatusCode)
+		return nil, fmt.Errorf("HTTP %d: redirects are not followed; give the channel the final URL", resp.StatusCode)
 	}
 	seconds, _ := strconv.ParseUint(resp.Header.Get("Retry-After"), 10, 16)
-	return &Error{
+	return nil, &Error{
+		Cause:      statusCauses[resp.StatusCode],
 		Problem:    strings.TrimSpace(fmt.Sprintf("HTTP %d %s", resp.StatusCode, answer)),
 		RetryAfter: time.Duration(seconds) * time.Second,
 	}

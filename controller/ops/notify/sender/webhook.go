@@ -8,7 +8,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -23,13 +22,30 @@ func (s *Sender) sendWebhook(ctx context.Context, m Message) error {
 		return err
 	}
 	timestamp := strconv.FormatInt(s.options.Now().Unix(), 10)
-	mac := hmac.New(sha256.New, signingKey(s.secrets.Secret))
-	fmt.Fprintf(mac, "%s.%s.%s", m.ID, timestamp, body)
-	return s.post(ctx, body, http.Header{
-		"Webhook-Id":        {m.ID},
-		"Webhook-Timestamp": {timestamp},
-		"Webhook-Signature": {"v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))},
-	})
+	header := authorization("Bearer", s.secrets.Token)
+	header.Set("Webhook-Id", m.ID)
+	header.Set("Webhook-Timestamp", timestamp)
+	if s.secrets.Secret != "" {
+		mac := hmac.New(sha256.New, signingKey(s.secrets.Secret))
+		fmt.Fprintf(mac, "%s.%s.%s", m.ID, timestamp, body)
+		header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	}
+	_, err = s.post(ctx, body, header)
+	return err
+}
+
+// The types of the messages that a heartbeat channel sends.
+const (
+	BeatType = "notification.heartbeat"
+	TestType = "notification.test"
+)
+
+// sendHeartbeat drops all other messages. A monitor takes any request as a sign of life, even one about a lost quorum.
+func (s *Sender) sendHeartbeat(ctx context.Context, m Message) error {
+	if m.Type != BeatType && m.Type != TestType {
+		return nil
+	}
+	return s.postJSON(ctx, m, authorization("Bearer", s.secrets.Token))
 }
 
 // signingKey returns the base64 data after the prefix whsec_, or else the text of the secret.

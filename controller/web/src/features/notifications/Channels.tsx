@@ -3,7 +3,7 @@ import { Plus, Send } from 'lucide-react'
 import { api, useList } from '@/api'
 import { splitList } from '@/text/format'
 import { lastId } from '@/text/names'
-import { Action } from '@/ui/Action'
+import { Action, reasonField } from '@/ui/Action'
 import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import type { Values } from '@/ui/Fields'
@@ -16,18 +16,26 @@ const types = {
   email: 'Email',
   webhook: 'Webhook',
   slack: 'Slack',
+  teams: 'Microsoft Teams',
   pagerduty: 'PagerDuty',
+  heartbeat: 'Heartbeat',
   syslog: 'Syslog',
   cef: 'CEF',
   ocsf: 'OCSF',
+  splunk: 'Splunk HEC',
 }
 
+const withoutUrl = ['slack', 'teams', 'pagerduty', 'heartbeat']
+
 const secrets: Record<string, string> = {
-  email: 'SMTP password',
+  email: 'SMTP password or OAuth client secret',
   webhook: 'Signing secret',
   slack: 'URL of the incoming webhook',
   pagerduty: 'Integration key',
   ocsf: 'Bearer token',
+  teams: 'URL of the workflow',
+  heartbeat: 'Ping URL',
+  splunk: 'HEC token',
 }
 
 /** The channels of a tenant, or those of the system if the tenant is ''. */
@@ -57,14 +65,15 @@ export function Channels({ tenant }: { tenant: string }) {
               <Note>{[types[type], to?.join(', ') || url].filter(Boolean).join(' · ')}</Note>
             </>
           ),
-          State: ({ state, problem }) => (
+          State: ({ state, problem, refusedMessages }) => (
             <div>
               <Status state={state}>{state === 'ok' ? 'OK' : undefined}</Status>
               <Note>{problem}</Note>
+              {refusedMessages ? <Note>Messages set aside: {refusedMessages}</Note> : null}
             </div>
           ),
           'Last delivery': ({ deliverTime }) => (deliverTime ? <Time value={deliverTime} /> : 'None yet'),
-          '': ({ name }) => (
+          '': ({ name, type, state }) => (
             <Group gap="xs" justify="end">
               <Action
                 operation={api.testTenantChannel}
@@ -77,6 +86,41 @@ export function Channels({ tenant }: { tenant: string }) {
                 showResult={({ controller }) => (
                   <Notice tone="ok" role="status" title={`The receiver accepted the message from ${controller}`} />
                 )}
+              />
+              <Action
+                operation={api.replayTenantChannel}
+                name={name}
+                label="Send again"
+                small
+                hidden={type === 'pagerduty' || type === 'heartbeat'}
+                title={`Send events again through ${lastId(name)}`}
+                description="Give numbers of events, ages such as 24h, or dates. Leave both empty for the messages that are set aside."
+                fields={[
+                  { key: 'since', label: 'Since', half: true },
+                  { key: 'until', label: 'Until', half: true },
+                ]}
+                body={({ since, until }) => ({ since, until })}
+                command={({ since, until }) => [
+                  'notify',
+                  'replay',
+                  argument(lastId(name)),
+                  ['--since', since],
+                  ['--until', until],
+                ]}
+                showResult={(job) => (
+                  <Notice tone="ok" role="status" title={`The job ${lastId(job.name)} has started`} />
+                )}
+              />
+              <Action
+                operation={api.skipTenantChannel}
+                name={name}
+                label="Skip"
+                small
+                danger
+                hidden={state === 'ok'}
+                title={`Give up the undelivered events of ${lastId(name)}`}
+                fields={[reasonField]}
+                command={() => ['notify', 'skip', argument(lastId(name))]}
               />
               <Action
                 operation={api.deleteTenantChannel}
@@ -105,14 +149,23 @@ function CreateChannel({ tenant, argument }: { tenant: string; argument: (id: st
       label="Add a channel"
       icon={Plus}
       small
-      description="For the form of each URL, for rules and for private CAs, see docs/guides/notifications.md"
+      description="For the form of each URL and for private CAs, see docs/guides/channels.md"
       fields={[
         { key: 'id', label: 'Name', required: true, half: true },
         { key: 'type', label: 'Type', choices: types, half: true },
-        { key: 'url', label: 'URL', required: true, when: ({ type }) => type !== 'slack' && type !== 'pagerduty' },
+        { key: 'url', label: 'URL', required: true, when: ({ type = '' }) => !withoutUrl.includes(type) },
         { key: 'from', label: 'Sender', required: true, half: true, when: isEmail },
         { key: 'to', label: 'Recipients', required: true, half: true, when: isEmail },
         { key: 'username', label: 'SMTP login', when: isEmail },
+        { key: 'oauthUrl', label: 'OAuth token URL', half: true, when: isEmail },
+        { key: 'oauthClientId', label: 'OAuth client ID', half: true, when: isEmail },
+        {
+          key: 'token',
+          label: 'Bearer token',
+          type: 'password',
+          autoComplete: 'new-password',
+          when: ({ type }) => type === 'webhook' || type === 'heartbeat',
+        },
         ...Object.entries(secrets).map(([type, label]) => ({
           key: `secret-${type}`,
           label,
@@ -122,8 +175,9 @@ function CreateChannel({ tenant, argument }: { tenant: string; argument: (id: st
         })),
       ]}
       body={(values) => {
-        const { id = '', type = '', url, from, to, username } = values
-        return { id, type, url, from, username, to: to ? splitList(to) : undefined, secret: secretOf(values) }
+        const { id = '', type = '', url, from, to, username, oauthUrl, oauthClientId, token } = values
+        const login = { username, oauthUrl, oauthClientId, token, secret: secretOf(values) }
+        return { id, type, url, from, to: to ? splitList(to) : undefined, ...login }
       }}
       command={(values) => [
         'notify',
@@ -134,6 +188,9 @@ function CreateChannel({ tenant, argument }: { tenant: string; argument: (id: st
         ['--from', values.from],
         ['--to', splitList(values.to).join(',')],
         ['--username', values.username],
+        ['--oauth-url', values.oauthUrl],
+        ['--oauth-client-id', values.oauthClientId],
+        ['--bearer-file', values.token && 'FILE'],
         ['--secret-file', secretOf(values) && 'FILE'],
       ]}
     />
