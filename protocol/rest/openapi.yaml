@@ -3335,6 +3335,11 @@ components:
           type: string
         from:
           type: string
+        hasToken:
+          description: requests carry an Authorization header
+          type: boolean
+        helo:
+          type: string
         name:
           examples:
             - system/channels/siem
@@ -3344,9 +3349,26 @@ components:
           format: int64
           minimum: 0
           type: integer
-        problem:
-          description: why delivery fails
+        oauthClientId:
           type: string
+        oauthScope:
+          type: string
+        oauthUrl:
+          type: string
+        problem:
+          description: why delivery fails, or what the destination refused
+          type: string
+        refusedMessages:
+          description: messages that are set aside, until a replay or a skip
+          format: int64
+          type: integer
+        refusedRecipients:
+          description: recipients that did not get their last mail
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         revision:
           format: int64
           minimum: 0
@@ -3359,9 +3381,11 @@ components:
             - array
             - "null"
         state:
+          description: 'degraded: it delivers, but has set aside messages or recipients'
           enum:
             - ok
             - failing
+            - degraded
           type: string
         to:
           items:
@@ -3378,6 +3402,9 @@ components:
             - syslog
             - cef
             - ocsf
+            - teams
+            - splunk
+            - heartbeat
           type: string
         updateTime:
           format: date-time
@@ -3421,6 +3448,26 @@ components:
           maxLength: 320
           type: string
           x-csm-zero-differs: true
+        helo:
+          description: 'email: name in EHLO'
+          maxLength: 253
+          type: string
+          x-csm-zero-differs: true
+        oauthClientId:
+          description: 'email: OAuth client'
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        oauthScope:
+          description: 'email: the default is that of Microsoft 365'
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        oauthUrl:
+          description: 'email: token endpoint; the secret is then the client''s'
+          maxLength: 2048
+          type: string
+          x-csm-zero-differs: true
         rules:
           description: replaces all rules
           items:
@@ -3429,7 +3476,7 @@ components:
           type: array
           x-csm-zero-differs: true
         secret:
-          description: SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
+          description: password, client secret, signing secret, secret URL, PagerDuty key or collector token; at most 4 KiB
           type: string
           writeOnly: true
         to:
@@ -3439,8 +3486,13 @@ components:
           maxItems: 50
           type: array
           x-csm-zero-differs: true
+        token:
+          description: 'webhook, heartbeat: bearer token, at most 4 KiB'
+          type: string
+          writeOnly: true
+          x-csm-zero-differs: true
         url:
-          description: not for slack; optional for pagerduty
+          description: not for slack, teams and heartbeat; optional for pagerduty
           examples:
             - tls://siem.example.net:6514
           maxLength: 2048
@@ -3451,6 +3503,20 @@ components:
           maxLength: 320
           type: string
           x-csm-zero-differs: true
+      type: object
+    ChannelReplay:
+      additionalProperties: false
+      properties:
+        since:
+          description: the number of the first event, a time, or an age
+          examples:
+            - 24h
+          maxLength: 40
+          type: string
+        until:
+          description: the number of the last event, or the time or age before which the range ends
+          maxLength: 40
+          type: string
       type: object
     ChannelRule:
       additionalProperties: false
@@ -8839,11 +8905,31 @@ components:
           maxLength: 320
           type: string
           x-csm-zero-differs: true
+        helo:
+          description: 'email: name in EHLO'
+          maxLength: 253
+          type: string
+          x-csm-zero-differs: true
         id:
           examples:
             - siem
           maxLength: 63
           type: string
+        oauthClientId:
+          description: 'email: OAuth client'
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        oauthScope:
+          description: 'email: the default is that of Microsoft 365'
+          maxLength: 256
+          type: string
+          x-csm-zero-differs: true
+        oauthUrl:
+          description: 'email: token endpoint; the secret is then the client''s'
+          maxLength: 2048
+          type: string
+          x-csm-zero-differs: true
         rules:
           description: replaces all rules
           items:
@@ -8852,7 +8938,7 @@ components:
           type: array
           x-csm-zero-differs: true
         secret:
-          description: SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
+          description: password, client secret, signing secret, secret URL, PagerDuty key or collector token; at most 4 KiB
           type: string
           writeOnly: true
         to:
@@ -8862,14 +8948,19 @@ components:
           maxItems: 50
           type: array
           x-csm-zero-differs: true
+        token:
+          description: 'webhook, heartbeat: bearer token, at most 4 KiB'
+          type: string
+          writeOnly: true
+          x-csm-zero-differs: true
         type:
-          description: email, webhook, slack, pagerduty, syslog, cef or ocsf
+          description: email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk
           examples:
             - syslog
           maxLength: 16
           type: string
         url:
-          description: not for slack; optional for pagerduty
+          description: not for slack, teams and heartbeat; optional for pagerduty
           examples:
             - tls://siem.example.net:6514
           maxLength: 2048
@@ -20629,6 +20720,61 @@ paths:
       tags:
         - notifications
       x-csm-permission: channel:delete
+  /v1/system/channels/{channel}:replay:
+    post:
+      operationId: replaySystemChannel
+      parameters:
+        - $ref: '#/components/parameters/channel'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ChannelReplay'
+        required: true
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Job'
+          description: Accepted
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Send events again through a system channel, as a job
+      tags:
+        - notifications
+      x-csm-permission: channel:replay
   /v1/system/channels/{channel}:skip:
     post:
       operationId: skipSystemChannel
@@ -29173,6 +29319,62 @@ paths:
       tags:
         - notifications
       x-csm-permission: channel:delete
+  /v1/tenants/{tenant}/channels/{channel}:replay:
+    post:
+      operationId: replayTenantChannel
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/channel'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ChannelReplay'
+        required: true
+      responses:
+        "202":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Job'
+          description: Accepted
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Send events again through a tenant channel, as a job
+      tags:
+        - notifications
+      x-csm-permission: channel:replay
   /v1/tenants/{tenant}/channels/{channel}:skip:
     post:
       operationId: skipTenantChannel

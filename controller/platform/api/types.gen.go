@@ -703,14 +703,21 @@ type Channel struct {
 	ETag              string        `json:"etag"`
 	FailTime          time.Time     `json:"failTime,omitzero"` // since when delivery fails
 	From              string        `json:"from,omitzero"`
+	HasToken          bool          `json:"hasToken,omitzero"` // requests carry an Authorization header
+	Helo              string        `json:"helo,omitzero"`
 	Name              string        `json:"name"`
-	NextEvent         int           `json:"nextEvent"`        // position in the audit log at which delivery continues
-	Problem           string        `json:"problem,omitzero"` // why delivery fails
+	NextEvent         int           `json:"nextEvent"` // position in the audit log at which delivery continues
+	OauthClientID     string        `json:"oauthClientId,omitzero"`
+	OauthScope        string        `json:"oauthScope,omitzero"`
+	OauthURL          string        `json:"oauthUrl,omitzero"`
+	Problem           string        `json:"problem,omitzero"`           // why delivery fails, or what the destination refused
+	RefusedMessages   int           `json:"refusedMessages,omitzero"`   // messages that are set aside, until a replay or a skip
+	RefusedRecipients []string      `json:"refusedRecipients,omitzero"` // recipients that did not get their last mail
 	Revision          int           `json:"revision"`
 	Rules             []ChannelRule `json:"rules"` // the channel delivers an event that matches any rule
-	State             string        `json:"state"` // (known values: ok, failing)
+	State             string        `json:"state"` // degraded: it delivers, but has set aside messages or recipients (known values: ok, failing, degraded)
 	To                []string      `json:"to,omitzero"`
-	Type              string        `json:"type"` // (known values: email, webhook, slack, pagerduty, syslog, cef, ocsf)
+	Type              string        `json:"type"` // (known values: email, webhook, slack, pagerduty, syslog, cef, ocsf, teams, splunk, heartbeat)
 	UpdateTime        time.Time     `json:"updateTime"`
 	URL               string        `json:"url,omitzero"`
 	Username          string        `json:"username,omitzero"`
@@ -721,11 +728,21 @@ type ChannelChange struct {
 	ClientCertificate *string        `json:"clientCertificate,omitzero"` // PEM
 	ClientKey         string         `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
 	From              *string        `json:"from,omitzero"`              // email: sender
+	Helo              *string        `json:"helo,omitzero"`              // email: name in EHLO
+	OauthClientID     *string        `json:"oauthClientId,omitzero"`     // email: OAuth client
+	OauthScope        *string        `json:"oauthScope,omitzero"`        // email: the default is that of Microsoft 365
+	OauthURL          *string        `json:"oauthUrl,omitzero"`          // email: token endpoint; the secret is then the client's
 	Rules             *[]ChannelRule `json:"rules,omitzero"`             // replaces all rules
-	Secret            string         `json:"secret,omitzero"`            // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
+	Secret            string         `json:"secret,omitzero"`            // password, client secret, signing secret, secret URL, PagerDuty key or collector token; at most 4 KiB
 	To                *[]string      `json:"to,omitzero"`                // email: recipients
-	URL               *string        `json:"url,omitzero"`               // not for slack; optional for pagerduty
+	Token             *string        `json:"token,omitzero"`             // webhook, heartbeat: bearer token, at most 4 KiB
+	URL               *string        `json:"url,omitzero"`               // not for slack, teams and heartbeat; optional for pagerduty
 	Username          *string        `json:"username,omitzero"`          // email: SMTP login
+}
+
+type ChannelReplay struct {
+	Since string `json:"since,omitzero"` // the number of the first event, a time, or an age
+	Until string `json:"until,omitzero"` // the number of the last event, or the time or age before which the range ends
 }
 
 type ChannelRule struct {
@@ -2199,13 +2216,18 @@ type NewChannel struct {
 	ClientCertificate *string        `json:"clientCertificate,omitzero"` // PEM
 	ClientKey         string         `json:"clientKey,omitzero"`         // PEM, at most 16 KiB
 	From              *string        `json:"from,omitzero"`              // email: sender
+	Helo              *string        `json:"helo,omitzero"`              // email: name in EHLO
 	ID                string         `json:"id"`
-	Rules             *[]ChannelRule `json:"rules,omitzero"`    // replaces all rules
-	Secret            string         `json:"secret,omitzero"`   // SMTP password, signing secret, Slack URL, PagerDuty key or OCSF token; at most 4 KiB
-	To                *[]string      `json:"to,omitzero"`       // email: recipients
-	Type              string         `json:"type"`              // email, webhook, slack, pagerduty, syslog, cef or ocsf
-	URL               *string        `json:"url,omitzero"`      // not for slack; optional for pagerduty
-	Username          *string        `json:"username,omitzero"` // email: SMTP login
+	OauthClientID     *string        `json:"oauthClientId,omitzero"` // email: OAuth client
+	OauthScope        *string        `json:"oauthScope,omitzero"`    // email: the default is that of Microsoft 365
+	OauthURL          *string        `json:"oauthUrl,omitzero"`      // email: token endpoint; the secret is then the client's
+	Rules             *[]ChannelRule `json:"rules,omitzero"`         // replaces all rules
+	Secret            string         `json:"secret,omitzero"`        // password, client secret, signing secret, secret URL, PagerDuty key or collector token; at most 4 KiB
+	To                *[]string      `json:"to,omitzero"`            // email: recipients
+	Token             *string        `json:"token,omitzero"`         // webhook, heartbeat: bearer token, at most 4 KiB
+	Type              string         `json:"type"`                   // email, webhook, slack, teams, pagerduty, heartbeat, syslog, cef, ocsf or splunk
+	URL               *string        `json:"url,omitzero"`           // not for slack, teams and heartbeat; optional for pagerduty
+	Username          *string        `json:"username,omitzero"`      // email: SMTP login
 }
 
 type NewDatabaseRole struct {

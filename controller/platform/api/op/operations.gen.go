@@ -318,6 +318,11 @@ func DeleteSystemChannel(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, ":delete", "system/channels/{channel}"), nil, nil)
 }
 
+// ReplaySystemChannel: Send events again through a system channel, as a job.
+func ReplaySystemChannel(name string, body api.ChannelReplay) Request[api.Job] {
+	return request[api.Job]("POST", named(name, ":replay", "system/channels/{channel}"), body, nil)
+}
+
 // SkipSystemChannel: Give up the events that a system channel has not delivered.
 func SkipSystemChannel(name string) Request[api.Channel] {
 	return request[api.Channel]("POST", named(name, ":skip", "system/channels/{channel}"), nil, nil)
@@ -1227,6 +1232,11 @@ func GetTenantChannel(name string) Request[api.Channel] {
 // DeleteTenantChannel: Delete a notification channel of the tenant.
 func DeleteTenantChannel(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, ":delete", "tenants/{tenant}/channels/{channel}", "system/channels/{channel}"), nil, nil)
+}
+
+// ReplayTenantChannel: Send events again through a tenant channel, as a job.
+func ReplayTenantChannel(name string, body api.ChannelReplay) Request[api.Job] {
+	return request[api.Job]("POST", named(name, ":replay", "tenants/{tenant}/channels/{channel}", "system/channels/{channel}"), body, nil)
 }
 
 // SkipTenantChannel: Give up the events that a tenant channel has not delivered.

@@ -299,6 +299,11 @@ func (m Methods) DeleteSystemChannel(ctx context.Context, channel string, opts .
 	return callEmpty(ctx, m, "POST", fillPath("/v1/system/channels/%s:delete", channel), nil, opts)
 }
 
+// ReplaySystemChannel: Send events again through a system channel, as a job.
+func (m Methods) ReplaySystemChannel(ctx context.Context, channel string, body ChannelReplay, opts ...option.Option) (*Job, error) {
+	return callJSON[Job](ctx, m, "POST", fillPath("/v1/system/channels/%s:replay", channel), body, opts)
+}
+
 // SkipSystemChannel: Give up the events that a system channel has not delivered.
 func (m Methods) SkipSystemChannel(ctx context.Context, channel string, opts ...option.Option) (*Channel, error) {
 	return callJSON[Channel](ctx, m, "POST", fillPath("/v1/system/channels/%s:skip", channel), nil, opts)
@@ -1172,6 +1177,11 @@ func (m Methods) GetTenantChannel(ctx context.Context, tenant, channel string, o
 // DeleteTenantChannel: Delete a notification channel of the tenant.
 func (m Methods) DeleteTenantChannel(ctx context.Context, tenant, channel string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/channels/%s:delete", tenant, channel), nil, opts)
+}
+
+// ReplayTenantChannel: Send events again through a tenant channel, as a job.
+func (m Methods) ReplayTenantChannel(ctx context.Context, tenant, channel string, body ChannelReplay, opts ...option.Option) (*Job, error) {
+	return callJSON[Job](ctx, m, "POST", fillPath("/v1/tenants/%s/channels/%s:replay", tenant, channel), body, opts)
 }
 
 // SkipTenantChannel: Give up the events that a tenant channel has not delivered.
