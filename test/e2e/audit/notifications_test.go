@@ -31,7 +31,7 @@ import (
 )
 
 // notifySite is three controllers with a real rsyslog and a real mail server. One local HTTP server stands in for
-// Slack, PagerDuty, the webhooks and the OCSF collector.
+// the chats, PagerDuty, the webhooks, the monitor and the collectors.
 type notifySite struct {
 	t     *testing.T
 	plane *controllers.Plane
@@ -45,11 +45,12 @@ type notifySite struct {
 	posted map[string]string
 }
 
-func (s *notifySite) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+func (s *notifySite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.posted[r.URL.Path] += string(body) + "\n"
+	fmt.Fprint(w, `{"text":"Success","code":0}`)
 }
 
 func (s *notifySite) must(err error) {
@@ -84,10 +85,16 @@ func startNotifySite(t *testing.T) *notifySite {
 	s.write("smtp.password", mailpit.Password+"\n")
 	s.write("slack.url", web.URL+"/slack\n")
 	s.write("pagerduty.key", "integration-key\n")
-	s.write("lake.token", "token\n")
+	s.write("teams.url", web.URL+"/teams\n")
+	s.write("ping.url", web.URL+"/ping\n")
+	for _, name := range []string{"lake.token", "hec.token", "tickets.token", "client.secret"} {
+		s.write(name, "token\n")
+	}
 	s.shell.Words = map[string]string{
 		"mail.example.net:587": s.mail.Address, "siem.example.net:6514": s.siem.Address, "10.20.0.0/16": "127.0.0.1",
 		"https://hooks.example.net": web.URL + "/hook", "https://lake.example.net": web.URL,
+		"https://splunk.example.net:8088": web.URL, "login.microsoftonline.com": web.Listener.Addr().String(),
+		"smtp.office365.com:587":   s.mail.Address + " --dry-run", // Mailpit has no XOAUTH2
 		"https://team.example.net": web.URL + "/team",
 		"--type pagerduty":         "--type pagerduty --url " + web.URL + "/pagerduty",
 	}
@@ -183,7 +190,8 @@ func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
 		t.Skip("real programs are left out of -short runs")
 	}
 	s := startNotifySite(t)
-	for _, block := range manual.Read(t, "guides/notifications.md").Blocks("sh") {
+	checkNetty := s.startNetty()
+	for _, block := range manual.Read(t, "guides/channels.md").Blocks("sh") {
 		if text := s.shell.Fill(block.Text); strings.Contains(text, ".example.net") {
 			t.Fatalf("this block names a server that the test does not run:\n%s", text)
 		}
@@ -191,7 +199,11 @@ func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
 	}
 	s.eventually(s.mailbox, "[CSM] INFO: test message for channel system/mail")
 	s.eventually(s.syslog, `"type":"notification.test"`, `"type":"audit.checkpoint"`, "|channel.create|", "cs6Label=checkpoint")
-	s.eventually(s.postedTo("/ocsf"), `"type_uid":300401`)
+	s.eventually(s.postedTo("/ocsf"), `"type_uid":300401`, `"sequence":3,`)
+	s.eventually(s.postedTo("/services/collector/event"), `"sequence":0,`)
+	s.eventually(s.postedTo("/teams"), "AdaptiveCard")
+	s.eventually(s.postedTo("/ping"), "has a quorum and judges health")
+	checkNetty()
 
 	t.Log("a refused login and a refused client certificate are errors")
 	s.shell.Run(t, "echo wrong | csm notify update system/mail --secret-file -")
