@@ -74,7 +74,7 @@ func TestAReplaySendsARangeAndThenWhatWasRefused(t *testing.T) {
 			names = append(names, <-got)
 		}
 		if !slices.Equal(names, want) {
-			t.Errorf("%s sent %v, want %v", flags, names, want)
+			t.Errorf("%s sent %v, want %v\n%s", flags, names, want, u.prints(0, "job list -o json"))
 		}
 	}
 	u.prints(0, "cluster create old --ca internal")
@@ -90,6 +90,7 @@ func TestAReplaySendsARangeAndThenWhatWasRefused(t *testing.T) {
 	repaired.Store(true)
 	replays("", "bad")
 	u.omits("notify get team", "degraded")
+	u.sealAudit()
 	replays("--since 0 --until 1h", "old")
 	for _, flags := range []string{"--since 999999", "--since yesterday", "--until 5", "--since 9 --until 3"} {
 		u.prints(2, "notify replay team "+flags)
