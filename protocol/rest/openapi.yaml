@@ -419,6 +419,16 @@ components:
           - 4xq7tm2kd5hvw3yzr6bnc4fj7a
         maxLength: 63
         type: string
+    silence:
+      example: rack-move
+      in: path
+      name: silence
+      required: true
+      schema:
+        examples:
+          - rack-move
+        maxLength: 63
+        type: string
     since:
       description: 'with watch: begin after this revision (of a list, or of the last event); 410 when it is too old'
       explode: false
@@ -1425,7 +1435,7 @@ components:
           format: date-time
           type: string
         items:
-          description: the certificates that expire first
+          description: the certificates or nodes, worst first
           items:
             type: string
           type:
@@ -1452,6 +1462,9 @@ components:
             - medium
             - high
             - critical
+          type: string
+        silence:
+          description: the silence that keeps it from people
           type: string
         summary:
           examples:
@@ -9133,6 +9146,41 @@ components:
         - tenant
         - range
       type: object
+    NewSilence:
+      additionalProperties: false
+      properties:
+        alertType:
+          examples:
+            - agent-away
+          maxLength: 128
+          type: string
+        id:
+          examples:
+            - rack-move
+          maxLength: 63
+          type: string
+        reason:
+          examples:
+            - rack 4 moves
+          maxLength: 256
+          type: string
+        resource:
+          description: full name; includes what is below it. The default is the tenant, or for the system everything
+          examples:
+            - tenants/default/clusters/prod-eu
+          maxLength: 512
+          type: string
+        until:
+          description: a time span or an RFC 3339 time, at most 30 days from now
+          examples:
+            - 4h
+          maxLength: 40
+          type: string
+      required:
+        - id
+        - reason
+        - until
+      type: object
     NewTenant:
       additionalProperties: false
       properties:
@@ -9497,10 +9545,18 @@ components:
           examples:
             - 1m
           type: string
+        repeatAfter:
+          description: time between the reminders of a high or critical alert
+          examples:
+            - 4h
+          type: string
         resolveAfter:
           description: how long it is gone before the alert is resolved
           examples:
             - 5m
+          type: string
+        webUrl:
+          description: base of the links in messages; the default is the controller that sends
           type: string
       required:
         - name
@@ -9509,6 +9565,7 @@ components:
         - expiryThresholds
         - raiseAfter
         - resolveAfter
+        - repeatAfter
       type: object
     NotificationSettingsChange:
       additionalProperties: false
@@ -9531,10 +9588,20 @@ components:
           examples:
             - 1m
           type: string
+        repeatAfter:
+          examples:
+            - 4h
+          type: string
         resolveAfter:
           examples:
             - 5m
           type: string
+        webUrl:
+          examples:
+            - https://csm.example.net:9640
+          maxLength: 300
+          type: string
+          x-csm-zero-differs: true
       type: object
     Obstacle:
       additionalProperties: false
@@ -11309,6 +11376,34 @@ components:
         items:
           items:
             $ref: '#/components/schemas/SigningKey'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
+    PageSilence:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Silence'
           type:
             - array
             - "null"
@@ -15871,6 +15966,50 @@ components:
         - state
         - bits
         - createTime
+      type: object
+    Silence:
+      additionalProperties: false
+      properties:
+        alertType:
+          description: all types if empty
+          examples:
+            - agent-away
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        creator:
+          examples:
+            - user:alice
+          type: string
+        etag:
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        name:
+          examples:
+            - tenants/default/silences/rack-move
+          type: string
+        reason:
+          type: string
+        resource:
+          examples:
+            - tenants/default/clusters/prod-eu
+          type: string
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+      required:
+        - name
+        - etag
+        - resource
+        - reason
+        - creator
+        - createTime
+        - expireTime
+        - revision
       type: object
     SourceInfo:
       additionalProperties: false
@@ -23545,6 +23684,181 @@ paths:
       tags:
         - sessions
       x-csm-permission: signingKey:rotate
+  /v1/system/silences:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listSystemSilences
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageSilence'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the silences of the system
+      tags:
+        - notifications
+      x-csm-permission: silence:list
+    post:
+      operationId: createSystemSilence
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              id: rack-move
+              reason: rack 4 moves
+              until: 4h
+            schema:
+              $ref: '#/components/schemas/NewSilence'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Silence'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Keep some alerts of the system from people until a time
+      tags:
+        - notifications
+      x-csm-permission: silence:create
+  /v1/system/silences/{silence}:
+    delete:
+      operationId: deleteSystemSilence
+      parameters:
+        - $ref: '#/components/parameters/silence'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End a silence of the system
+      tags:
+        - notifications
+      x-csm-permission: silence:delete
+    get:
+      operationId: getSystemSilence
+      parameters:
+        - $ref: '#/components/parameters/silence'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Silence'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a silence of the system
+      tags:
+        - notifications
+      x-csm-permission: silence:get
   /v1/system/tokens:
     get:
       operationId: listTokens
@@ -38141,6 +38455,187 @@ paths:
       tags:
         - service levels
       x-csm-permission: serviceLevel:get
+  /v1/tenants/{tenant}/silences:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listTenantSilences
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageSilence'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the silences of the tenant
+      tags:
+        - notifications
+      x-csm-permission: silence:list
+    post:
+      operationId: createTenantSilence
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              id: rack-move
+              reason: rack 4 moves
+              until: 4h
+            schema:
+              $ref: '#/components/schemas/NewSilence'
+        required: true
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Silence'
+          description: Created
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Keep some alerts of the tenant from people until a time
+      tags:
+        - notifications
+      x-csm-permission: silence:create
+  /v1/tenants/{tenant}/silences/{silence}:
+    delete:
+      operationId: deleteTenantSilence
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/silence'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: End a silence of the tenant
+      tags:
+        - notifications
+      x-csm-permission: silence:delete
+    get:
+      operationId: getTenantSilence
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/silence'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Silence'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a silence of the tenant
+      tags:
+        - notifications
+      x-csm-permission: silence:get
   /v1/tenants/{tenant}/templates:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'

@@ -197,12 +197,13 @@ type AgentView struct {
 
 type Alert struct {
 	CreateTime time.Time `json:"createTime"`
-	Items      []string  `json:"items,omitzero"` // the certificates that expire first
+	Items      []string  `json:"items,omitzero"` // the certificates or nodes, worst first
 	Name       string    `json:"name"`
 	Remedy     string    `json:"remedy,omitzero"`
 	Resource   string    `json:"resource"`
 	Revision   int       `json:"revision"`
-	Severity   string    `json:"severity"` // (known values: info, low, medium, high, critical)
+	Severity   string    `json:"severity"`         // (known values: info, low, medium, high, critical)
+	Silence    string    `json:"silence,omitzero"` // the silence that keeps it from people
 	Summary    string    `json:"summary"`
 	Type       string    `json:"type"` // the type of a health condition, or of an expiry warning
 }
@@ -2264,6 +2265,14 @@ type NewScanRange struct {
 	Tenant  string `json:"tenant"`
 }
 
+type NewSilence struct {
+	AlertType string `json:"alertType,omitzero"`
+	ID        string `json:"id"`
+	Reason    string `json:"reason"`
+	Resource  string `json:"resource,omitzero"` // full name; includes what is below it. The default is the tenant, or for the system everything
+	Until     string `json:"until"`             // a time span or an RFC 3339 time, at most 30 days from now
+}
+
 type NewTenant struct {
 	DisplayName string   `json:"displayName,omitzero"`
 	ID          string   `json:"id"` // last segment of the tenant's name
@@ -2358,15 +2367,19 @@ type NotificationSettings struct {
 	ETag                string   `json:"etag"`
 	ExpiryThresholds    []string `json:"expiryThresholds"` // remaining lifetimes at which a certificate causes a warning
 	Name                string   `json:"name"`
-	RaiseAfter          string   `json:"raiseAfter"`   // how long a health condition lasts before it is an alert
-	ResolveAfter        string   `json:"resolveAfter"` // how long it is gone before the alert is resolved
+	RaiseAfter          string   `json:"raiseAfter"`      // how long a health condition lasts before it is an alert
+	RepeatAfter         string   `json:"repeatAfter"`     // time between the reminders of a high or critical alert
+	ResolveAfter        string   `json:"resolveAfter"`    // how long it is gone before the alert is resolved
+	WebURL              string   `json:"webUrl,omitzero"` // base of the links in messages; the default is the controller that sends
 }
 
 type NotificationSettingsChange struct {
 	AllowedDestinations *[]string `json:"allowedDestinations,omitzero"` // addresses, networks, host names or *.DOMAIN, each with an optional port
 	ExpiryThresholds    *[]string `json:"expiryThresholds,omitzero"`    // time spans in whole hours, such as 30d
 	RaiseAfter          string    `json:"raiseAfter,omitzero"`
+	RepeatAfter         string    `json:"repeatAfter,omitzero"`
 	ResolveAfter        string    `json:"resolveAfter,omitzero"`
+	WebURL              *string   `json:"webUrl,omitzero"`
 }
 
 type Obstacle struct {
@@ -3514,6 +3527,18 @@ type SigningKey struct {
 	Name       string    `json:"name"`
 	RetireTime time.Time `json:"retireTime,omitzero"` // when its tokens stop working
 	State      string    `json:"state"`               // (known values: signing, retiring)
+}
+
+type Silence struct {
+	AlertType  string    `json:"alertType,omitzero"` // all types if empty
+	CreateTime time.Time `json:"createTime"`
+	Creator    string    `json:"creator"`
+	ETag       string    `json:"etag"`
+	ExpireTime time.Time `json:"expireTime"`
+	Name       string    `json:"name"`
+	Reason     string    `json:"reason"`
+	Resource   string    `json:"resource"`
+	Revision   int       `json:"revision"`
 }
 
 type SourceInfo struct {

@@ -633,6 +633,26 @@ func RotateSigningKeys() Request[Empty] {
 	return request[Empty]("POST", target{path: "system/signingKeys:rotate"}, nil, nil)
 }
 
+// ListSystemSilences: List the silences of the system.
+func ListSystemSilences() Request[Page[api.Silence]] {
+	return request[Page[api.Silence]]("GET", target{path: "system/silences"}, nil, nil)
+}
+
+// CreateSystemSilence: Keep some alerts of the system from people until a time.
+func CreateSystemSilence(body api.NewSilence) Request[api.Silence] {
+	return request[api.Silence]("POST", target{path: "system/silences"}, body, nil)
+}
+
+// DeleteSystemSilence: End a silence of the system.
+func DeleteSystemSilence(name string) Request[Empty] {
+	return request[Empty]("DELETE", named(name, "", "system/silences/{silence}"), nil, nil)
+}
+
+// GetSystemSilence: Get a silence of the system.
+func GetSystemSilence(name string) Request[api.Silence] {
+	return request[api.Silence]("GET", named(name, "", "system/silences/{silence}"), nil, nil)
+}
+
 // ListTokens: List the HSM tokens of all controllers, as they are now.
 func ListTokens() Request[Page[api.Token]] {
 	return request[Page[api.Token]]("GET", target{path: "system/tokens"}, nil, nil)
@@ -2161,6 +2181,26 @@ type GetServiceLevelsQuery struct {
 // GetServiceLevels: Get a month's availability, error budget and time to renew.
 func GetServiceLevels(name string, query GetServiceLevelsQuery) Request[api.ServiceLevels] {
 	return request[api.ServiceLevels]("GET", named(name, "/serviceLevels", "tenants/{tenant}"), nil, query)
+}
+
+// ListTenantSilences: List the silences of the tenant.
+func ListTenantSilences(name string) Request[Page[api.Silence]] {
+	return request[Page[api.Silence]]("GET", named(name, "/silences", "tenants/{tenant}", "system"), nil, nil)
+}
+
+// CreateTenantSilence: Keep some alerts of the tenant from people until a time.
+func CreateTenantSilence(name string, body api.NewSilence) Request[api.Silence] {
+	return request[api.Silence]("POST", named(name, "/silences", "tenants/{tenant}", "system"), body, nil)
+}
+
+// DeleteTenantSilence: End a silence of the tenant.
+func DeleteTenantSilence(name string) Request[Empty] {
+	return request[Empty]("DELETE", named(name, "", "tenants/{tenant}/silences/{silence}", "system/silences/{silence}"), nil, nil)
+}
+
+// GetTenantSilence: Get a silence of the tenant.
+func GetTenantSilence(name string) Request[api.Silence] {
+	return request[api.Silence]("GET", named(name, "", "tenants/{tenant}/silences/{silence}", "system/silences/{silence}"), nil, nil)
 }
 
 // ListTemplates: List the newest version of each certificate template.

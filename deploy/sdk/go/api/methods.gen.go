@@ -614,6 +614,26 @@ func (m Methods) RotateSigningKeys(ctx context.Context, opts ...option.Option) e
 	return callEmpty(ctx, m, "POST", "/v1/system/signingKeys:rotate", nil, opts)
 }
 
+// ListSystemSilences: List the silences of the system.
+func (m Methods) ListSystemSilences(ctx context.Context, opts ...option.Option) iter.Seq2[Silence, error] {
+	return callPages[Silence](ctx, m, "GET", "/v1/system/silences", nil, opts)
+}
+
+// CreateSystemSilence: Keep some alerts of the system from people until a time.
+func (m Methods) CreateSystemSilence(ctx context.Context, body NewSilence, opts ...option.Option) (*Silence, error) {
+	return callJSON[Silence](ctx, m, "POST", "/v1/system/silences", body, opts)
+}
+
+// DeleteSystemSilence: End a silence of the system.
+func (m Methods) DeleteSystemSilence(ctx context.Context, silence string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/system/silences/%s", silence), nil, opts)
+}
+
+// GetSystemSilence: Get a silence of the system.
+func (m Methods) GetSystemSilence(ctx context.Context, silence string, opts ...option.Option) (*Silence, error) {
+	return callJSON[Silence](ctx, m, "GET", fillPath("/v1/system/silences/%s", silence), nil, opts)
+}
+
 // ListTokens: List the HSM tokens of all controllers, as they are now.
 func (m Methods) ListTokens(ctx context.Context, opts ...option.Option) iter.Seq2[Token, error] {
 	return callPages[Token](ctx, m, "GET", "/v1/system/tokens", nil, opts)
@@ -2057,6 +2077,26 @@ func (m Methods) UpdateScan(ctx context.Context, tenant, scan string, body ScanS
 // GetServiceLevels: Get a month's availability, error budget and time to renew. For option.Query: month, objective.
 func (m Methods) GetServiceLevels(ctx context.Context, tenant string, opts ...option.Option) (*ServiceLevels, error) {
 	return callJSON[ServiceLevels](ctx, m, "GET", fillPath("/v1/tenants/%s/serviceLevels", tenant), nil, opts)
+}
+
+// ListTenantSilences: List the silences of the tenant.
+func (m Methods) ListTenantSilences(ctx context.Context, tenant string, opts ...option.Option) iter.Seq2[Silence, error] {
+	return callPages[Silence](ctx, m, "GET", fillPath("/v1/tenants/%s/silences", tenant), nil, opts)
+}
+
+// CreateTenantSilence: Keep some alerts of the tenant from people until a time.
+func (m Methods) CreateTenantSilence(ctx context.Context, tenant string, body NewSilence, opts ...option.Option) (*Silence, error) {
+	return callJSON[Silence](ctx, m, "POST", fillPath("/v1/tenants/%s/silences", tenant), body, opts)
+}
+
+// DeleteTenantSilence: End a silence of the tenant.
+func (m Methods) DeleteTenantSilence(ctx context.Context, tenant, silence string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/silences/%s", tenant, silence), nil, opts)
+}
+
+// GetTenantSilence: Get a silence of the tenant.
+func (m Methods) GetTenantSilence(ctx context.Context, tenant, silence string, opts ...option.Option) (*Silence, error) {
+	return callJSON[Silence](ctx, m, "GET", fillPath("/v1/tenants/%s/silences/%s", tenant, silence), nil, opts)
 }
 
 // ListTemplates: List the newest version of each certificate template.
