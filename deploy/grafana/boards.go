@@ -5,8 +5,15 @@ import "fmt"
 // Every controller reports the same figures of the fleet, so queries take the maximum over instances before they sum.
 func fleet(selector string) string { return "max without (instance) (" + selector + ")" }
 
-// count sums a figure of the fleet that has no series while it is zero.
-func count(selector string) string { return "sum(" + fleet(selector) + ") or vector(0)" }
+// ifCurrent gives a query no data unless a controller can read its state and follows a leader.
+func ifCurrent(query string) string {
+	return "(" + query + ") and on () (csm_state_readable == 1 and csm_raft_has_leader == 1)"
+}
+
+// orZero is for a figure that has no series while it is zero.
+func orZero(query string) string { return ifCurrent(query + " or vector(0)") }
+
+func count(selector string) string { return orZero("sum(" + fleet(selector) + ")") }
 
 func rate(counter, by string) string {
 	return fmt.Sprintf("sum by (%s) (rate(%s[$__rate_interval]))", by, counter)
@@ -26,17 +33,20 @@ func graph(title, unit, query, legend string) panel {
 
 var boards = []board{
 	{"fleet", "Fleet", []panel{
+		value("Serious alerts", "none", count(`csm_open_alerts{severity=~"high|critical"}`), goodAtZero),
+		value("Warnings", "none", count(`csm_open_alerts{severity="medium"}`), neutral),
 		value("Agents connected", "none", count(`csm_agents{state="connected"}`), neutral),
 		value("Agents not connected", "none", count(`csm_agents{state=~"disconnected|suspended"}`), goodAtZero),
 		value("Node errors", "none", count(`csm_node_conditions{severity="error"}`), goodAtZero),
 		value("Expired or expiring within 7 days", "none", count(`csm_certificates_expiring{window!="21d"}`), goodAtZero),
 		value("Freezes", "none", count(`csm_freeze_active`), neutral),
-		value("Rotations running", "none", "count("+fleet("csm_rotation_phase")+") or vector(0)", neutral),
+		value("Rotations running", "none", orZero("count("+fleet("csm_rotation_phase")+")"), neutral),
 	}, []panel{
+		graph("Open alerts", "none", orZero(fleet("csm_open_alerts")), "{{severity}} {{type}}"),
 		graph("Agents", "none", fleet("csm_agents"), "{{cluster}} {{state}}"),
-		graph("Node conditions", "none", fleet("csm_node_conditions")+" or vector(0)", "{{cluster}} {{type}}"),
-		graph("Expiring certificates", "none", fleet("csm_certificates_expiring")+" or vector(0)", "{{cluster}} {{window}}"),
-		graph("What rollouts wait for", "none", fleet("csm_rollout_blocked")+" or vector(0)", "{{cluster}} {{gate}}"),
+		graph("Node conditions", "none", orZero(fleet("csm_node_conditions")), "{{cluster}} {{type}}"),
+		graph("Expiring certificates", "none", orZero(fleet("csm_certificates_expiring")), "{{cluster}} {{window}}"),
+		graph("What rollouts wait for", "none", orZero(fleet("csm_rollout_blocked")), "{{cluster}} {{gate}}"),
 		graph("Failed proofs per hour", "none",
 			"sum by (cluster) ("+fleet("increase(csm_agent_proof_failures_total[1h])")+")", "{{cluster}}"),
 		graph("Rollbacks per hour", "none", fleet("increase(csm_agent_rollbacks_total[1h])"), "{{cluster}}"),
@@ -45,7 +55,8 @@ var boards = []board{
 		value("Quorum", "bool", "max(csm_raft_has_leader)", goodAtOne),
 		value("Healthy voters", "none", "max(csm_raft_healthy_voters)", neutral),
 		value("Sealed controllers", "none", "sum(csm_keyring_sealed)", goodAtZero),
-		value("States differ", "bool", "max(csm_state_checksum_mismatch)", goodAtZero),
+		value("States differ", "bool", "max(csm_state_checksum_mismatch) > 0 or "+
+			"0 * (time() - max(csm_state_checksum_last_verified_timestamp_seconds) < 86400)", goodAtZero),
 		value("Last verified backup", "dateTimeFromNow", "1000 * (max(csm_backup_last_verified_timestamp_seconds) > 0)", neutral),
 		value("Leader changes in a day", "none", "round(max(increase(csm_raft_leader_changes_total[1d])))", neutral),
 	}, []panel{
@@ -77,15 +88,15 @@ var boards = []board{
 		value("Active tenants", "none", `max(csm_tenants{state="active"})`, neutral),
 		value("Nodes", "none", count(`csm_agents{state!="revoked"}`), neutral),
 		value("Renewals this month", "none", count(`csm_month_renewals{result="proved"}`), neutral),
-		value("Controllers' availability this month", "percentunit", "max(csm_month_controller_availability_ratio)", goodAtOne),
-		value("Worst cluster this month", "percentunit", "min(csm_month_certificate_availability_ratio)", goodAtOne),
+		value("Controllers' availability this month", "percentunit", ifCurrent("max(csm_month_controller_availability_ratio)"), goodAtOne),
+		value("Worst cluster this month", "percentunit", ifCurrent("min(csm_month_certificate_availability_ratio)"), goodAtOne),
 		value("Approvals waiting", "none", count("csm_approvals_pending"), neutral),
 	}, []panel{
 		graph("Certificate availability this month", "percentunit", fleet("csm_month_certificate_availability_ratio"), "{{cluster}}"),
 		graph("Mean time to renew this month", "s", fleet("csm_month_renewal_mean_seconds"), "{{cluster}}"),
 		graph("Renewals this month", "none", fleet("csm_month_renewals"), "{{cluster}} {{result}}"),
 		graph("Certificates issued per hour", "none", `sum(increase(csm_issue_requests_total{result="issued"}[1h]))`, "issued"),
-		graph("Unmanaged certificates on nodes", "none", fleet("csm_certificates_unmanaged")+" or vector(0)", "{{cluster}} {{severity}}"),
+		graph("Unmanaged certificates on nodes", "none", orZero(fleet("csm_certificates_unmanaged")), "{{cluster}} {{severity}}"),
 		graph("Audit events", "none", "max(csm_audit_events)", "events"),
 	}},
 }

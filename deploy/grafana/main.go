@@ -55,7 +55,7 @@ func (b board) write() error {
 		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Prometheus").Type("prometheus"))
 	for _, p := range b.values {
 		d.WithPanel(stat.NewPanelBuilder().Title(p.title).Unit(p.unit).Datasource(source).Thresholds(p.level.thresholds()).
-			GraphMode(common.BigValueGraphModeNone).Height(4).Span(uint32(columns / len(b.values))).
+			NoValue("unknown").GraphMode(common.BigValueGraphModeNone).Height(4).Span(uint32(columns / len(b.values))).
 			ReduceOptions(common.NewReduceDataOptionsBuilder().Calcs([]string{"lastNotNull"})).
 			WithTarget(prometheus.NewDataqueryBuilder().RefId("A").Expr(p.query).Instant()))
 	}
@@ -76,11 +76,12 @@ func (b board) write() error {
 	return os.WriteFile(fmt.Sprintf("csm-%s.json", b.name), append(text, '\n'), 0o644)
 }
 
+// thresholds begins with a neutral step, because Grafana shows missing data in the colour of the first one.
 func (l level) thresholds() *dashboard.ThresholdsConfigBuilder {
 	steps := map[level][]dashboard.Threshold{
 		neutral:    {{Color: "text"}},
-		goodAtZero: {{Color: "green"}, {Color: "red", Value: new(1.0)}},
-		goodAtOne:  {{Color: "red"}, {Color: "green", Value: new(0.999)}},
+		goodAtZero: {{Color: "text"}, {Color: "green", Value: new(0.0)}, {Color: "red", Value: new(1.0)}},
+		goodAtOne:  {{Color: "text"}, {Color: "red", Value: new(0.0)}, {Color: "green", Value: new(0.999)}},
 	}
 	return dashboard.NewThresholdsConfigBuilder().Mode(dashboard.ThresholdsModeAbsolute).Steps(steps[l])
 }

@@ -307,6 +307,14 @@ groups:
       summary: "An install in {{ $labels.cluster }} was rolled back"
       description: "csm node moves says why."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/proof-fails.md
+  - alert: CSMSeriousAlert
+    expr: "max by (type) (csm_open_alerts{severity=~\"high|critical\", silenced=\"false\"}) > 0"
+    labels:
+      severity: critical
+    annotations:
+      summary: "CSM has an open alert: {{ $labels.type }}"
+      description: "csm notify alerts and csm doctor name the resources and the next step."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/README.md
   - alert: CSMNodeBroken
     expr: "max by (cluster, type) (csm_node_conditions{severity=\"error\"}) > 0"
     for: 1m

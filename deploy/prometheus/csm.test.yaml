@@ -717,6 +717,22 @@ tests:
         summary: "Commands take more than a second on csm1:9644"
         description: "Look at disk and network of the controllers."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/disk-full.md
+- name: CSMSeriousAlert
+  interval: 1m
+  input_series:
+  - series: "csm_open_alerts{type=\"channel-failing\", severity=\"high\", silenced=\"false\"}"
+    values: "1x5"
+  - series: "csm_open_alerts{type=\"held\", severity=\"high\", silenced=\"true\"}"
+    values: "1x5"
+  alert_rule_test:
+  - eval_time: 1m
+    alertname: CSMSeriousAlert
+    exp_alerts:
+    - exp_labels: {severity: critical, type: channel-failing}
+      exp_annotations:
+        summary: "CSM has an open alert: channel-failing"
+        description: "csm notify alerts and csm doctor name the resources and the next step."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/README.md
 - name: CSMNodeBroken
   interval: 1m
   input_series:

@@ -110,6 +110,7 @@ func TestEveryPanelGetsDataFromPrometheus(t *testing.T) {
 		csm("certificate issue --ca transit --server-key P-384 --dns b.example")
 	}
 	for panel, query := range queries(t) {
+		query = strings.Replace(query, "< 86400", "> 0", 1) // the first comparison of states takes a minute to start
 		err := controllers.Eventually(t.Context(), patience, func() error {
 			err := hasData(prometheus, query)
 			if err != nil {
@@ -120,6 +121,15 @@ func TestEveryPanelGetsDataFromPrometheus(t *testing.T) {
 		})
 		if err != nil {
 			t.Fatalf("%s: %v", panel, err)
+		}
+	}
+
+	t.Log("without a controller, no figure reads as zero")
+	p.Controllers[0].Kill()
+	must(t, controllers.Eventually(t.Context(), patience, func() error { return hasData(prometheus, "up == 0") }))
+	for panel, query := range queries(t) {
+		if !strings.Contains(query, "[") && hasData(prometheus, query) == nil { // a range still covers the past
+			t.Errorf("%s has data", panel)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 import { Orbit } from 'lucide-react'
-import type { List, Schemas } from '@/api'
-import { count } from '@/text/format'
+import { api, type List, type Schemas, useRead } from '@/api'
+import { useHolds } from '@/session/permissions'
 import { ancestor, lastId } from '@/text/names'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
@@ -8,16 +8,16 @@ import { NameLink } from '@/ui/NameLink'
 import { Note } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
+import { ringStatus } from './summary'
 
 type Cluster = Schemas['Cluster']
 
 export function RingStatus({ cluster }: { cluster: Cluster }) {
-  if (cluster.state !== 'active') return <Status state={cluster.state} />
-  if (cluster.moving?.length) return <Status tone="busy">{count(cluster.moving.length, 'node')} changing</Status>
-  if (cluster.nodes === 0) return <Status tone="idle">No nodes</Status>
-  const disconnected = cluster.nodes - cluster.connected - (cluster.pushed ?? 0)
-  if (disconnected > 0) return <Status tone="warn">{disconnected} disconnected</Status>
-  return <Status state="active" />
+  const enabled = useHolds(ancestor(cluster.name, 'tenants'))(api.getDiagnosis)
+  // Alerts are followed because time alone can change a condition.
+  const system = useRead(api.getSystem, '', { follows: ['tenants/-/clusters', 'tenants/-/alerts'], enabled })
+  const { tone, text } = ringStatus(cluster, system.error ? undefined : system.data)
+  return <Status tone={tone}>{text}</Status>
 }
 
 const columns: Columns<Cluster> = {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Node, nodeStatus } from './summary'
+import { type Node, nodeStatus, ringStatus } from './summary'
 
 const now = Date.parse('2030-01-01T00:00:00Z')
 const proved = { name: 'main', state: 'proven', generation: 2, installed: 2, notAfter: '2030-02-01T00:00:00Z' }
@@ -17,4 +17,20 @@ test.each([
   ['No certificate', { stores: null }],
 ])('%s: %j', (text, change) => {
   expect(nodeStatus({ ...healthy, ...change } as unknown as Node, now).text).toBe(text)
+})
+
+const ring = { name: 'tenants/a/clusters/prod', state: 'active', nodes: 2, connected: 2 }
+const withNodes = (severity: string, cluster = ring.name) => ({ quorum: true, nodes: [{ cluster, severity }] })
+
+test.each([
+  ['Active', {}, withNodes('error', 'tenants/a/clusters/other')],
+  ['Needs action', { state: 'frozen' }, withNodes('error')],
+  ['Needs action', {}, { quorum: true, conditions: [{ resource: `${ring.name}/nodes/n1`, severity: 'error' }] }],
+  ['Needs a look', {}, withNodes('warning')],
+  ['1 disconnected', { connected: 1 }, { quorum: true }],
+  ['Unknown', {}, { quorum: false }],
+  ['Unknown', {}, undefined],
+])('a ring is %s: %j, %j', (text, change, system) => {
+  const given = [{ ...ring, ...change }, system] as unknown as Parameters<typeof ringStatus>
+  expect(ringStatus(...given).text).toBe(text)
 })

@@ -1,6 +1,6 @@
 import type { Schemas } from '@/api'
-import { isSet } from '@/text/format'
-import { naturalOrder } from '@/text/names'
+import { count, isSet, label } from '@/text/format'
+import { isWithin, naturalOrder } from '@/text/names'
 import type { Tone } from '@/ui/Status'
 
 export type Node = Schemas['Node']
@@ -27,7 +27,28 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   if (stores.length === 0 || has('absent')) return { tone: 'idle', text: 'No certificate' }
   if (stores.some((store) => store.installed < store.generation)) return { tone: 'busy', text: 'Waiting' }
   if (stores.some((store) => store.state !== 'proven' || store.unproved)) return { tone: 'warn', text: 'Not proved' }
-  return { tone: 'ok', text: 'Proved' }
+  return { tone: node.conditions?.some(({ severity }) => severity === 'warning') ? 'warn' : 'ok', text: 'Proved' }
+}
+
+/** The one thing to say about a ring. It is green only if the controllers hear every node and find no problem on any. */
+export function ringStatus(
+  cluster: Schemas['Cluster'],
+  system: Pick<Schemas['Status'], 'quorum' | 'nodes' | 'conditions'> | undefined,
+): { tone: Tone; text: string } {
+  const problems = [
+    ...(system?.nodes ?? []).filter((trouble) => trouble.cluster === cluster.name),
+    ...(system?.conditions ?? []).filter(({ resource }) => isWithin(resource, cluster.name)),
+  ]
+  const has = (wanted: string) => problems.some(({ severity }) => severity === wanted)
+  const disconnected = cluster.nodes - cluster.connected - (cluster.pushed ?? 0)
+  if (has('error')) return { tone: 'bad', text: 'Needs action' }
+  if (cluster.state !== 'active') return { tone: cluster.frozen ? 'warn' : 'idle', text: label(cluster.state) }
+  if (cluster.moving?.length) return { tone: 'busy', text: `${count(cluster.moving.length, 'node')} changing` }
+  if (cluster.nodes === 0) return { tone: 'idle', text: 'No nodes' }
+  if (disconnected > 0) return { tone: 'warn', text: `${disconnected} disconnected` }
+  if (!system?.quorum) return { tone: 'idle', text: 'Unknown' }
+  if (has('warning')) return { tone: 'warn', text: 'Needs a look' }
+  return { tone: 'ok', text: 'Active' }
 }
 
 /** When the first of a node's certificates expires. */

@@ -1,0 +1,48 @@
+import { BellOff } from 'lucide-react'
+import { api, useList } from '@/api'
+import { lastId } from '@/text/names'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
+import { Note, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
+import { Status } from '@/ui/Status'
+import { Time } from '@/ui/Time'
+import { AddSilence } from './Silences'
+
+const tones = { info: 'idle', low: 'idle', medium: 'warn', high: 'bad', critical: 'bad' } as const
+
+/** The open alerts of a tenant, or those of the system if the tenant is ''. */
+export function Alerts({ tenant }: { tenant: string }) {
+  const alerts = useList<'listTenantAlerts' | 'listSystemAlerts'>(
+    tenant ? api.listTenantAlerts : api.listSystemAlerts,
+    tenant,
+  )
+  const title = tenant ? 'Open alerts of this tenant' : 'Open alerts of the system'
+  return (
+    <Section title={title}>
+      <ListTable
+        label={title}
+        list={alerts}
+        empty={<Empty icon={BellOff} title="No open alerts" />}
+        columns={{
+          Alert: ({ summary, remedy }) => (
+            <>
+              <Prose text={summary} />
+              <Note>{remedy && <Prose text={remedy} />}</Note>
+            </>
+          ),
+          Severity: ({ severity }) => <Status state={severity} tone={tones[severity]} />,
+          Resource: ({ resource }) => <NameLink name={resource} />,
+          Raised: ({ createTime }) => <Time value={createTime} />,
+          '': (alert) =>
+            alert.silence ? (
+              <Note>Silenced by {lastId(alert.silence)}</Note>
+            ) : (
+              <AddSilence tenant={tenant} alert={alert} />
+            ),
+        }}
+      />
+    </Section>
+  )
+}

@@ -1,0 +1,89 @@
+import { Bell, BellOff } from 'lucide-react'
+import { api, type Schemas, useList } from '@/api'
+import { actorName, lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
+import { ListTable } from '@/ui/DataTable'
+import { Empty } from '@/ui/Empty'
+import { NameLink } from '@/ui/NameLink'
+import { Note, Section } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+
+const argument = (tenant: string, id: string) => (tenant ? id : `system/${id}`)
+
+/** The silences of a tenant, or those of the system if the tenant is ''. */
+export function Silences({ tenant }: { tenant: string }) {
+  const silences = useList<'listTenantSilences' | 'listSystemSilences'>(
+    tenant ? api.listTenantSilences : api.listSystemSilences,
+    tenant,
+  )
+  const title = tenant ? 'Silences of this tenant' : 'Silences of the system'
+  return (
+    <Section title={title} actions={<AddSilence tenant={tenant} />}>
+      <ListTable
+        label={title}
+        list={silences}
+        empty={<Empty icon={Bell} title="No silences" />}
+        columns={{
+          Silence: ({ name, creator, reason }) => (
+            <>
+              {lastId(name)}
+              <Note>
+                {actorName(creator)}: {reason}
+              </Note>
+            </>
+          ),
+          Resource: ({ resource }) => <NameLink name={resource} />,
+          Alerts: ({ alertType }) => alertType || 'All',
+          Ends: ({ expireTime }) => <Time value={expireTime} />,
+          '': ({ name }) => (
+            <Action
+              operation={api.deleteTenantSilence}
+              name={name}
+              label="End"
+              small
+              title={`End the silence ${lastId(name)}`}
+              command={() => ['notify', 'silence', 'remove', argument(tenant, lastId(name))]}
+            />
+          ),
+        }}
+      />
+    </Section>
+  )
+}
+
+export function AddSilence({ tenant, alert }: { tenant: string; alert?: Schemas['Alert'] }) {
+  return (
+    <Action<'createTenantSilence' | 'createSystemSilence'>
+      operation={tenant ? api.createTenantSilence : api.createSystemSilence}
+      name={tenant}
+      label={alert ? 'Silence' : 'Add a silence'}
+      icon={BellOff}
+      small
+      description="People get no messages about these alerts. Those that are still open at the end are sent then."
+      fields={[
+        { key: 'id', label: 'Name', required: true, half: true, initial: alert?.type },
+        { key: 'until', label: 'Duration', required: true, half: true, initial: '4h' },
+        {
+          key: 'resource',
+          label: 'Resource',
+          required: true,
+          initial: alert?.resource,
+          placeholder: tenant ? `${tenant}/clusters/NAME` : 'system/controllers/NAME',
+        },
+        { key: 'alertType', label: 'Type of alerts', placeholder: 'All', initial: alert?.type },
+        reasonField,
+      ]}
+      body={({ id = '', until = '', reason = '', resource, alertType }) => ({ id, until, reason, resource, alertType })}
+      command={({ id = 'NAME', until, reason, resource, alertType }) => [
+        'notify',
+        'silence',
+        'add',
+        argument(tenant, id),
+        ['--resource', resource],
+        ['--alert', alertType],
+        ['--until', until],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}
