@@ -6,19 +6,15 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // All checks of a node's health are in this file. Node lists, `csm why`, status, the doctor, monitoring checks and
 // metrics show the same conditions.
 
-const (
-	// maxAgentAbsence is how long an agent may be without a stream. A restart or a switch to another controller takes less.
-	maxAgentAbsence = 40 * time.Second
-	// renewalLateAt and renewalUrgentAt are remaining lifetimes of a certificate. At renewalLateAt, renewal has failed for weeks. At
-	// renewalUrgentAt, an operator must act today.
-	renewalLateAt, renewalUrgentAt = 21 * 24 * time.Hour, 7 * 24 * time.Hour
-)
+// maxAgentAbsence is how long an agent may be without a stream. A restart or a switch to another controller takes less.
+const maxAgentAbsence = 40 * time.Second
 
 // A judgement checks a node for one kind of problem. It is pure.
 type judgement func(n Node, now time.Time) []Condition
@@ -33,7 +29,33 @@ func judgeNode(n Node, now time.Time) (out []Condition) {
 	for _, j := range judgements {
 		out = append(out, j(n, now)...)
 	}
+	if s, overdue := n.overdueStore(now); overdue {
+		for i, c := range out {
+			if slices.Contains(stopsRenewal, c.Type) || n.blockedBy(c.Type) {
+				out[i].Severity = health.Error
+				out[i].Message += "; renewal is overdue, and the certificate is valid until " + s.NotAfter.UTC().Format(time.RFC3339)
+			}
+		}
+	}
 	return out
+}
+
+// stopsRenewal lists the warnings that end in an outage if they last. They become errors once a renewal is overdue.
+var stopsRenewal = []string{"agent-away", "held", "not-managed", "gave-up", "move-refused", NamesRequired}
+
+func (n Node) blockedBy(finding string) bool {
+	return slices.ContainsFunc(n.Instance.Findings, func(f Finding) bool { return f.Blocks && f.Code == finding })
+}
+
+func (s Store) times() health.Leaf { return health.Leaf{RenewAt: s.RenewAt, NotAfter: s.NotAfter} }
+
+func (n Node) overdueStore(now time.Time) (Store, bool) {
+	for _, s := range n.Stores {
+		if at := s.times().OverdueAt(); !at.IsZero() && !now.Before(at) {
+			return s, true
+		}
+	}
+	return Store{}, false
 }
 
 // sortWorstFirst sorts conditions by severity. The sort is stable.
@@ -117,24 +139,21 @@ func judgeStore(n Node, _ time.Time) (out []Condition) {
 	return out
 }
 
-// judgeLeaf reports certificates that expire soon. It skips frozen nodes, which get the condition expires-frozen.
+// judgeLeaf reports certificates that expire soon.
 func judgeLeaf(n Node, now time.Time) (out []Condition) {
-	if n.Frozen != nil {
-		return nil
-	}
 	for _, s := range n.Stores {
 		left := s.NotAfter.Sub(now)
-		if s.NotAfter.IsZero() || left > renewalLateAt {
+		if !s.times().ExpiresWithin(health.LeafWarning, now) {
 			continue
 		}
 		severity, message := "warning", "the certificate of store %s expires at %s and was not renewed in time"
-		if left <= renewalUrgentAt {
+		if left <= health.LeafError {
 			severity = "error"
 		}
 		if left <= 0 {
 			message = "the certificate of store %s expired at %s: do NOT restart Cassandra on this node"
 		}
-		out = append(out, n.newCondition("leaf-expires", severity,
+		out = append(out, n.newCondition(health.LeafExpires, severity,
 			"`csm why "+resource.Short(n.Name)+"` says why; `csm node renew "+resource.Short(n.Name)+"` tries now", message,
 			resource.Last(s.Name), s.NotAfter.UTC().Format(time.RFC3339)))
 	}

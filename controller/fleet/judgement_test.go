@@ -48,6 +48,11 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 		"late":                        {ends(20 * 24 * time.Hour), "warning leaf-expires"},
 		"urgent":                      {ends(time.Hour), "error leaf-expires"},
 		"expired":                     {ends(-time.Hour), "error leaf-expires"},
+		"short-lived":                 {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged }, ""},
+		"short-lived and overdue": {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged.Add(-time.Hour) },
+			"error leaf-expires"},
+		"agent away and renewal overdue": {func(n *Node) { away(time.Hour)(n); n.Stores[0].RenewAt = judged.AddDate(0, 0, -12) },
+			"error agent-away"},
 		"finding": {func(n *Node) {
 			n.Instance.Findings = []Finding{{Code: "wrong-password", Severity: "error", Remedy: "correct it"}}
 		}, "warning wrong-password"},

@@ -25,6 +25,12 @@ func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
 	return sum.list(), err
 }
 
+// NodeConditions returns the conditions that Troubles counts, in no order.
+func (f *Fleet) NodeConditions(ctx context.Context) (all []Condition, err error) {
+	err = f.eachVerdict(ctx, func(_ string, v *verdict) { all = append(all, v.conditions...) })
+	return slices.DeleteFunc(all, func(c Condition) bool { return c.Severity == "info" }), err
+}
+
 // AgentVersions counts the agents by their version.
 func (f *Fleet) AgentVersions(ctx context.Context) (map[string]int, error) {
 	versions := map[string]int{}

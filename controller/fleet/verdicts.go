@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -53,8 +54,8 @@ func verdictOf(n Node, now time.Time) *verdict {
 	}
 	for _, s := range n.Stores {
 		v.leaves = append(v.leaves, s.Leaf)
-		deadlines = append(deadlines, s.NotAfter.Add(-renewalLateAt), s.NotAfter.Add(-renewalUrgentAt), s.NotAfter.Add(-24*time.Hour),
-			s.NotAfter)
+		deadlines = append(deadlines, s.NotAfter.Add(-health.LeafWarning), s.NotAfter.Add(-health.LeafError),
+			s.NotAfter.Add(-24*time.Hour), s.NotAfter, s.times().OverdueAt())
 	}
 	if n.Claim != nil {
 		deadlines = append(deadlines, n.Claim.Expires)

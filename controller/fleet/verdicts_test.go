@@ -84,7 +84,7 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	w.log.Clock.Advance(time.Minute)
 	after("a deadline", "leaf-expires", 10)
 	m.must(w.Freeze(ctx, "system", "a test", w.log.Clock.Now().Add(time.Minute), ann))
-	after("a freeze", "", all)
+	after("a freeze", "leaf-expires", all)
 	w.log.Clock.Advance(time.Minute)
 	after("its end", "leaf-expires", all)
 	reachable = false

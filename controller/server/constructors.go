@@ -141,7 +141,8 @@ func (s Services) directories() feature.Feature {
 func (s Services) logins() feature.Feature { return loginapi.Feature(s.Logins) }
 func (s Services) notify() feature.Feature {
 	return notifyapi.Feature(s.Env, notifyapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
-		Audit: s.auditLog(), Conditions: s.systemDeps().AllConditions})
+		Audit: s.auditLog(), Observe: s.systemDeps().Observe, MissingVoters: s.systemDeps().MissingVoters,
+		Address: s.Config.APIAddress()})
 }
 
 func (s Services) reports() feature.Feature {

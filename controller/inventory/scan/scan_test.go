@@ -232,7 +232,7 @@ func TestScheduledRunsKeepTheInventoryAndItsAlertsCurrent(t *testing.T) {
 	}
 	tracker := alert.ExpiryTracker{Store: f.Store, Log: f.log, Clock: f.Clock,
 		Application: func(context.Context, string, *x509.Certificate) (string, error) { return "", nil }}
-	f.must(tracker.Run(f.Context(), []time.Duration{24 * time.Hour}))
+	f.must(tracker.Run(f.Context(), []time.Duration{24 * time.Hour}, alert.Delays{}))
 	if open, err := alert.List(f.Context(), f.Store, ""); len(open) != 1 || open[0].Type != alert.ServedExpiry {
 		t.Errorf("%+v, %v", open, err)
 	}

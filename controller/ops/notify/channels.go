@@ -78,6 +78,10 @@ type Notifier struct {
 	Open func(context.Context, events.Event) (events.Event, error)
 	// Owners returns the owners of a resource, which most resources do not have.
 	Owners func(ctx context.Context, name string) ([]string, error)
+	// Address is where this controller serves the web interface. Links use it unless the settings have a URL.
+	Address string
+	// Describe returns the sentence that explains a type of events. It may be nil.
+	Describe func(eventType string) string
 	// Timeout replaces sender.DefaultTimeout.
 	Timeout time.Duration
 }
@@ -194,7 +198,7 @@ func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err 
 		if c.tenant() != "" {
 			test += " -T " + c.tenant()
 		}
-		out = append(out, health.Condition{Type: "channel-failing", Severity: health.Warning, Resource: c.Name,
+		out = append(out, health.Condition{Type: "channel-failing", Severity: health.Error, Resource: c.Name,
 			Since:   c.FailingSince,
 			Message: fmt.Sprintf("the channel %s cannot deliver, and its events wait: %s", c.Name, c.Problem),
 			Remedy:  test})
@@ -238,6 +242,9 @@ func (n *Notifier) senderFor(ctx context.Context, c Channel) (*sender.Sender, er
 		return nil, err
 	}
 	o := sender.Options{Timeout: n.Timeout, Now: n.Clock.Now}
+	if !c.kind().IsSIEM() {
+		o.Present = n.present
+	}
 	if c.tenant() != "" {
 		settings, err := n.Settings(ctx)
 		if err != nil {

@@ -19,7 +19,7 @@ func eventMessage(system string, e events.Event) sender.Message {
 		Actor: e.Actor, Source: e.Source, Result: string(e.Result), Code: e.Code, Reason: e.Reason,
 		Correlation: e.Correlation,
 		Count:       e.Count, Details: e.Details, Before: e.Before, After: e.After}
-	if !strings.HasPrefix(e.Type, "alert.") {
+	if !strings.HasPrefix(e.Type, "alert.") && e.Type != alert.Digested.Name {
 		return m
 	}
 	m.Alert, m.Resolved, m.Remedy = e.Details[alert.DetailID], e.Type == alert.Resolved.Name, e.Details[alert.DetailRemedy]

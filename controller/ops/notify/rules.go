@@ -32,7 +32,7 @@ func defaultSeverity(t sender.Type) events.Severity {
 	return events.Medium
 }
 
-// alertPrefix marks the type of an alert in a rule. Those types have no catalogue, so a bare one could be any typo.
+// alertPrefix marks the type of an alert in a rule.
 const alertPrefix = "alert:"
 
 const typeForms = "a type (certificate.revoke), its noun (certificate) or the type of an alert (alert:agent-away)"
@@ -81,18 +81,47 @@ func completeRule(r *clusterv1.ChannelRule, c Channel) error {
 	return nil
 }
 
-// CheckEventType refuses a type or noun in a rule that no declared event has.
-func CheckEventType(word string, declared []events.Type) error {
+// CheckRule refuses a new rule whose parts cannot match together, or that names an unknown type.
+func (n *Notifier) CheckRule(ctx context.Context, channel string, r *clusterv1.ChannelRule, declared []events.Type) error {
+	for _, word := range r.Types {
+		kind, isAlert := strings.CutPrefix(word, alertPrefix)
+		err := checkEventType(word, declared)
+		if isAlert {
+			err = alert.CheckType(ctx, n.Store, kind)
+		}
+		if err != nil {
+			return err
+		}
+		if isAlert && strings.EqualFold(r.Severity, events.Critical.String()) && !alert.CanBeCritical(kind) {
+			return badRule("an alert of type %s is never critical", kind).Do("use --severity high, or leave it out")
+		}
+		ofControllers := kind == alert.NoQuorum || strings.HasPrefix(kind, "controller-")
+		if isAlert && ofControllers && (events.TenantOf(channel) != "" || len(r.Tenants)+len(r.Owners) > 0) {
+			return badRule("an alert of type %s belongs to no tenant", kind).Do("use a channel of the system, without --for-tenant or --owner")
+		}
+	}
+	for _, name := range r.Resources {
+		if len(r.Tenants) > 0 && !slices.Contains(r.Tenants, events.TenantOf(name)) {
+			return badRule("%.200q is in none of the rule's tenants", name).Do("leave out --for-tenant")
+		}
+	}
+	return completeRule(r, Channel{Name: channel, Spec: &clusterv1.ChannelSpec{}})
+}
+
+// checkEventType refuses a type or noun that no declared event has.
+func checkEventType(word string, declared []events.Type) error {
 	var known []string
 	for _, t := range declared {
 		noun, _, _ := strings.Cut(t.Name, ".")
 		known = append(known, t.Name, noun)
 	}
-	if strings.HasPrefix(word, alertPrefix) || slices.Contains(known, word) {
+	if slices.Contains(known, word) {
 		return nil
 	}
 	unknown := badRule("there are no events of type %.80q", word)
-	if near := config.Nearest(clip.Bytes(word, 80), known); near != "" {
+	if slices.Contains(alert.Types(), alert.CanonicalType(word)) {
+		unknown.Message += "; did you mean " + alertPrefix + word + "?"
+	} else if near := config.Nearest(clip.Bytes(word, 80), known); near != "" {
 		unknown.Message += "; did you mean " + near + "?"
 	}
 	return unknown.Do("write " + typeForms + "; `csm audit actions` lists the types")
@@ -115,7 +144,14 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 	if c.tenant() != "" && e.Tenant != c.tenant() {
 		return false, nil
 	}
+	toPeople, recorded := !c.kind().IsSIEM(), e.Severity
+	if toPeople && e.Details[alert.DetailHeldBy] != "" {
+		return false, nil
+	}
 	for _, r := range c.Spec.Rules {
+		if toPeople {
+			e.Severity = min(recorded, urgencyLimit(r, e.Type, n.Store.InForce(alert.SchemaNotices)))
+		}
 		if !matches(r, e) {
 			continue
 		}
@@ -135,6 +171,22 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 	return false, nil
 }
 
+// urgencyLimit returns the highest severity at which an event counts for a rule of a channel for people. The severity of a finding
+// rates a risk, and is no reason to wake anyone. A rule that names the type gets the event as it was recorded.
+func urgencyLimit(r *clusterv1.ChannelRule, eventType string, digests bool) events.Severity {
+	isFinding := eventType == "finding.open" || eventType == "finding.reopen"
+	switch {
+	case len(r.Types) > 0:
+	case isFinding && digests && len(r.Resources)+len(r.Owners) == 0:
+		return events.Low
+	case eventType == "key.export", eventType == "agent.deny": // routine: each key made for a user, each retry of a removed agent
+		return events.Low
+	case isFinding, eventType == "remediation.fail": // no digest reaches this rule
+		return events.Medium
+	}
+	return events.Critical
+}
+
 // matches compares everything but the owners, which need a lookup.
 func matches(r *clusterv1.ChannelRule, e events.Event) bool {
 	least, _ := events.ParseSeverity(r.Severity)
@@ -143,12 +195,19 @@ func matches(r *clusterv1.ChannelRule, e events.Event) bool {
 		severity, _ = events.ParseSeverity(peak)
 	}
 	noun, _, _ := strings.Cut(e.Type, ".")
+	named := func(word string) bool {
+		kind, isAlert := strings.CutPrefix(word, alertPrefix)
+		return word == e.Type || word == noun || isAlert && alert.CanonicalType(kind) == e.Details[alert.DetailType]
+	}
 	within := func(scope string) bool {
+		if noun == "alert" && strings.HasPrefix(scope, e.Resource+"/nodes/") { // a node's alerts are those of its cluster
+			return true
+		}
 		return slices.ContainsFunc(e.Resources(), func(name string) bool { return strings.HasPrefix(name+"/", scope+"/") })
 	}
 	return severity >= least &&
 		(len(r.Tenants) == 0 || containsAny(r.Tenants, e.Tenant)) &&
-		(len(r.Types) == 0 || containsAny(r.Types, e.Type, noun, alertPrefix+e.Details[alert.DetailType])) &&
+		(len(r.Types) == 0 || slices.ContainsFunc(r.Types, named)) &&
 		(len(r.Resources) == 0 || slices.ContainsFunc(r.Resources, within))
 }
 

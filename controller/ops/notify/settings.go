@@ -3,6 +3,7 @@ package notify
 import (
 	"cmp"
 	"context"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -29,7 +30,9 @@ type Settings struct {
 	// ExpiryThresholds are the remaining lifetimes at which a certificate causes a warning, longest first.
 	ExpiryThresholds []time.Duration
 	Delays           alert.Delays
-	Revision         uint64
+	// WebURL is where people open the web interface, or empty.
+	WebURL   string
+	Revision uint64
 }
 
 func defaultSettings() Settings {
@@ -59,7 +62,10 @@ func (n *Notifier) SetSettings(ctx context.Context, s Settings, actor string) er
 		return fault.New(fault.Invalid, "bad-delay",
 			"the delays of alerts must be between 1s and 24h").Do("write them like 5m")
 	}
-	c := &clusterv1.SetNotificationSettings{Revision: s.Revision,
+	if err := n.checkNoticeSettings(s); err != nil {
+		return err
+	}
+	c := &clusterv1.SetNotificationSettings{Revision: s.Revision, RepeatAfterMs: s.Delays.Repeat.Milliseconds(), WebUrl: s.WebURL,
 		AllowedDestinations: slices.Compact(slices.Sorted(slices.Values(s.AllowedDestinations))),
 		RaiseAfterMs:        s.Delays.Raise.Milliseconds(), ResolveAfterMs: s.Delays.Resolve.Milliseconds()}
 	for _, t := range s.ExpiryThresholds {
@@ -68,6 +74,21 @@ func (n *Notifier) SetSettings(ctx context.Context, s Settings, actor string) er
 	slices.SortFunc(c.ExpiryThresholdsMs, func(a, b int64) int { return cmp.Compare(b, a) })
 	c.ExpiryThresholdsMs = slices.Compact(c.ExpiryThresholdsMs)
 	return n.propose(ctx, SettingsName, c, actor)
+}
+
+// checkNoticeSettings keeps the settings that older controllers do not know out of the log until the upgrade is finalized.
+func (n *Notifier) checkNoticeSettings(s Settings) error {
+	u, err := url.Parse(s.WebURL)
+	switch repeat := s.Delays.RepeatAfter(); {
+	case repeat < time.Minute || repeat > 30*day:
+		return fault.New(fault.Invalid, "bad-delay", "the time between reminders must be between 1m and 30d").Do("write it like 4h")
+	case s.WebURL != "" && (err != nil || u.Hostname() == "" || s.WebURL != "https://"+u.Host):
+		return fault.New(fault.Invalid, "bad-web-url", "the URL of the web interface must be https://HOST or https://HOST:PORT").
+			Do("write it like https://csm.example.net:9640")
+	case (s.Delays.Repeat != 0 || s.WebURL != "") && !n.Store.InForce(alert.SchemaNotices):
+		return state.NotUpgraded("reminders and the URL of the web interface can be set once the upgrade is finalized")
+	}
+	return nil
 }
 
 func readSettings(ctx context.Context, q state.Querier) (Settings, error) {
@@ -85,8 +106,8 @@ func readSettings(ctx context.Context, q state.Querier) (Settings, error) {
 
 func settingsOf(c *clusterv1.SetNotificationSettings, revision uint64) Settings {
 	span := func(ms int64) time.Duration { return time.Duration(ms) * time.Millisecond }
-	s := Settings{AllowedDestinations: c.AllowedDestinations, Revision: revision,
-		Delays: alert.Delays{Raise: span(c.RaiseAfterMs), Resolve: span(c.ResolveAfterMs)}}
+	s := Settings{AllowedDestinations: c.AllowedDestinations, Revision: revision, WebURL: c.WebUrl,
+		Delays: alert.Delays{Raise: span(c.RaiseAfterMs), Resolve: span(c.ResolveAfterMs), Repeat: span(c.RepeatAfterMs)}}
 	for _, ms := range c.ExpiryThresholdsMs {
 		s.ExpiryThresholds = append(s.ExpiryThresholds, span(ms))
 	}
@@ -101,10 +122,17 @@ func (s Settings) auditValues() events.Values {
 	for _, t := range s.ExpiryThresholds {
 		thresholds = append(thresholds, t.String())
 	}
-	return events.Values{
+	values := events.Values{
 		"allowedDestinations": strings.Join(s.AllowedDestinations, ","), "expiryThresholds": strings.Join(thresholds, ","),
 		"raiseAfter": s.Delays.Raise.String(), "resolveAfter": s.Delays.Resolve.String(),
 	}
+	if s.Delays.Repeat != 0 {
+		values["repeatAfter"] = s.Delays.Repeat.String()
+	}
+	if s.WebURL != "" {
+		values["webUrl"] = s.WebURL
+	}
+	return values
 }
 
 func applySettings(a *state.Apply, c *clusterv1.SetNotificationSettings) (*clusterv1.Empty, error) {

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -175,6 +176,15 @@ func (n *Node) Answers(name string) bool {
 	return time.Since(c.at) < goneAfter
 }
 
+// absenceSeverity returns an error for a voter that has been away for longer than a restart takes: the next failure may lose the
+// quorum.
+func absenceSeverity(voter bool, away time.Duration) string {
+	if voter && away >= 15*time.Minute {
+		return health.Error
+	}
+	return health.Warning
+}
+
 // problems describes the conditions that need an administrator's attention.
 func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) {
 	add := func(severity, kind, controller, format string, args ...any) {
@@ -193,7 +203,7 @@ func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) 
 			continue
 		case !m.Reachable && n.excluded.Load() != nil: // already reported above
 		case !m.Reachable:
-			add(health.Warning, "controller-unreachable", m.Name,
+			add(absenceSeverity(m.Voter, time.Since(cmp.Or(n.contacts.get(m.ID).at, n.began))), "controller-unreachable", m.Name,
 				"%s (%s) does not answer %s: start csm-controller there, or mend the network on port 9642",
 				m.Name, m.Address, s.Name)
 		case m.ClockOffset.Abs() > MaxClockOffset:

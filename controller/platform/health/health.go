@@ -28,6 +28,16 @@ type Condition struct {
 	Message  string    `json:"message"`
 	Remedy   string    `json:"remedy,omitempty"`
 	Since    time.Time `json:"since,omitzero"`
+	// Affected is how many things the message counts, if it counts any. An alert is sent again when it grows.
+	Affected int `json:"-"`
+}
+
+// Observation holds every condition of the system at one time.
+type Observation struct {
+	// Nodes holds the conditions of nodes, and Conditions all others.
+	Conditions, Nodes []Condition
+	// Unanswered names the controllers whose own conditions are unknown.
+	Unanswered []string
 }
 
 // Source returns the current conditions of one feature. Type and Resource together identify a condition over time, so
@@ -63,6 +73,13 @@ func (s *Sources) Diagnose(ctx context.Context) []Condition {
 // CheckFailed is the type of the condition that stands in for those of a source that failed.
 const CheckFailed = "check-failed"
 
+// Failure returns the condition CheckFailed.
+func Failure(err error) Condition {
+	return Condition{Type: CheckFailed, Severity: Warning, Resource: "system",
+		Message: "a health check failed, so problems may be missing: " + err.Error(),
+		Remedy:  "try again; if this lasts, read the controller's log"}
+}
+
 // collect asks all sources at once, and keeps their order in the result.
 func collect(ctx context.Context, sources []Source) []Condition {
 	found := make([][]Condition, len(sources))
@@ -71,9 +88,7 @@ func collect(ctx context.Context, sources []Source) []Condition {
 		wg.Go(func() {
 			var err error
 			if found[i], err = source(ctx); err != nil {
-				found[i] = append(found[i], Condition{Type: CheckFailed, Severity: Warning, Resource: "system",
-					Message: "a health check failed, so problems may be missing: " + err.Error(),
-					Remedy:  "try again; if this lasts, read the controller's log"})
+				found[i] = append(found[i], Failure(err))
 			}
 		})
 	}

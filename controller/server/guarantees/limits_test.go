@@ -12,6 +12,7 @@ var limits = map[string]int{
 	"createAuthority": quota, "createCluster": quota,
 	"createGateway": 16, "setPodRule": 32, "addAnchor": 32, "createSystemChannel": 50, "createTenantChannel": 50,
 	"createApiKey": 100, "createAcmeDirectory": 100, "createScan": 100, "placeLegalHold": 100, "placeSystemLegalHold": 100,
+	"createSystemSilence": 100, "createTenantSilence": 100,
 	"createAcmeKey": 1000, "createTrustRule": 1000, "setPushTarget": 1000, "createBundle": 5000,
 	"createTenant": 10_000, "createUser": 10_000, "createApplication": 10_000, "createJoinToken": 10_000,
 	"createSystemRole": 10_000, "createTenantRole": 10_000,

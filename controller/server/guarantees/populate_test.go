@@ -57,6 +57,7 @@ func (f *fixture) body(op *spec.Operation, n int) object {
 		body["reason"] = "test"
 	}
 	channel := object{"type": "syslog", "url": "tls://" + address}
+	silence := object{"alertType": "agent-away", "resource": "", "until": "30d"}
 	role := object{"permissions": []string{"node:list"}, "description": id}
 	directory := object{"authority": firstID, "domains": []string{id + ".example"}, "challenges": []string{"dns-01"}}
 	maps.Copy(body, map[string]object{
@@ -78,6 +79,7 @@ func (f *fixture) body(op *spec.Operation, n int) object {
 		"createSystemRole": role, "updateSystemRole": role, "updateTenantRole": role,
 		"createTenantRole":    {"permissions": []string{"node:list"}, "id": "own-" + id},
 		"createAcmeDirectory": directory, "updateAcmeDirectory": directory,
+		"createSystemSilence": silence, "createTenantSilence": silence,
 	}[op.ID])
 	return body
 }

@@ -488,8 +488,11 @@ type SetNotificationSettings struct {
 	ExpiryThresholdsMs  []int64  `protobuf:"varint,3,rep,packed,name=expiry_thresholds_ms,json=expiryThresholdsMs,proto3" json:"expiry_thresholds_ms,omitempty"`
 	RaiseAfterMs        int64    `protobuf:"varint,4,opt,name=raise_after_ms,json=raiseAfterMs,proto3" json:"raise_after_ms,omitempty"`
 	ResolveAfterMs      int64    `protobuf:"varint,5,opt,name=resolve_after_ms,json=resolveAfterMs,proto3" json:"resolve_after_ms,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Both are unset for their defaults, and until schema 9530 is in force.
+	RepeatAfterMs int64  `protobuf:"varint,10,opt,name=repeat_after_ms,json=repeatAfterMs,proto3" json:"repeat_after_ms,omitempty"`
+	WebUrl        string `protobuf:"bytes,11,opt,name=web_url,json=webUrl,proto3" json:"web_url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetNotificationSettings) Reset() {
@@ -555,6 +558,20 @@ func (x *SetNotificationSettings) GetResolveAfterMs() int64 {
 		return x.ResolveAfterMs
 	}
 	return 0
+}
+
+func (x *SetNotificationSettings) GetRepeatAfterMs() int64 {
+	if x != nil {
+		return x.RepeatAfterMs
+	}
+	return 0
+}
+
+func (x *SetNotificationSettings) GetWebUrl() string {
+	if x != nil {
+		return x.WebUrl
+	}
+	return ""
 }
 
 // ChangeAlert raises, updates or resolves one alert. Replies Empty.
@@ -737,7 +754,7 @@ const file_cluster_v1_notify_proto_rawDesc = "" +
 	"\x0fcheckpoint_size\x18\x04 \x01(\x04R\x0echeckpointSize\x12(\n" +
 	"\x10open_alerts_sent\x18\x05 \x01(\bR\x0eopenAlertsSent\x12\x1c\n" +
 	"\tdelivered\x18\x06 \x01(\bR\tdelivered\x12!\n" +
-	"\aproblem\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\aproblem\"\xfe\x01\n" +
+	"\aproblem\x18\a \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\aproblem\"\xc8\x02\n" +
 	"\x17SetNotificationSettings\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12=\n" +
 	"\x14allowed_destinations\x18\x02 \x03(\tB\n" +
@@ -745,7 +762,10 @@ const file_cluster_v1_notify_proto_rawDesc = "" +
 	"\x14expiry_thresholds_ms\x18\x03 \x03(\x03B\x06\xea\xe0\x18\x02\x10\n" +
 	"R\x12expiryThresholdsMs\x12$\n" +
 	"\x0eraise_after_ms\x18\x04 \x01(\x03R\fraiseAfterMs\x12(\n" +
-	"\x10resolve_after_ms\x18\x05 \x01(\x03R\x0eresolveAfterMs\"\x82\x03\n" +
+	"\x10resolve_after_ms\x18\x05 \x01(\x03R\x0eresolveAfterMs\x12&\n" +
+	"\x0frepeat_after_ms\x18\n" +
+	" \x01(\x03R\rrepeatAfterMs\x12 \n" +
+	"\aweb_url\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\xac\x02R\x06webUrl\"\x82\x03\n" +
 	"\vChangeAlert\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1b\n" +

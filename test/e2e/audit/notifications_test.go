@@ -198,7 +198,7 @@ func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
 	s.eventually(s.output("csm notify test system/mail"), "refused the user name or password", "535")
 	s.shell.Run(t, "csm notify update system/mail --secret-file smtp.password")
 	s.shell.Run(t, "csm notify create system/stranger --type syslog --url tls://siem.example.net:6514 --trust-file ca.pem "+
-		"--event alert:none")
+		"--event alert:no-vault")
 	s.eventually(s.output("csm notify test system/stranger"), "was not delivered")
 	s.shell.Run(t, "csm notify delete system/stranger --yes")
 

@@ -53,6 +53,7 @@ func TestNotifyExplainsMistakesAndNeverShowsASecret(t *testing.T) {
 			t.Errorf("%s: exit %d: %s", line, r.code, r.err)
 		}
 	}
+	u.ok(u.run("group", "add", "dba", "certificate:ada"))
 	u.wantText(u.ok(run("rule add system/chat --owner group:dba --event alert")).out,
 		"--severity info --owner group:dba --event alert")
 	u.ok(run("rule add system/chat --event channel.update,alert:agent-away"))
@@ -100,6 +101,9 @@ func TestARenewalResolvesTheWarningOfAnApplication(t *testing.T) {
 	u.wantText(u.expiryAlerts(2*time.Hour), "application default/orders: a certificate expires within 1d", "orders.example",
 		"tenant default: a certificate expires within 1d", "other.example")
 	u.wantText(u.ok(u.run("notify", "alerts")).out, "critical", "certificate-expires", "default/orders")
+	u.prints(2, "check expiry", "CRITICAL", "a certificate expires within 1d")
+	u.w.Cluster("prod")
+	u.prints(0, "check expiry -c prod")
 	issue("orders.example")
 	if open := u.expiryAlerts(time.Minute); strings.Contains(open, "orders") || !strings.Contains(open, "other.example") {
 		t.Errorf("after the renewal: %s", open)
@@ -124,10 +128,10 @@ func TestCertificatesOnNodesAndInTheirFilesWarn(t *testing.T) {
 	u.w.Join(u.w.Cluster("prod"), "n1").Install()
 	legacy := u.w.Cluster("old")
 	first, second, shared := u.w.Join(legacy, "n3"), u.w.Join(legacy, "n2"), foreign(10*day)
-	first.Foreign(shared)
-	second.Foreign(shared)
+	first.Foreign(foreign(400*day), shared)
+	second.Foreign(foreign(10*day), shared)
 	u.wantText(u.expiryAlerts(time.Minute), "cluster default/old: a found certificate expires within 14d", "CN=legacy",
-		"(2 copies)")
+		"(2 copies)", "cluster default/old: a node certificate expires within 14d", "old/n2, store node, CN=legacy")
 	first.Foreign(foreign(400 * day))
 	u.ok(u.planned("node", "remove", "old/n2", "--reason", "gone"))
 	if open := u.expiryAlerts(time.Minute); open != "" {

@@ -5,14 +5,17 @@
 package alert
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -26,13 +29,17 @@ type Alert struct {
 	// Peak is the worst severity so far. Rules route by it, so that a channel that got the alert also gets its end.
 	Severity, Peak  events.Severity
 	Summary, Remedy string
-	// Items list the certificates of an expiry alert.
+	// Items list the certificates or nodes that it is about.
 	Items []string
 	// Announced is when the alert last caused an event.
 	Created, Announced time.Time
 	Revision           uint64
+	// Incident counts how often the alert has paged. It is 0 while silences have held back all its events.
+	Incident uint32
+	// Silence covers the whole alert. heldBy is the silence that kept its newest event from people.
+	Silence, heldBy string
 
-	// warned is the encoded warnings of an expiry alert.
+	// warned holds the members that have been announced; see encodeMembers.
 	warned []byte
 }
 
@@ -49,9 +56,13 @@ func nameOf(kind, about string) string {
 var (
 	Raised  = events.Type{Name: "alert.raise", Doc: "A health condition has lasted, or certificates expire soon."}
 	Updated = events.Type{Name: "alert.update",
-		Doc: "An alert changed its severity, or more certificates passed a threshold."}
+		Doc: "An alert changed its severity or affects more, or more certificates passed a threshold."}
+	Reminded = events.Type{Name: "alert.remind", Doc: "An alert is still open, or its silence has ended."}
 	Resolved = events.Type{Name: "alert.resolve", Doc: "The cause of an alert has ended."}
 )
+
+// NoticeEvents are the types of the events that need SchemaNotices.
+var NoticeEvents = []events.Type{Reminded, silenceCreated, silenceDeleted, Digested}
 
 // The details of an event about an alert.
 const (
@@ -61,6 +72,10 @@ const (
 	DetailRemedy = "remedy"
 	// DetailItems has one item in each line.
 	DetailItems = "items"
+	// DetailIncident is absent for an alert's first incident.
+	DetailIncident = "incident"
+	// DetailHeldBy names the silence that keeps the event from people.
+	DetailHeldBy = "heldBy"
 )
 
 // Event returns an event about the alert.
@@ -70,15 +85,18 @@ func (a Alert) Event(t events.Type) events.Event {
 	if t.Name == Resolved.Name {
 		e.Severity = events.Info
 	}
-	return e.With(DetailRemedy, a.Remedy).With(DetailItems, strings.Join(a.Items, "\n"))
+	if a.Incident > 1 {
+		e = e.With(DetailIncident, fmt.Sprint(a.Incident))
+	}
+	return e.With(DetailHeldBy, a.Silence).With(DetailRemedy, a.Remedy).With(DetailItems, strings.Join(a.Items, "\n"))
 }
 
-// Schema is the migration that alerts need.
-const Schema = 961
+// Schema is the migration that alerts need, and SchemaNotices the one for reminders, silences, incidents and digests.
+const Schema, SchemaNotices = 961, 9530
 
-// Module returns the table and the command of alerts.
+// Module returns the tables and commands of alerts, silences and digests.
 func Module() state.Module {
-	return state.Module{
+	return Silences.AddTo(state.Module{
 		Name: "alert",
 		Migrations: []state.Migration{{Number: Schema, Opens: "alerts for health conditions and expiring certificates", SQL: `
 CREATE TABLE alerts (
@@ -94,19 +112,35 @@ CREATE TABLE alerts (
 	announce_ms INTEGER NOT NULL,
 	revision INTEGER NOT NULL,
 	warned BLOB
-) STRICT;`}},
-		Commands:   func(r *state.Registry) { state.HandleSince(r, Schema, applyChange) },
-		TenantData: []state.TenantData{{Tables: "alerts", Readable: "Open alerts", Kept: "an alert is deleted when it resolves"}},
-	}
+) STRICT;`}, {Number: SchemaNotices, Opens: "reminders and silences of alerts, and digests of compliance findings", SQL: `
+CREATE TABLE alert_notices (
+	name TEXT NOT NULL PRIMARY KEY,
+	incident INTEGER NOT NULL,
+	silence TEXT NOT NULL,
+	held_by TEXT NOT NULL
+) STRICT;` + silenceTable + digestTable}},
+		Commands: func(r *state.Registry) {
+			stored.Handle(r, Schema, events.Type{}, func(a *state.Apply, c *clusterv1.ChangeAlert) error { return applyChange(a, c, nil) })
+			stored.Handle(r, SchemaNotices, events.Type{}, applyAnnouncement)
+			stored.Handle(r, SchemaNotices, silenceCreated, applySilence)
+			stored.Handle(r, SchemaNotices, silenceDeleted, stored.Deleter[*clusterv1.DeleteSilence](Silences))
+			stored.Handle(r, SchemaNotices, events.Type{}, applyDigest)
+		},
+		TenantData: []state.TenantData{
+			{Tables: "alerts alert_notices", Readable: "Open alerts", Kept: "an alert is deleted when it resolves"},
+			{Tables: "finding_digests.tenant", Readable: "The time of the last digest of compliance findings"},
+		},
+	})
 }
 
+// An alert without a notice is older than SchemaNotices, and has paged once.
 const selectAlerts = `SELECT name, type, resource, severity, peak, summary, remedy, items, create_ms, announce_ms, revision,
-	warned FROM alerts `
+	warned, coalesce(incident, 1), coalesce(silence, ''), coalesce(held_by, '') FROM alerts LEFT JOIN alert_notices USING (name) `
 
 func scanAlert(row state.Scanner) (a Alert, err error) {
 	var items string
 	err = row.Scan(&a.Name, &a.Type, &a.Resource, &a.Severity, &a.Peak, &a.Summary, &a.Remedy, &items, state.Millis(&a.Created),
-		state.Millis(&a.Announced), &a.Revision, &a.warned)
+		state.Millis(&a.Announced), &a.Revision, &a.warned, &a.Incident, &a.Silence, &a.heldBy)
 	if items != "" {
 		a.Items = strings.Split(items, "\n")
 	}
@@ -119,32 +153,50 @@ func List(ctx context.Context, store state.Viewer, prefix string) ([]Alert, erro
 		selectAlerts+`WHERE name >= ?1 AND name < ?1 || '~' ORDER BY create_ms, name`, prefix)
 }
 
-func applyChange(a *state.Apply, c *clusterv1.ChangeAlert) (*clusterv1.Empty, error) {
+func applyAnnouncement(a *state.Apply, n *clusterv1.AnnounceAlert) error {
+	c := cmp.Or(n.Change, &clusterv1.ChangeAlert{Resolve: true}) // without a change, it is refused
+	err := applyChange(a, c, n)
+	switch {
+	case err != nil:
+	case c.Resolve:
+		_, err = a.Exec(`DELETE FROM alert_notices WHERE name = ?`, c.Name)
+	default:
+		_, err = a.Exec(`INSERT OR REPLACE INTO alert_notices VALUES (?,?,?,?)`, c.Name, int64(n.Incident), n.Silence, n.HeldBy)
+	}
+	return err
+}
+
+// applyChange gets no announcement n before SchemaNotices.
+func applyChange(a *state.Apply, c *clusterv1.ChangeAlert, n *clusterv1.AnnounceAlert) error {
 	a.Routine()
 	old, err := scanAlert(a.QueryRow(selectAlerts+`WHERE name = ?`, c.Name))
 	exists, err := state.Found(err)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if old.Revision != c.Revision || c.Resolve && !exists {
-		return nil, fault.New(fault.Stale, "alert-changed", "another leader has changed %s",
+		return fault.New(fault.Stale, "alert-changed", "another leader has changed %s",
 			c.Name).Do("read the alert again")
 	}
 	severity := events.Severity(min(c.Severity, uint32(events.Critical)))
 	next := Alert{Name: c.Name, Type: c.Type, Resource: c.Resource, Severity: severity, Peak: max(severity, old.Peak),
-		Summary: c.Summary, Remedy: c.Remedy, Items: c.News, Created: old.Created, Announced: a.Now}
+		Summary: c.Summary, Remedy: c.Remedy, Items: c.News, Created: old.Created, Announced: a.Now,
+		Incident: n.GetIncident(), Silence: n.GetHeldBy()}
 	switch {
 	case c.Resolve:
 		a.Record(next.Event(Resolved))
 		a.Touch(state.Deleted, c.Name)
 		_, err = a.Exec(`DELETE FROM alerts WHERE name = ?`, c.Name)
-		return &clusterv1.Empty{}, err
+		return err
 	case !exists:
 		next.Created = a.Now
 		a.Record(next.Event(Raised))
 		a.Touch(state.Created, c.Name)
 	case c.Silent:
 		next.Announced = old.Announced
+		a.Touch(state.Updated, c.Name)
+	case n.GetReminder():
+		a.Record(next.Event(Reminded))
 		a.Touch(state.Updated, c.Name)
 	default:
 		a.Record(next.Event(Updated))
@@ -153,21 +205,10 @@ func applyChange(a *state.Apply, c *clusterv1.ChangeAlert) (*clusterv1.Empty, er
 	_, err = a.Exec(`INSERT OR REPLACE INTO alerts VALUES (?,?,?,?,?,?,?,?,?,?,?,?)`, c.Name, c.Type, c.Resource,
 		int(severity), int(next.Peak), c.Summary, c.Remedy, strings.Join(c.Items, "\n"), next.Created.UnixMilli(),
 		next.Announced.UnixMilli(), int64(a.Index), c.Announced)
-	return &clusterv1.Empty{}, err
-}
-
-func propose(ctx context.Context, log state.Log, c *clusterv1.ChangeAlert) error {
-	c.Summary, c.Remedy = fit(c.Summary, 2048), fit(c.Remedy, 2048)
-	_, err := log.Propose(ctx, state.Proposal{Command: c, Actor: "system"})
 	return err
 }
 
 // fit returns s as one line of valid UTF-8 of at most limit bytes.
 func fit(s string, limit int) string {
 	return clip.Ellipsis(strings.Join(strings.Fields(strings.ToValidUTF8(s, "?")), " "), limit)
-}
-
-func resolution(a Alert, summary string) *clusterv1.ChangeAlert {
-	return &clusterv1.ChangeAlert{Name: a.Name, Revision: a.Revision, Type: a.Type, Resource: a.Resource, Summary: summary,
-		Resolve: true}
 }

@@ -1,6 +1,7 @@
 package alert
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -18,6 +19,7 @@ type fixture struct {
 	*statetest.Log
 	t          *testing.T
 	conditions []health.Condition
+	nodes      []health.Condition
 	certs      []Certificate
 	tracker    *ConditionTracker
 	seen       int
@@ -32,7 +34,9 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) newLeader() {
 	f.tracker = &ConditionTracker{Store: f.Store, Log: f.Log, Clock: f.Clock,
-		Observe: func(context.Context) ([]health.Condition, error) { return f.conditions, nil }}
+		Observe: func(context.Context) (health.Observation, error) {
+			return health.Observation{Conditions: f.conditions, Nodes: f.nodes}, nil
+		}}
 }
 
 // hold observes the conditions, given as "type severity", every 10 s for a time.
@@ -107,12 +111,16 @@ func TestAFailedCheckResolvesNothing(t *testing.T) {
 
 func TestTwoLeadersCannotAnnounceTheSameChange(t *testing.T) {
 	f := newFixture(t)
-	change := compareConditions([]health.Condition{{Type: "held", Severity: health.Warning, Resource: "system"}},
-		nil)[0].change
-	first, second := propose(t.Context(), f.Log, change), propose(t.Context(), f.Log, change)
+	change := compareConditions(health.Observation{Conditions: []health.Condition{{Type: "held", Severity: health.Warning}}}, nil)
+	first, second := f.announce(change), f.announce(change)
 	if f.want("alert.raise medium"); first != nil || !fault.Is(second, fault.Stale) {
 		t.Error(first, second)
 	}
+}
+
+// announce sends no reminders.
+func (f *fixture) announce(all []comparison) error {
+	return announce(f.t.Context(), f.Store, f.Log, all, Delays{Repeat: 1000 * day}, f.Clock.Now())
 }
 
 // issue adds a certificate that is a year old.
@@ -130,10 +138,7 @@ func (f *fixture) pass(d time.Duration) {
 	f.Clock.Advance(d)
 	for range 2 {
 		open, err := List(f.t.Context(), f.Store, "")
-		for _, c := range compareExpiry(f.certs, open, thresholds, f.Clock.Now()) {
-			err = propose(f.t.Context(), f.Log, c)
-		}
-		if err != nil {
+		if err := cmp.Or(err, f.announce(compareExpiry(f.certs, open, thresholds, f.Clock.Now()))); err != nil {
 			f.t.Fatal(err)
 		}
 	}
@@ -182,8 +187,8 @@ func TestShortLivedCertificatesWarnOnlyIfRenewalFails(t *testing.T) {
 	issued := statetest.Start
 	for _, life := range []time.Duration{10 * time.Minute, day, 7 * day, 30 * day} {
 		c := Certificate{NotBefore: issued.Add(-10 * time.Minute), NotAfter: issued.Add(life)}
-		_, atRenewal := warningOf(c, thresholds, issued.Add(life/10*7))
-		if _, overdue := warningOf(c, thresholds, issued.Add(life/10*8)); atRenewal || !overdue {
+		_, atRenewal := warningOf(c, thresholds, nil, issued.Add(life/10*7))
+		if _, overdue := warningOf(c, thresholds, nil, issued.Add(life/10*8)); atRenewal || !overdue {
 			t.Errorf("%s: warns at renewal: %t, when overdue: %t", life, atRenewal, overdue)
 		}
 	}

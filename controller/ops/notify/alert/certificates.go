@@ -3,21 +3,25 @@ package alert
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // ExpiryTracker turns certificates that expire soon into alerts. It is not safe for concurrent use.
 type ExpiryTracker struct {
-	Store state.Viewer
+	Store *state.Store
 	Log   state.Log
 	Clock clockwork.Clock
 	// Bodies is the ledger, which supplies the certificates that are not in their rows.
@@ -36,65 +40,82 @@ const scanPage = 2000
 
 // Run examines all certificates once, and announces those that have passed a threshold. Only the certificates of
 // applications need their tenant's key. The leader examines all others, so their alerts outlast a tenant's regions.
-func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration) error {
+func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration, d Delays) error {
 	now := t.Clock.Now()
 	w := window{now: now, from: now.Add(-expiredFor), to: now.Add(slices.Max(thresholds))}
 	var all []Certificate
-	sources := []func(context.Context, window) ([]Certificate, error){t.issued}
-	if duty.Covers(ctx, "system") {
-		sources = append(sources, t.onNodes, t.found, t.served)
-	}
-	for _, source := range sources {
-		certs, err := source(ctx, w)
-		if err != nil {
-			return err
+	var failures []error
+	examined := map[string]bool{}
+	for kind, source := range map[string]func(context.Context, window) ([]Certificate, error){
+		IssuedExpiry: t.issued, NodeExpiry: t.onNodes, FoundExpiry: t.found, ServedExpiry: t.served,
+	} {
+		if kind != IssuedExpiry && !duty.Covers(ctx, "system") {
+			continue
 		}
-		all = append(all, certs...)
+		// A source that fails keeps its alerts as they are, and does not stop the others.
+		if certs, err := source(ctx, w); err != nil {
+			failures = append(failures, err)
+		} else {
+			all, examined[kind] = append(all, certs...), true
+		}
 	}
 	open, err := List(ctx, t.Store, "")
 	if err != nil {
 		return err
 	}
 	open = slices.DeleteFunc(open, func(a Alert) bool {
-		if a.Type == IssuedExpiry {
-			return !duty.Covers(ctx, a.Resource)
-		}
-		return !duty.Covers(ctx, "system")
+		return !examined[a.Type] || a.Type == IssuedExpiry && !duty.Covers(ctx, a.Resource)
 	})
-	for _, c := range compareExpiry(all, open, thresholds, now) {
-		if err := propose(ctx, t.Log, c); err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(append(failures, announce(ctx, t.Store, t.Log, compareExpiry(all, open, thresholds, now), d, now))...)
 }
 
-// window is the range of expiry times that can cause a warning.
+// Conditions returns the open expiry alerts as conditions, for the doctor. Nodes have conditions of their own.
+func (t *ExpiryTracker) Conditions(ctx context.Context) (out []health.Condition, err error) {
+	open, err := List(ctx, t.Store, "")
+	for _, a := range open {
+		if !isExpiry(a.Type) || a.Type == NodeExpiry {
+			continue
+		}
+		c := health.Condition{Type: a.Type, Severity: health.Warning, Resource: a.Resource, Since: a.Created,
+			Message: strings.TrimPrefix(a.Summary, DisplayName(a.Resource)+": "),
+			Remedy:  "`csm notify alerts -o wide` lists the certificates; " + a.Remedy}
+		if a.Severity >= events.High {
+			c.Severity = health.Error
+		}
+		out = append(out, c)
+	}
+	return out, err
+}
+
+// window is the range of expiry times that can cause a warning. from applies only to the certificates of applications.
 type window struct{ now, from, to time.Time }
 
-// managedNode is the SQL condition that the node x.node has not been removed.
+// managedNode is the SQL condition that the node x.node has not been removed, nor its cluster released.
 const managedNode = `EXISTS (SELECT 1 FROM nodes n JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation
-	WHERE n.name = x.node AND a.state <> 'revoked')`
+	WHERE n.name = x.node AND a.state <> 'revoked'
+	AND NOT EXISTS (SELECT 1 FROM cluster_lives l WHERE l.cluster = n.cluster AND l.released_ms > 0))`
 
-// onNodes returns the certificates that CSM issued and that are installed in nodes' stores. A node's certificate counts
-// as renewed only when its successor is installed.
+// onNodes returns the certificates in nodes' stores, from any CA. A node's certificate counts as renewed only when its
+// successor is installed.
 func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, error) {
-	return state.Select(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
-		var node, store string
-		var sum []byte
-		var notBefore, notAfter int64
-		err := row.Scan(&node, &store, &sum, &notBefore, &notAfter)
-		c := Certificate{Type: NodeExpiry, Group: resource.Parent(node), Label: resource.Short(node) + ", store " + store,
-			NotBefore: state.Time(notBefore), NotAfter: state.Time(notAfter)}
+	return state.Select(ctx, t.Store, func(row state.Scanner) (c Certificate, err error) {
+		var node string
+		var sum, der []byte
+		err = row.Scan(&node, &c.Store, &sum, state.Millis(&c.RenewAt), state.Millis(&c.NotBefore), state.Millis(&c.NotAfter), &der)
+		c.Type, c.Group, c.Label = NodeExpiry, resource.Parent(node), resource.Short(node)+", store "+resource.Last(c.Store)
 		copy(c.SHA256[:], sum)
+		if foreign, err := x509.ParseCertificate(der); err == nil {
+			c.NotBefore, c.NotAfter, c.Label = foreign.NotBefore, foreign.NotAfter, c.Label+", "+fit(foreign.Subject.String(), 120)
+		}
 		return c, err
-	}, `SELECT x.node, x.store, c.sha256, c.not_before, c.not_after
-		FROM stores x CROSS JOIN certificates c ON c.sha256 = x.leaf_sha256
-		WHERE c.not_after BETWEEN ? AND ? AND c.node <> '' AND `+managedNode, w.from.UnixMilli(), w.to.UnixMilli())
+	}, `SELECT x.node, x.name, x.leaf_sha256, x.renew_at_ms, coalesce(c.not_before, 0),
+		coalesce(nullif(x.not_after_ms, 0), c.not_after, 0), (SELECT der FROM found_bodies WHERE sha256 = x.leaf_sha256 AND c.seq IS NULL)
+		FROM stores x LEFT JOIN certificates c ON c.sha256 = x.leaf_sha256
+		WHERE x.not_after_ms <= max(?, ?) AND `+managedNode, w.to.UnixMilli(), w.now.Add(health.LeafWarning).UnixMilli())
 }
 
 // found returns the certificates in nodes' files, once for each cluster, and the imported ones, once for each tenant. It
-// leaves out those that CSM issued to nodes.
+// leaves out those that CSM issued to nodes, and those that onNodes returns.
 func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, error) {
 	return state.Select(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
 		var node, path, subject string
@@ -118,8 +139,10 @@ func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, err
 		return c, nil
 	}, `SELECT min(x.node), x.path, x.subject, x.not_after, count(*), x.sha256,
 		coalesce((SELECT der FROM found_bodies WHERE sha256 = x.sha256), (SELECT der FROM certificates WHERE sha256 = x.sha256))
-		FROM found_certificates x NOT INDEXED WHERE x.not_after BETWEEN ? AND ?
+		FROM found_certificates x NOT INDEXED WHERE x.not_after <= ?1
 		AND (x.node LIKE x.cluster || '/imports/%' OR `+managedNode+`)
 		AND NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = x.sha256 AND c.node <> '')
-		GROUP BY x.cluster, x.sha256`, w.from.UnixMilli(), w.to.UnixMilli())
+		AND (x.node LIKE x.cluster || '/imports/%' OR (x.cluster, x.sha256) NOT IN (SELECT n.cluster, s.leaf_sha256
+			FROM stores s JOIN nodes n ON n.name = s.node WHERE s.leaf_sha256 IS NOT NULL AND s.not_after_ms <= ?1))
+		GROUP BY x.cluster, x.sha256`, w.to.UnixMilli())
 }

@@ -1,9 +1,13 @@
 package alert
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -12,21 +16,27 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Delays say how long a change of a condition must last before it is announced. They keep a condition that comes and
 // goes from causing a message each time.
 type Delays struct {
-	// Raise applies to a new condition and to a worse severity. Resolve applies to its end and to a lesser severity.
+	// Raise applies to a condition that is new, worse or wider. Resolve applies to any improvement.
 	Raise, Resolve time.Duration
+	// Repeat is the time between the reminders of an alert that pages, or zero for DefaultRepeat.
+	Repeat time.Duration
 }
+
+// RepeatAfter returns Repeat or its default.
+func (d Delays) RepeatAfter() time.Duration { return cmp.Or(d.Repeat, DefaultRepeat) }
 
 // ConditionTracker turns changes of health conditions into alerts. It is not safe for concurrent use.
 type ConditionTracker struct {
-	Store   state.Viewer
+	Store   *state.Store
 	Log     state.Log
 	Clock   clockwork.Clock
-	Observe health.Source
+	Observe func(context.Context) (health.Observation, error)
 
 	// pending holds the changes that have not lasted long enough, by the alert's name. A new leader starts without them.
 	pending  map[string]pendingChange
@@ -34,8 +44,8 @@ type ConditionTracker struct {
 }
 
 type pendingChange struct {
-	worse bool
-	since time.Time
+	worse, ends bool
+	since       time.Time
 }
 
 // maxGap is the longest time between two observations that still shows that a condition has lasted. After a longer
@@ -46,9 +56,9 @@ var conditionSeverities = map[string]events.Severity{health.Warning: events.Medi
 
 // Run observes the conditions once, and announces the changes that have lasted.
 func (t *ConditionTracker) Run(ctx context.Context, d Delays) error {
-	conditions, err := t.Observe(ctx)
+	seen, err := t.Observe(ctx)
 	if err != nil {
-		return err
+		seen.Conditions = append(seen.Conditions, health.Failure(err))
 	}
 	open, err := List(ctx, t.Store, "")
 	if err != nil {
@@ -59,65 +69,118 @@ func (t *ConditionTracker) Run(ctx context.Context, d Delays) error {
 		t.pending = nil
 	}
 	waiting := map[string]pendingChange{}
-	var due []*clusterv1.ChangeAlert
-	for _, diff := range compareConditions(conditions, open) {
-		p, known := t.pending[diff.change.Name]
-		if !known || p.worse != diff.worse {
-			p = pendingChange{worse: diff.worse, since: now}
+	var due []comparison
+	for _, c := range compareConditions(seen, open) {
+		p, known := t.pending[c.change.Name]
+		if worse := len(c.news) > 0; !known || p.worse != worse || p.ends != c.change.Resolve {
+			p = pendingChange{worse: worse, ends: c.change.Resolve, since: now}
 		}
 		delay := d.Resolve
 		if p.worse {
 			delay = d.Raise
 		}
-		if waiting[diff.change.Name] = p; now.Sub(p.since) >= delay {
-			due = append(due, diff.change)
+		if c.differs() && (now.Sub(p.since) < delay || c.batches(d.Resolve, now)) {
+			waiting[c.change.Name] = p
+		} else {
+			due = append(due, c)
 		}
 	}
 	t.pending, t.observed = waiting, now
-	for _, c := range due {
-		if err := propose(ctx, t.Log, c); err != nil {
-			return err
-		}
-		delete(t.pending, c.Name)
-	}
-	return nil
+	return announce(ctx, t.Store, t.Log, due, d, now)
 }
 
-type difference struct {
-	change *clusterv1.ChangeAlert
-	worse  bool
+// A conditionGroup holds the conditions of one alert.
+type conditionGroup struct {
+	resource   string
+	conditions []health.Condition
 }
 
-// compareConditions returns the changes that would make the open alerts match the conditions. Only a severity counts
-// as a change, because messages contain ages and counts.
-func compareConditions(conditions []health.Condition, open []Alert) (out []difference) {
-	wanted, complete := map[string]*clusterv1.ChangeAlert{}, true
-	for _, c := range conditions {
-		complete = complete && c.Type != health.CheckFailed
-		if c.Type == "leaf-expires" { // expiry alerts cover it, and they know about short-lived certificates
-			continue
-		}
-		name, severity := nameOf(c.Type, c.Resource), uint32(conditionSeverities[c.Severity])
-		if twin := wanted[name]; twin == nil || twin.Severity < severity {
-			wanted[name] = &clusterv1.ChangeAlert{Name: name, Type: fit(c.Type, 128), Resource: c.Resource,
-				Severity: severity,
-				Summary:  c.Message, Remedy: c.Remedy}
+// groupConditions returns the groups by the names of their alerts. The nodes of a cluster that share a condition are one group, so
+// that a lost data centre is one alert.
+func groupConditions(seen health.Observation) map[string]conditionGroup {
+	groups := map[string]conditionGroup{}
+	add := func(c health.Condition, about string) {
+		// The ExpiryTracker announces expiries, and each controller its own loss of the quorum.
+		if name := nameOf(c.Type, about); !isExpiry(CanonicalType(c.Type)) && c.Type != NoQuorum {
+			groups[name] = conditionGroup{about, append(groups[name].conditions, c)}
 		}
 	}
+	for _, c := range seen.Conditions {
+		add(c, c.Resource)
+	}
+	for _, c := range seen.Nodes {
+		add(c, resource.Cluster(events.TenantOf(c.Resource), resource.Segment(c.Resource, "clusters")))
+	}
+	return groups
+}
+
+// compare ignores the wording of messages, because they contain ages.
+func (g conditionGroup) compare(name string, old Alert) comparison {
+	slices.SortStableFunc(g.conditions, func(a, b health.Condition) int {
+		return cmp.Or(cmp.Compare(conditionSeverities[b.Severity], conditionSeverities[a.Severity]), cmp.Compare(a.Resource, b.Resource))
+	})
+	var members []member
+	counts := map[string]int{}
+	for _, c := range g.conditions {
+		severity := conditionSeverities[c.Severity]
+		m := member{level: uint16(events.Critical - severity), severity: severity, resource: c.Resource}
+		if len(g.conditions) > 1 {
+			m.item = fit(describe(c), 200)
+		}
+		for range max(c.Affected, 1) {
+			counts[c.Resource]++
+			m.key = keyOf(sha256.Sum256(fmt.Append(nil, c.Resource, " ", counts[c.Resource])))
+			members = append(members, m)
+		}
+	}
+	first := g.conditions[0]
+	change := &clusterv1.ChangeAlert{Name: name, Type: fit(first.Type, 128), Resource: g.resource, Summary: describe(first),
+		Remedy: cmp.Or(first.Remedy, "`csm doctor` shows the next step")}
+	if more := len(counts) - 1; more > 0 {
+		change.Summary = fmt.Sprintf("%s and %d more: %s", DisplayName(first.Resource), more, first.Message)
+	}
+	c := compare(old, change, members)
+	change.Silent = change.Silent && members[0].severity == old.Severity
+	return c
+}
+
+// describe returns the message of a condition, and names its resource unless the message does.
+func describe(c health.Condition) string {
+	named := resource.Segment(c.Resource, "clusters") == "" && strings.Contains(c.Message, resource.Last(c.Resource))
+	if named || strings.Count(c.Resource, "/") < 2 && events.TenantOf(c.Resource) == "" {
+		return c.Message
+	}
+	return DisplayName(c.Resource) + ": " + c.Message
+}
+
+// compareConditions compares the open alerts with the conditions. It leaves out any improvement that was not observed.
+func compareConditions(seen health.Observation, open []Alert) (out []comparison) {
+	groups := groupConditions(seen)
+	_, incomplete := groups[nameOf(health.CheckFailed, "system")]
 	for _, a := range open {
-		w := wanted[a.Name]
-		delete(wanted, a.Name)
-		switch {
-		case isExpiry(a.Type):
-		case w == nil && complete: // after a failed check, a missing condition proves nothing
-			out = append(out, difference{change: resolution(a, a.Summary)})
-		case w != nil && w.Severity != uint32(a.Severity):
-			w.Revision = a.Revision
-			out = append(out, difference{change: w, worse: w.Severity > uint32(a.Severity)})
+		c := resolution(a, a.Summary)
+		if g, lasts := groups[a.Name]; lasts {
+			c = g.compare(a.Name, a)
+			delete(groups, a.Name)
+		}
+		improves := c.differs() && len(c.news) == 0
+		unknown := incomplete && a.Type != health.CheckFailed || slices.Contains(seen.Unanswered, observerOf(a))
+		if !isExpiry(a.Type) && !(improves && unknown) {
+			out = append(out, c)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		out = append(out, difference{change: wanted[name], worse: true})
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		out = append(out, groups[name].compare(name, Alert{}))
 	}
 	return out
+}
+
+// observerOf returns the only controller that can see the end of an alert, or "" if the leader can.
+func observerOf(a Alert) string {
+	if strings.HasPrefix(a.Type, "controller-") {
+		return ""
+	}
+	name := strings.TrimPrefix(a.Resource, "system/")
+	ofToken, _, _ := strings.Cut(resource.Segment(name, "tokens"), ".")
+	return cmp.Or(resource.Segment(name, "controllers"), resource.Segment(name, "vaults"), ofToken)
 }

@@ -2,13 +2,14 @@ package alert
 
 import (
 	"cmp"
-	"encoding/binary"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -27,12 +28,10 @@ func isExpiry(kind string) bool {
 
 const (
 	day = 24 * time.Hour
-	// expiredFor is how long an expired certificate keeps its alert open. An abandoned one must not do so for ever.
+	// expiredFor is how long an expired certificate counts if CSM does not see it in use. An abandoned one must not do so for ever.
 	expiredFor = 7 * day
 	// batchFor is the shortest time between two warnings about one group, unless its severity rises.
 	batchFor = time.Hour
-	// maxItems is how many certificates a warning names, and maxWarned how many an alert remembers: the first to expire.
-	maxItems, maxWarned = 20, 10_000
 )
 
 // Certificate is a certificate that is in use and has no successor.
@@ -43,6 +42,17 @@ type Certificate struct {
 	Label               string
 	SHA256              [32]byte
 	NotBefore, NotAfter time.Time
+	// Store and RenewAt are set for a node's certificate. Its NotAfter is zero while the agent cannot read the store.
+	Store   string
+	RenewAt time.Time
+}
+
+// key identifies a node's certificate by its store, because nodes may share a certificate.
+func (c Certificate) key() uint64 {
+	if c.Store != "" {
+		return keyOf(sha256.Sum256([]byte(c.Store)))
+	}
+	return keyOf(c.SHA256)
 }
 
 // lastQuarter reports whether three quarters of a lifetime have passed. CSM renews at 60 to 70 %, and other tools at two
@@ -58,20 +68,31 @@ type warning struct {
 	hours uint16
 }
 
-// key identifies the certificate in 48 bits, which leaves room for the threshold in a word.
-func (w warning) key() uint64 { return binary.BigEndian.Uint64(w.SHA256[:]) >> 16 }
-
-func warningOf(c Certificate, thresholds []time.Duration, now time.Time) (w warning, due bool) {
+// warningOf judges a certificate. announced holds the levels of its group's open alert.
+func warningOf(c Certificate, thresholds []time.Duration, announced map[uint64]uint16, now time.Time) (w warning, due bool) {
+	level, known := announced[c.key()]
 	left := c.NotAfter.Sub(now)
-	if left <= 0 {
-		return warning{c, 0}, left > -expiredFor
+	leaf := health.Leaf{RenewAt: c.RenewAt, NotAfter: c.NotAfter}
+	switch {
+	case c.NotAfter.IsZero():
+		return warning{c, level}, known
+	case left <= 0:
+		// Truststores hold roots that expired long ago. They raise no alert, but an announced file stays until it is replaced.
+		return warning{c, 0}, left > -expiredFor || c.Type == NodeExpiry || c.Type == ServedExpiry || c.Type == FoundExpiry && known
+	case !leaf.ExpiresWithin(left, now): // its renewal is on schedule
+		return w, false
+	}
+	// Whatever the settings are, a node's alert is at least as serious as its condition.
+	late := c.Type == NodeExpiry && left <= health.LeafWarning
+	if late {
+		thresholds = slices.Concat(thresholds, []time.Duration{max(slices.Max(thresholds), health.LeafWarning), health.LeafError})
 	}
 	for _, t := range thresholds {
 		if hours := uint16(t / time.Hour); left <= t && (!due || hours < w.hours) {
 			w, due = warning{c, hours}, true
 		}
 	}
-	return w, due && lastQuarter(c.NotBefore, c.NotAfter, now)
+	return w, due && (late || lastQuarter(c.NotBefore, c.NotAfter, now))
 }
 
 func (w warning) severity() events.Severity {
@@ -84,74 +105,53 @@ func (w warning) severity() events.Severity {
 	return events.Medium
 }
 
-// compareExpiry returns the changes that would make the open expiry alerts match the certificates.
-func compareExpiry(certs []Certificate, open []Alert, thresholds []time.Duration, now time.Time) (out []*clusterv1.ChangeAlert) {
+// compareExpiry compares the open expiry alerts with the certificates.
+func compareExpiry(certs []Certificate, open []Alert, thresholds []time.Duration, now time.Time) (out []comparison) {
+	byName, levels := map[string]Alert{}, map[string]map[uint64]uint16{}
+	for _, a := range open {
+		byName[a.Name], levels[a.Name] = a, a.levels()
+	}
 	groups := map[string][]warning{}
 	for _, c := range certs {
-		if w, due := warningOf(c, thresholds, now); due {
-			name := nameOf(c.Type, c.Group)
+		name := nameOf(c.Type, c.Group)
+		if w, due := warningOf(c, thresholds, levels[name], now); due {
 			groups[name] = append(groups[name], w)
 		}
 	}
-	byName := map[string]Alert{}
 	for _, a := range open {
-		if byName[a.Name] = a; isExpiry(a.Type) && groups[a.Name] == nil {
-			out = append(out, resolution(a, fmt.Sprintf("%s: each %s has been renewed, removed, or expired for a week",
-				groupName(a.Resource), nouns[a.Type])))
+		if isExpiry(a.Type) && groups[a.Name] == nil {
+			how := " or removed"
+			if a.Type == IssuedExpiry {
+				how = " or revoked, or expired a week ago and counts as abandoned"
+			}
+			out = append(out, resolution(a, fmt.Sprintf("%s: each %s has been renewed%s", DisplayName(a.Resource), nouns[a.Type], how)))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		if c := groupChange(name, groups[name], byName[name], now); c != nil {
+		if c := compareWarnings(name, groups[name], byName[name]); !c.batches(batchFor, now) {
 			out = append(out, c)
 		}
 	}
 	return out
 }
 
-// groupChange returns the change of one group's alert, or nil. old is the zero Alert if none is open.
-func groupChange(name string, all []warning, old Alert, now time.Time) *clusterv1.ChangeAlert {
-	slices.SortFunc(all, func(a,
-		b warning) int {
-		return cmp.Or(a.NotAfter.Compare(b.NotAfter), cmp.Compare(a.key(), b.key()))
+func compareWarnings(name string, all []warning, old Alert) comparison {
+	slices.SortFunc(all, func(a, b warning) int {
+		return cmp.Or(cmp.Compare(a.hours, b.hours), a.NotAfter.Compare(b.NotAfter), cmp.Compare(a.Store, b.Store),
+			cmp.Compare(keyOf(a.SHA256), keyOf(b.SHA256)))
 	})
-	first, warned := all[0], map[uint64]uint16{}
-	for word := range slices.Chunk(old.warned, 8) {
-		warned[binary.BigEndian.Uint64(word)>>16] = binary.BigEndian.Uint16(word[6:])
+	var members []member
+	for _, w := range all {
+		members = append(members, member{key: w.key(), level: w.hours, severity: w.severity(), resource: cmp.Or(w.Store, w.Group),
+			item: w.item()})
 	}
-	c := &clusterv1.ChangeAlert{Name: name, Revision: old.Revision, Type: first.Type, Resource: first.Group,
-		Severity: uint32(first.severity()), Summary: expirySummary(first, len(all)), Remedy: expiryRemedy(first),
-		Items: items(all)}
-	var news []warning
-	for _, w := range all[:min(len(all), maxWarned)] {
-		if hours, known := warned[w.key()]; !known || w.hours < hours {
-			news = append(news, w)
-		}
-		c.Announced = binary.BigEndian.AppendUint64(c.Announced, w.key()<<16|uint64(w.hours))
-	}
-	c.News, c.Silent = items(news), len(news) == 0
-	switch {
-	case c.Silent && slices.Equal(c.Announced, old.warned):
-		return nil
-	case !c.Silent && now.Sub(old.Announced) < batchFor && first.severity() <= old.Severity:
-		return nil
-	}
-	return c
+	first := all[0]
+	return compare(old, &clusterv1.ChangeAlert{Name: name, Type: first.Type, Resource: first.Group,
+		Summary: expirySummary(first, len(all)), Remedy: expiryRemedy(first)}, members)
 }
 
 var nouns = map[string]string{NodeExpiry: "node certificate", IssuedExpiry: "certificate", FoundExpiry: "found certificate",
 	ServedExpiry: "served certificate"}
-
-// groupName turns tenants/acme/clusters/prod into "cluster acme/prod".
-func groupName(group string) string {
-	tenant := events.TenantOf(group)
-	switch id := resource.Last(group); {
-	case resource.Segment(group, "clusters") != "":
-		return "cluster " + tenant + "/" + id
-	case resource.Segment(group, "applications") != "":
-		return "application " + tenant + "/" + id
-	}
-	return "tenant " + tenant
-}
 
 func expirySummary(first warning, count int) string {
 	when := fmt.Sprintf("expires within %dh", first.hours)
@@ -162,9 +162,9 @@ func expirySummary(first warning, count int) string {
 		when = fmt.Sprintf("expires within %dd", first.hours/24)
 	}
 	if count == 1 {
-		return fmt.Sprintf("%s: a %s %s", groupName(first.Group), nouns[first.Type], when)
+		return fmt.Sprintf("%s: a %s %s", DisplayName(first.Group), nouns[first.Type], when)
 	}
-	return fmt.Sprintf("%s: %d %ss need renewal; the first %s", groupName(first.Group), count, nouns[first.Type], when)
+	return fmt.Sprintf("%s: %d %ss need renewal; the first %s", DisplayName(first.Group), count, nouns[first.Type], when)
 }
 
 func expiryRemedy(first warning) string {
@@ -183,12 +183,9 @@ func expiryRemedy(first warning) string {
 	return "issue a certificate with the same names, or revoke one that is no longer used"
 }
 
-func items(all []warning) (out []string) {
-	for _, w := range all[:min(len(all), maxItems)] {
-		out = append(out, fmt.Sprintf("%s %x %s", w.NotAfter.UTC().Format(time.RFC3339), w.SHA256[:6], fit(w.Label, 300)))
+func (c Certificate) item() string {
+	if c.NotAfter.IsZero() {
+		return fit(c.Label, 300) + ": unknown, because the agent reads no certificate there"
 	}
-	if more := len(all) - len(out); more > 0 {
-		out = append(out, fmt.Sprintf("and %d more", more))
-	}
-	return out
+	return fmt.Sprintf("%s %x %s", c.NotAfter.UTC().Format(time.RFC3339), c.SHA256[:6], fit(c.Label, 300))
 }

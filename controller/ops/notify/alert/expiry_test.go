@@ -68,7 +68,8 @@ func inLedger(columns ...string) source {
 
 func inStoreOf(node string) source {
 	return func(s *sources) {
-		s.rows.Insert(s.t, s.Log, "stores", statetest.Row{"name": node + "/stores/node", "node": node, "leaf_sha256": s.sum})
+		s.rows.Insert(s.t, s.Log, "stores", statetest.Row{"name": node + "/stores/node", "node": node, "leaf_sha256": s.sum,
+			"not_after_ms": s.leaf.NotAfter.UnixMilli()})
 	}
 }
 
@@ -113,6 +114,11 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 		"renewed, but the old one is served": {[]source{due, active, onPort, later, active}, "served-certificate-expires default 1"},
 		"its successor is not installed": {[]source{due, inLedger("node", n1), inStoreOf(n1), inFileOf(n1), later, inLedger("node", n1)},
 			"node-certificate-expires default/clusters/prod 1"},
+		"expired long ago, and in a store": {[]source{leaf(-100 * day), inStoreOf(n1), inFileOf(n1)},
+			"node-certificate-expires default/clusters/prod 1"},
+		"of another CA, and in a store":   {[]source{due, inStoreOf(n1), inFileOf(n1)}, "node-certificate-expires default/clusters/prod 1"},
+		"expired long ago, and served":    {[]source{leaf(-100 * day), onPort}, "served-certificate-expires default 1"},
+		"expired long ago, and in a file": {[]source{leaf(-100 * day), inFileOf(n1)}, ""},
 		"two nodes of a cluster": {[]source{due, inLedger("node", n1), inStoreOf(n1), due, inLedger("node", n2), inStoreOf(n2)},
 			"node-certificate-expires default/clusters/prod 2"},
 	} {
@@ -121,7 +127,7 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 			s := &sources{t: t}
 			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), Module(), s.rows.Module())
 			for node, agent := range map[string]string{n1: "active", n2: "suspended", removed: "revoked"} {
-				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node})
+				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node, "cluster": prod})
 				s.rows.Insert(t, s.Log, "agents", statetest.Row{"uid": node, "state": agent})
 			}
 			for _, add := range c.sources {
@@ -143,7 +149,7 @@ func (s *sources) alerts() string {
 			}
 			return "", nil
 		}}
-	if err := tracker.Run(s.t.Context(), defaultThresholds); err != nil {
+	if err := tracker.Run(s.t.Context(), defaultThresholds, Delays{}); err != nil {
 		s.t.Fatal(err)
 	}
 	open, err := List(s.t.Context(), s.Store, "")
@@ -171,7 +177,7 @@ func TestTheSeverityRisesAtSevenDaysAndAtOne(t *testing.T) {
 		0:          "critical: has expired",
 	} {
 		c, got := Certificate{Type: IssuedExpiry, NotAfter: statetest.Start.Add(left)}, ""
-		if w, due := warningOf(c, defaultThresholds, statetest.Start); due {
+		if w, due := warningOf(c, defaultThresholds, nil, statetest.Start); due {
 			_, when, _ := strings.Cut(expirySummary(w, 1), "a certificate ")
 			got = w.severity().String() + ": " + when
 		}

@@ -23,8 +23,7 @@ func (t *ExpiryTracker) served(ctx context.Context, w window) (out []Certificate
 		err = s.Scan(&r.tenant, &r.address, &r.ports, &r.der)
 		return r, err
 	}, `SELECT tenant, min(address), count(DISTINCT address), (SELECT der FROM served_bodies WHERE sha256 = x.sha256)
-		FROM served_certificates x WHERE not_after BETWEEN ? AND ? GROUP BY not_after, sha256, tenant`,
-		w.from.UnixMilli(), w.to.UnixMilli())
+		FROM served_certificates x WHERE not_after <= ? GROUP BY not_after, sha256, tenant`, w.to.UnixMilli())
 	for _, r := range rows {
 		cert, err := probe.ParseCertificate(r.der)
 		if err != nil {

@@ -18,14 +18,15 @@ type Alert struct {
 	Resource   string    `json:"resource" example:"tenants/default/applications/orders"`
 	Summary    string    `json:"summary" example:"application default/orders: a certificate expires within 14d"`
 	Remedy     string    `json:"remedy,omitempty"`
-	Items      []string  `json:"items,omitempty" doc:"the certificates that expire first"`
+	Items      []string  `json:"items,omitempty" doc:"the certificates or nodes, worst first"`
+	Silence    string    `json:"silence,omitempty" doc:"the silence that keeps it from people"`
 	CreateTime time.Time `json:"createTime"`
 	Revision   uint64    `json:"revision"`
 }
 
 func alertOf(a alert.Alert) Alert {
 	return Alert{Name: a.Name, Type: a.Type, Severity: a.Severity.String(), Resource: a.Resource, Summary: a.Summary,
-		Remedy: a.Remedy, Items: a.Items, CreateTime: a.Created, Revision: a.Revision}
+		Remedy: a.Remedy, Items: a.Items, Silence: a.Silence, CreateTime: a.Created, Revision: a.Revision}
 }
 
 func (s *api) alertRoutes() {

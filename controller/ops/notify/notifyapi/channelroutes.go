@@ -42,7 +42,7 @@ func (s *api) createChannel(ctx context.Context, name string, b NewChannel) erro
 			return err
 		}
 	}
-	if err := s.checkRules(ctx, name, b.Rules); err != nil {
+	if err := s.checkRules(ctx, notify.Channel{Name: name}, b.Rules); err != nil {
 		return err
 	}
 	spec := &clusterv1.ChannelSpec{Type: b.Type}
@@ -50,31 +50,8 @@ func (s *api) createChannel(ctx context.Context, name string, b NewChannel) erro
 	return s.notifier.Create(ctx, name, spec, secrets, rest.Actor(ctx))
 }
 
-// checkRules refuses a mistyped type of events, and a mistyped tenant in the rules of a system channel.
-func (s *api) checkRules(ctx context.Context, channel string, rules *[]ChannelRule) error {
-	if rules == nil {
-		return nil
-	}
-	for _, r := range *rules {
-		for _, word := range r.Types {
-			if err := notify.CheckEventType(word, s.EventTypes()); err != nil {
-				return err
-			}
-		}
-		if events.TenantOf(channel) != "" {
-			continue
-		}
-		for _, tenant := range r.Tenants {
-			if err := s.Exists(ctx, tenant, nil); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
 func (s *api) updateChannel(ctx context.Context, old notify.Channel, b ChannelChange) error {
-	if err := s.checkRules(ctx, old.Name, b.Rules); err != nil {
+	if err := s.checkRules(ctx, old, b.Rules); err != nil {
 		return err
 	}
 	spec := proto.CloneOf(old.Spec)

@@ -2,6 +2,7 @@ package notifyapi
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -48,4 +49,21 @@ func metrics(n *notify.Notifier) feature.Metrics {
 		return err
 	}
 	return feature.Metrics{Descs: []*prometheus.Desc{failingFor, backlog, openAlerts}, Collect: collect}
+}
+
+var alertsByType = feature.Desc("csm_open_alerts",
+	"Open alerts by type: the conditions of csm doctor that have lasted.", "type", "severity", "silenced")
+
+func alertMetrics(n *notify.Notifier) feature.Metrics {
+	return feature.Metrics{Descs: []*prometheus.Desc{alertsByType}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
+		open, err := alert.List(ctx, n.Store, "")
+		counts := map[[3]string]float64{}
+		for _, a := range open {
+			counts[[3]string{a.Type, a.Severity.String(), strconv.FormatBool(a.Silence != "")}]++
+		}
+		for labels, count := range counts {
+			feature.Gauge(to, alertsByType, count, labels[:]...)
+		}
+		return err
+	}}
 }

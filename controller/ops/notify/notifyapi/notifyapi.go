@@ -3,7 +3,9 @@ package notifyapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,8 +27,11 @@ type Deps struct {
 	Keyring notify.Sealer
 	Ledger  ledger.Ledger
 	Audit   audit.Log
-	// Conditions returns every health condition of the system.
-	Conditions health.Source
+	// Observe returns every health condition of the system.
+	Observe func(context.Context) (health.Observation, error)
+	// MissingVoters is that of notify.QuorumWatch, and Address that of notify.Notifier.
+	MissingVoters func(context.Context) ([]string, bool)
+	Address       string
 }
 
 // A channel reads the audit log of its scope, so only a role that may read the log can change one.
@@ -36,6 +41,8 @@ var permissions = rest.Permissions{
 	"channel:list channel:get":            rest.SecurityOfficer | rest.Operator | rest.Auditor,
 	"alert:list notificationSettings:get": rest.Readers,
 	"notificationSettings:update":         rest.AdministratorOnly,
+	"silence:list silence:get":            rest.Readers,
+	"silence:create silence:delete":       rest.SecurityOfficer | rest.Operator,
 }
 
 type api struct {
@@ -47,21 +54,25 @@ type api struct {
 func Feature(env feature.Env, d Deps) feature.Feature {
 	ownership := notify.Ownership{Store: env.Store, Applications: access.NewApplications(env.Store), Ledger: d.Ledger}
 	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Open: d.Audit.Open,
-		Owners: ownership.Owners}
-	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Conditions}
+		Owners: ownership.Owners, Address: d.Address}
+	quorum := &notify.QuorumWatch{Notifier: n, MissingVoters: d.MissingVoters}
+	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Observe}
 	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Bodies: d.Ledger, Application: ownership.Application}
 	warn := paced(n, "warn of expiring certificates", 1, func(ctx context.Context, s notify.Settings) error {
-		return expiry.Run(ctx, s.ExpiryThresholds)
+		return expiry.Run(ctx, s.ExpiryThresholds, s.Delays)
 	})
 	warn.ByTenant = true
 	return feature.Feature{
-		Permissions: permissions, Events: notify.EventTypes, Conditions: n.Conditions,
-		Metrics: []feature.Metrics{metrics(n)},
+		Permissions: permissions, Events: slices.Concat(notify.EventTypes, alert.NoticeEvents),
+		Conditions: n.Conditions, Diagnose: expiry.Conditions,
+		Metrics: []feature.Metrics{metrics(n), alertMetrics(n)},
 		Routes: func(a *rest.API) {
 			s := &api{a, n}
 			for _, in := range scopes {
 				s.channelRoutes(in)
+				s.silenceRoutes(in)
 			}
+			n.Describe = s.describeEvent
 			s.alertRoutes()
 			s.settingsRoutes()
 		},
@@ -71,6 +82,14 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 				return conditions.Run(ctx, s.Delays)
 			}),
 			warn,
+			{Name: "announce a lost quorum", Every: time.Second, Run: quorum.Run},
+			{Name: "send digests and delete expired silences", Leader: true, Every: time.Minute, Run: func(ctx context.Context) error {
+				if !env.Store.InForce(alert.SchemaNotices) {
+					return nil
+				}
+				now := env.Clock.Now()
+				return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now), alert.RecordDigests(ctx, env.Store, env.Log, now))
+			}},
 		},
 	}
 }

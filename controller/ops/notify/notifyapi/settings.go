@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
@@ -18,6 +19,8 @@ type NotificationSettings struct {
 	ExpiryThresholds    []string `json:"expiryThresholds" doc:"remaining lifetimes at which a certificate causes a warning"`
 	RaiseAfter          string   `json:"raiseAfter" example:"1m" doc:"how long a health condition lasts before it is an alert"`
 	ResolveAfter        string   `json:"resolveAfter" example:"5m" doc:"how long it is gone before the alert is resolved"`
+	RepeatAfter         string   `json:"repeatAfter" example:"4h" doc:"time between the reminders of a high or critical alert"`
+	WebURL              string   `json:"webUrl,omitempty" doc:"base of the links in messages; the default is the controller that sends"`
 }
 
 // NotificationSettingsChange holds the settings to change. The others stay.
@@ -26,6 +29,8 @@ type NotificationSettingsChange struct {
 	ExpiryThresholds    *[]string `json:"expiryThresholds,omitempty" maxItems:"10" doc:"time spans in whole hours, such as 30d"`
 	RaiseAfter          string    `json:"raiseAfter,omitempty" example:"1m"`
 	ResolveAfter        string    `json:"resolveAfter,omitempty" example:"5m"`
+	RepeatAfter         string    `json:"repeatAfter,omitempty" example:"4h"`
+	WebURL              *string   `json:"webUrl,omitempty" maxLength:"300" example:"https://csm.example.net:9640"`
 }
 
 func (c NotificationSettingsChange) applyTo(s *notify.Settings) (err error) {
@@ -45,6 +50,10 @@ func (c NotificationSettingsChange) applyTo(s *notify.Settings) (err error) {
 	}
 	s.Delays.Raise, s.Delays.Resolve = span("delay", c.RaiseAfter, s.Delays.Raise),
 		span("delay", c.ResolveAfter, s.Delays.Resolve)
+	s.Delays.Repeat = span("delay", c.RepeatAfter, s.Delays.Repeat)
+	if c.WebURL != nil {
+		s.WebURL = strings.TrimSuffix(*c.WebURL, "/")
+	}
 	return err
 }
 
@@ -75,7 +84,8 @@ func (s *api) settings(ctx context.Context) (*rest.One[NotificationSettings], er
 	stored, err := s.notifier.Settings(ctx)
 	out := NotificationSettings{Name: notify.SettingsName, ETag: rest.Etag(stored.Revision),
 		AllowedDestinations: append([]string{}, stored.AllowedDestinations...),
-		RaiseAfter:          spanText(stored.Delays.Raise), ResolveAfter: spanText(stored.Delays.Resolve)}
+		RaiseAfter:          spanText(stored.Delays.Raise), ResolveAfter: spanText(stored.Delays.Resolve),
+		RepeatAfter: spanText(stored.Delays.RepeatAfter()), WebURL: stored.WebURL}
 	for _, t := range stored.ExpiryThresholds {
 		out.ExpiryThresholds = append(out.ExpiryThresholds, spanText(t))
 	}

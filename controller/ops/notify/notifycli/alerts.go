@@ -25,8 +25,11 @@ func alerts(a *cli.App) *cobra.Command {
 		}
 		slices.SortStableFunc(open, func(a, b api.Alert) int { return cmp.Compare(severityOf(b), severityOf(a)) })
 		view.Table = &ui.Table{Columns: []ui.Column{{Name: "SEVERITY"}, {Name: "TYPE"}, {Name: "SINCE"}, {Name: "SUMMARY"},
-			{Name: "RESOURCE", Wide: true}, {Name: "NEXT", Wide: true}, {Name: "CERTIFICATES", Wide: true}}}
+			{Name: "RESOURCE", Wide: true}, {Name: "NEXT", Wide: true}, {Name: "AFFECTS", Wide: true}}}
 		for _, x := range open {
+			if x.Silence != "" {
+				x.Summary = "(silenced by " + shortName(x.Silence) + ") " + x.Summary
+			}
 			view.Table.Add(x.Severity, x.Type, s.Ago(x.CreateTime), x.Summary, x.Resource, x.Remedy,
 				strings.Join(x.Items, "; "))
 		}

@@ -103,7 +103,7 @@ The flags --severity, --for-tenant, --owner, --event and --resource make the cha
 		}
 		scope, id, _ := strings.Cut(name, "/channels/")
 		r := op.CreateTenantChannel(scope, api.NewChannel{ID: id, Type: strings.ToLower(kind),
-			Rules: &[]api.ChannelRule{trimmedRule(first)},
+			Rules: &[]api.ChannelRule{givenRule(s, first)},
 			URL:   body.URL, From: body.From, To: body.To, Username: body.Username, Secret: body.Secret,
 			CACertificates: body.CACertificates, ClientCertificate: body.ClientCertificate, ClientKey: body.ClientKey})
 		if err := cli.PrintSend(s, r, channelView); err != nil || s.DryRun {

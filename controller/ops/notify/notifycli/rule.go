@@ -19,10 +19,22 @@ func addRuleFlags(c *cobra.Command, r *api.ChannelRule) {
 	c.Flags().StringArrayVar(&r.Owners, "owner", nil,
 		"only events about applications of this owner, and their certificates (repeatable)")
 	c.Flags().StringSliceVar(&r.Types, "event", nil, "only these types of events, nouns of types, or types of alerts as alert:TYPE")
-	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names")
+	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names; -c adds a cluster")
 }
 
-func trimmedRule(r api.ChannelRule) api.ChannelRule {
+// namedCluster returns the full name of the cluster that -c names, or "". A context's cluster narrows no rule or silence.
+func namedCluster(s *cli.Session) string {
+	if !s.Cmd.Flags().Changed("cluster") {
+		return ""
+	}
+	return s.ClusterOrAll()
+}
+
+// givenRule completes the rule of the flags.
+func givenRule(s *cli.Session, r api.ChannelRule) api.ChannelRule {
+	if cluster := namedCluster(s); cluster != "" {
+		r.Resources = append(r.Resources, cluster)
+	}
 	for _, list := range [][]string{r.Tenants, r.Owners, r.Types, r.Resources} {
 		copy(list, trimmed(list))
 	}
@@ -48,10 +60,13 @@ func rules(a *cli.App) *cobra.Command {
 		Example: "  csm notify rule add system/mail --for-tenant acme --severity low\n" +
 			"  csm notify rule add team-mail --owner group:orders"}
 	addRuleFlags(add, &added)
-	add.MarkFlagsOneRequired("severity", "for-tenant", "owner", "event", "resource")
 	onChannel(a, add, func(s *cli.Session, name string, _ []string) error {
+		if !slices.ContainsFunc([]string{"severity", "for-tenant", "owner", "event", "resource", "cluster"}, add.Flags().Changed) {
+			return fault.New(fault.Invalid, "usage", "no flag says what the rule selects").
+				Do("add --severity, --for-tenant, --owner, --event, --resource or -c")
+		}
 		return changeRules(s, name, func(all []api.ChannelRule) ([]api.ChannelRule, error) {
-			return append(all, trimmedRule(added)), nil
+			return append(all, givenRule(s, added)), nil
 		})
 	})
 

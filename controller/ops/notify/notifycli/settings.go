@@ -14,13 +14,13 @@ import (
 )
 
 type settingsFlags struct {
-	allow, disallow, thresholds []string
-	raise, resolve              string
+	allow, disallow, thresholds    []string
+	raise, resolve, repeat, webURL string
 }
 
 // change returns the request that applies the flags to the current settings.
 func (f settingsFlags) change(current api.NotificationSettings) (api.NotificationSettingsChange, error) {
-	body := api.NotificationSettingsChange{RaiseAfter: f.raise, ResolveAfter: f.resolve}
+	body := api.NotificationSettingsChange{RaiseAfter: f.raise, ResolveAfter: f.resolve, RepeatAfter: f.repeat}
 	if len(f.allow)+len(f.disallow) > 0 {
 		allowed := append(trimmed(f.allow), current.AllowedDestinations...)
 		for _, entry := range trimmed(f.disallow) {
@@ -55,6 +55,8 @@ func settings(a *cli.App) *cobra.Command {
 		"remaining lifetimes at which a certificate causes a warning")
 	c.Flags().StringVar(&f.raise, "raise-after", "", "how long a health condition lasts before it is an alert")
 	c.Flags().StringVar(&f.resolve, "resolve-after", "", "how long a health condition is gone before its alert is resolved")
+	c.Flags().StringVar(&f.repeat, "repeat-after", "", "time between the reminders of a high or critical alert")
+	c.Flags().StringVar(&f.webURL, "web-url", "", "URL of the web interface for links in messages; empty for the sending controller")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		v, raw, err := cli.Get(s, op.GetNotificationSettings())
 		if err != nil {
@@ -63,6 +65,9 @@ func settings(a *cli.App) *cobra.Command {
 		body, err := f.change(v)
 		if err != nil {
 			return err
+		}
+		if c.Flags().Changed("web-url") {
+			body.WebURL = &f.webURL
 		}
 		if body != (api.NotificationSettingsChange{}) {
 			if v, raw, err = cli.Send(s, op.UpdateNotificationSettings(body).IfMatch(v.ETag)); err != nil || s.DryRun {
@@ -74,6 +79,8 @@ func settings(a *cli.App) *cobra.Command {
 		p.Add("expiry thresholds", "%s", strings.Join(v.ExpiryThresholds, ", "))
 		p.Add("raise after", "%s", v.RaiseAfter)
 		p.Add("resolve after", "%s", v.ResolveAfter)
+		p.Add("repeat after", "%s", v.RepeatAfter)
+		p.Add("web url", "%s", v.WebURL)
 		return s.Print(ui.View{Object: raw, Pairs: p})
 	})
 }

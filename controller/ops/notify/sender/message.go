@@ -52,6 +52,8 @@ type Message struct {
 	Checkpoint string `json:"checkpoint,omitempty"`
 	// Truncated says that a size limit removed some fields. The audit log has the whole event.
 	Truncated bool `json:"truncated,omitempty"`
+	// Link opens the screen of the web interface that shows the resource.
+	Link string `json:"link,omitempty"`
 	// Attachment is delivered only by mail and webhooks.
 	Attachment *Attachment `json:"attachment,omitempty"`
 }
@@ -109,7 +111,8 @@ func (m Message) text() string {
 		}
 	}
 	for _, f := range [][2]string{
-		{"Next", m.Remedy}, {"Resource", m.Resource}, {"Actor", m.Actor}, {"From", m.Source}, {"Result", m.Result},
+		{"Next", m.Remedy}, {"Open", m.Link},
+		{"Resource", m.Resource}, {"Actor", m.Actor}, {"From", m.Source}, {"Result", m.Result},
 		{"Reason", m.Reason}, {"Time", m.Time.UTC().Format(time.RFC3339)}, {"Event", m.Type + " " + m.ID},
 	} {
 		if f[1] != "" {

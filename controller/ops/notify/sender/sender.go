@@ -27,6 +27,8 @@ const maxProblem = 400
 type Options struct {
 	// Allowed restricts the addresses that the sender connects to. Nil allows all.
 	Allowed *egress.Allowlist
+	// Present rewrites messages just before they are sent. It may be nil.
+	Present func(context.Context, []Message) []Message
 	// Timeout replaces DefaultTimeout.
 	Timeout time.Duration
 	// Now is the time for signatures and mail headers. The default is time.Now.
@@ -66,6 +68,9 @@ func New(d Destination, secrets Secrets, o Options) (*Sender, error) {
 func (s *Sender) Send(ctx context.Context, messages []Message) error {
 	ctx, cancel := context.WithTimeout(ctx, s.options.Timeout)
 	defer cancel()
+	if s.options.Present != nil {
+		messages = s.options.Present(ctx, messages)
+	}
 	var err error
 	switch s.dest.Type {
 	case Email:
@@ -75,7 +80,7 @@ func (s *Sender) Send(ctx context.Context, messages []Message) error {
 	case Slack:
 		err = s.postJSON(ctx, slackPayload(messages), nil)
 	case PagerDuty:
-		err = s.postJSON(ctx, pagerDutyPayload(s.secrets.Secret, messages[0]), nil)
+		err = s.sendPagerDuty(ctx, messages[0])
 	case Syslog, CEF:
 		err = s.sendSyslog(ctx, messages)
 	case OCSF:

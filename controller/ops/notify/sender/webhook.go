@@ -60,14 +60,17 @@ func slackPayload(messages []Message) map[string]any {
 	}
 }
 
-// pagerDutyPayload is an event of the Events API v2. All messages of an alert share one incident.
+// pagerDutyPayload is an event of the Events API v2.
 func pagerDutyPayload(routingKey string, m Message) map[string]any {
-	event := map[string]any{"routing_key": routingKey, "dedup_key": "csm-" + m.System + "-" + cmp.Or(m.Alert, m.ID)}
+	event := map[string]any{"routing_key": routingKey, "dedup_key": m.dedupKey(m.incident())}
 	if m.Resolved {
 		event["event_action"] = "resolve"
 		return event
 	}
 	event["event_action"] = "trigger"
+	if m.Link != "" {
+		event["client"], event["client_url"] = "CSM", m.Link
+	}
 	event["payload"] = map[string]any{
 		"summary":        clip.Ellipsis(oneLine(m.Summary), 1024),
 		"source":         cmp.Or(m.Resource, "system"),

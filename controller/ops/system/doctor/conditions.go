@@ -20,6 +20,7 @@ var runbooks = map[string]string{
 	"drill-overdue":     "drill-failed",
 	"drill-slower":      "drill-failed",
 	"expires-frozen":    "frozen-too-long",
+	"frozen":            "frozen-too-long",
 	"held":              "frozen-too-long",
 	"leaf-revoked":      "ca-compromised",
 	"no-backup":         "backup-old",
@@ -41,6 +42,8 @@ var checks = map[string]string{
 	"one-address":       CheckAddresses,
 	"policy-misread":    CheckRules,
 	"template-misread":  CheckRules,
+
+	"certificate-expires": CheckExpiry, "found-certificate-expires": CheckExpiry, "served-certificate-expires": CheckExpiry,
 }
 
 func fromCondition(c api.Condition, subject, defaultCheck string) Finding {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
@@ -32,6 +33,9 @@ func controllerProblems(f Facts, _ Limits) (out []Finding) {
 			x.Severity, x.Code, x.Message, x.Next = Info, "approval", p, "csm system controllers -o wide"
 		default:
 			x.Runbook = Runbook("controller-lost")
+		}
+		if slices.Contains(f.Errors, p) {
+			x.Severity = Critical
 		}
 		out = append(out, x)
 	}

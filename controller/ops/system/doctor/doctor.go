@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
 // The severities of a finding, worst first.
@@ -68,13 +69,15 @@ type Facts struct {
 	Nodes  []api.Node
 	// Diagnosed holds the conditions from the features' slower checks, which the status does not show.
 	Diagnosed []api.Condition
+	// Errors holds those of Status.Problems whose conditions are errors.
+	Errors []string
 }
 
 // Limits are the remaining lifetimes at which a node's certificate is a warning, or critical.
 type Limits struct{ Warning, Critical time.Duration }
 
 // DefaultLimits warn at 21 days, when renewal has failed for about a week.
-var DefaultLimits = Limits{Warning: 21 * 24 * time.Hour, Critical: 7 * 24 * time.Hour}
+var DefaultLimits = Limits{Warning: health.LeafWarning, Critical: health.LeafError}
 
 var rules = []func(Facts, Limits) []Finding{
 	doNotRestart, noQuorum, controllerProblems, mixedVersions, expiringLeaves, systemConditions, freezes, nodeConditions,

@@ -64,6 +64,8 @@ func TestEachRuleFindsItsProblemAndNothingElse(t *testing.T) {
 			"critical restart/do-not-restart, critical quorum/no-quorum, critical expiry/leaf-expires"},
 		"disk": {[]change{problem("the disk of csm2 has 1 % free: it takes no writes")},
 			"critical controllers/problem"},
+		"a voter is lost": {[]change{problem("csm2 does not answer: start it"), func(f *Facts) { f.Errors = f.Status.Problems }},
+			"critical controllers/problem"},
 		"clock":    {[]change{problem("the clock of csm2 is off by 11m: set it")}, "warning controllers/problem"},
 		"joining":  {[]change{problem("csm4 waits for approval: compare")}, "info controllers/approval"},
 		"versions": {[]change{func(f *Facts) { f.Status.Controllers[0].Version = "v2" }}, "info controllers/versions"},

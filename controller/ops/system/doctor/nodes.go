@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -15,9 +16,10 @@ import (
 // longFreeze is the age at which a freeze was probably forgotten.
 const longFreeze = 24 * time.Hour
 
-func expiresBy(n api.Node, t time.Time) bool {
-	_, first := n.WorstStore()
-	return !first.IsZero() && !first.After(t)
+func expiresWithin(limit time.Duration, now time.Time, stores ...api.Store) bool {
+	return slices.ContainsFunc(stores, func(s api.Store) bool {
+		return health.Leaf{RenewAt: s.RenewAt, NotAfter: s.NotAfter}.ExpiresWithin(limit, now)
+	})
 }
 
 // doNotRestart comes before all other findings. Cassandra checks certificates only in handshakes, so a node with an
@@ -25,7 +27,7 @@ func expiresBy(n api.Node, t time.Time) bool {
 func doNotRestart(f Facts, _ Limits) []Finding {
 	var nodes []string
 	for _, n := range f.Nodes {
-		if n.Instance.Running && expiresBy(n, f.Now.Add(24*time.Hour)) {
+		if n.Instance.Running && expiresWithin(24*time.Hour, f.Now, n.Stores...) {
 			nodes = append(nodes, n.Name)
 		}
 	}
@@ -45,7 +47,7 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 	for _, n := range f.Nodes {
 		for _, s := range n.Stores {
 			left, node := s.NotAfter.Sub(f.Now), resource.Short(n.Name)
-			if s.NotAfter.IsZero() || left > l.Warning {
+			if !expiresWithin(l.Warning, f.Now, s) {
 				continue
 			}
 			x := Finding{Severity: Warning, Code: "leaf-expires", Check: CheckExpiry, Resource: n.Name, Subject: node,
@@ -78,30 +80,32 @@ func freezes(f Facts, l Limits) (out []Finding) {
 			byScope[n.Frozen.Scope] = *n.Frozen
 		}
 	}
-	for _, scope := range slices.Sorted(maps.Keys(byScope)) {
-		z := byScope[scope]
-		x := Finding{Severity: Info, Code: "frozen", Check: CheckFreeze, Resource: scope, Subject: scope,
-			Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(f.Now, z.Since), resource.ActorName(z.Actor), z.Reason),
-			Next:    "csm " + unfreezeCommand(scope) + " --reason WHY", Runbook: Runbook("frozen-too-long")}
-		if due := dueUnder(f, scope, l); len(due) > 0 {
-			x.Severity, x.Message = Critical, x.Message+"; under it the certificates of "+listNodes(due)+" run out"
-		} else if f.Now.Sub(z.Since) > longFreeze {
-			x.Severity, x.Message = Warning, x.Message+", longer than a day"
+	var expiring []string
+	for _, n := range f.Nodes {
+		if expiresWithin(l.Warning, f.Now, n.Stores...) {
+			expiring = append(expiring, n.Name)
 		}
-		out = append(out, x)
+	}
+	for _, scope := range slices.Sorted(maps.Keys(byScope)) {
+		out = append(out, fromCondition(JudgeFreeze(byScope[scope], expiring, f.Now), scope, CheckFreeze))
 	}
 	return out
 }
 
-// dueUnder returns the nodes in a scope whose certificate expires soon.
-func dueUnder(f Facts, scope string, l Limits) (nodes []string) {
-	for _, n := range f.Nodes {
-		inScope := scope == "system" || n.Name == scope || strings.HasPrefix(n.Name, scope+"/")
-		if inScope && expiresBy(n, f.Now.Add(l.Warning)) {
-			nodes = append(nodes, n.Name)
-		}
+// JudgeFreeze returns the condition of a freeze, given the nodes of any scope whose certificates expire soon.
+func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) api.Condition {
+	c := api.Condition{Type: "frozen", Severity: health.Info, Resource: z.Scope,
+		Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason),
+		Remedy:  "csm " + unfreezeCommand(z.Scope) + " --reason WHY"}
+	due := slices.DeleteFunc(slices.Clone(expiring), func(node string) bool {
+		return z.Scope != "system" && !strings.HasPrefix(node+"/", z.Scope+"/")
+	})
+	if len(due) > 0 {
+		c.Severity, c.Message = health.Error, c.Message+"; under it the certificates of "+listNodes(due)+" run out"
+	} else if now.Sub(z.Since) > longFreeze {
+		c.Severity, c.Message = health.Warning, c.Message+", longer than a day"
 	}
-	return nodes
+	return c
 }
 
 func unfreezeCommand(scope string) string {

@@ -3,8 +3,10 @@ package systemapi
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -21,31 +23,60 @@ func (d Deps) conditions(ctx context.Context, members []consensus.MemberStatus, 
 		regionConditions(regions, members), movedConditions(members)), nil
 }
 
-// AllConditions returns every condition of the system, for alerts. The nodes of a cluster that share a condition count
-// as one condition of the cluster, so that a lost data centre is one alert.
-func (d Deps) AllConditions(ctx context.Context) ([]health.Condition, error) {
+// Observe returns every condition that the doctor would report, for alerts.
+func (d Deps) Observe(ctx context.Context) (o health.Observation, err error) {
 	status, err := d.Members.Status(ctx)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
 	regions, err := d.regions(ctx, status.Members)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
-	all, err := d.conditions(ctx, status.Members, regions)
+	local, err := d.conditions(ctx, status.Members, regions)
 	if err != nil {
-		return nil, err
+		return o, err
 	}
-	troubles, err := d.Fleet.Troubles(ctx)
-	for _, t := range troubles {
-		c, nodes := t.First, resource.Short(t.First.Resource)
-		if t.Nodes > 1 {
-			nodes += fmt.Sprintf(" and %d more", t.Nodes-1)
+	slow, unanswered := d.slowConditions(ctx, status.Members, local)
+	o.Conditions, o.Unanswered = slices.Concat(status.Conditions, local, slow), unanswered
+	if o.Nodes, err = d.Fleet.NodeConditions(ctx); err != nil {
+		return o, err
+	}
+	frozen, err := d.freezeConditions(ctx, o.Nodes)
+	o.Conditions = append(o.Conditions, frozen...)
+	return o, err
+}
+
+// freezeConditions reports the freezes that need attention.
+func (d Deps) freezeConditions(ctx context.Context, ofNodes []health.Condition) (out []health.Condition, err error) {
+	expiring := map[string]bool{}
+	for _, c := range ofNodes {
+		if c.Type == health.LeafExpires {
+			expiring[c.Resource] = true
 		}
-		c.Resource, c.Message = t.Cluster, nodes+": "+c.Message
-		all = append(all, c)
 	}
-	return slices.Concat(status.Conditions, all, d.Health.Diagnose(ctx)), err
+	nodes := slices.Sorted(maps.Keys(expiring))
+	freezes, err := d.Fleet.ListFreezes(ctx)
+	for _, z := range freezes {
+		if c := doctor.JudgeFreeze(freezeFacts(z), nodes, d.Env.Clock.Now()); c.Severity != health.Info {
+			out = append(out, health.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy})
+		}
+	}
+	return out, err
+}
+
+// MissingVoters reports whether this controller is a member without a leader, and which voters it then cannot reach.
+func (d Deps) MissingVoters(ctx context.Context) (missing []string, leaderless bool) {
+	if h := d.Members.Health(); h.Leader != "" || h.Excluded != nil {
+		return nil, false
+	}
+	status, _ := d.Members.Status(ctx) // the alert is useful without the names
+	for _, m := range status.Members {
+		if m.Voter && !m.Reachable {
+			missing = append(missing, m.Name)
+		}
+	}
+	return missing, true
 }
 
 // movedConditions report controllers that advertise another address than the one recorded for them.

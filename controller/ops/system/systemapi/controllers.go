@@ -83,6 +83,9 @@ type Status struct {
 	Pin         string             `json:"caPin,omitempty" doc:"pin of the system CA, for agents, joining controllers and contexts of csm"`
 	FIPS        bool               `json:"fips140" doc:"the controller that answers runs in FIPS 140-3 mode"`
 	FIPSModule  string             `json:"fips140Module,omitempty" doc:"version of the Go Cryptographic Module in that mode"`
+
+	// control is the source of Controllers and Problems.
+	control consensus.Status
 }
 
 // Verification compares the state of all controllers at one index.

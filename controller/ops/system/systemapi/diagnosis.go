@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -33,6 +34,18 @@ func (in *diagnosisRequest) limits() (l doctor.Limits, err error) {
 		l.Critical, err = parseLimit("critical", in.Critical, doctor.DefaultLimits.Critical)
 	}
 	return l, err
+}
+
+// asksFor reports whether a condition concerns the request. A cluster depends on the system, and on its tenant's CAs and rules.
+func (in *diagnosisRequest) asksFor(c health.Condition) bool {
+	tenant, cluster := resource.Segment(c.Resource, "tenants"), resource.Segment(c.Resource, "clusters")
+	switch {
+	case tenant == "":
+		return true
+	case in.Tenant != "-" && tenant != in.Tenant:
+		return false
+	}
+	return cmp.Or(in.Cluster, "-") == "-" || cluster == in.Cluster || cluster == "" && !strings.HasSuffix(c.Type, "certificate-expires")
 }
 
 // parseLimit also accepts zero, with which only expired certificates count.
@@ -71,11 +84,14 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 	if err != nil {
 		return nil, err
 	}
-	diagnosed := slices.DeleteFunc(s.Health.Diagnose(ctx), func(c health.Condition) bool {
-		tenant := resource.Segment(c.Resource, "tenants")
-		return !reach.Covers(c.Resource) || tenant != "" && in.Tenant != "-" && tenant != in.Tenant
-	})
+	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
+	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
 	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: conditionFacts(diagnosed)}
+	for _, c := range status.control.Conditions {
+		if c.Severity == health.Error {
+			facts.Errors = append(facts.Errors, c.Message)
+		}
+	}
 	return &rest.Body[doctor.Diagnosis]{Body: doctor.Diagnose(facts, limits)}, nil
 }
 
@@ -108,8 +124,11 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 func nodeFacts(n fleet.Node) wire.Node {
 	out := wire.Node{Name: n.Name, Why: n.Why, Conditions: conditionFacts(n.Conditions)}
 	out.Agent.Connected, out.Instance.Running = n.Agent.Connected, n.Instance.Running
+	if o := n.Obstacle; o != nil && (o.Code == "released" || o.Code == "agent-revoked") {
+		return out // no agent reports its stores any more
+	}
 	for _, s := range n.Stores {
-		out.Stores = append(out.Stores, wire.Store{Name: s.Name, NotAfter: s.NotAfter})
+		out.Stores = append(out.Stores, wire.Store{Name: s.Name, NotAfter: s.NotAfter, RenewAt: s.RenewAt})
 	}
 	if n.Frozen != nil {
 		out.Frozen = new(freezeFacts(*n.Frozen))

@@ -90,7 +90,7 @@ func (s *api) status(ctx context.Context) (Status, error) {
 		Leader: st.Leader, Term: st.Term,
 		Applied: st.Applied, AgeMs: -1, Quorum: st.Quorum, Problems: append([]string{}, st.Problems...),
 		Controllers: []Controller{},
-		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx)}
+		Freezes:     append([]freeze.Freeze{}, freezes...), Pin: s.Pin(ctx), control: st}
 	out.FIPS, out.FIPSModule = cli.FIPS()
 	if out.Grace, err = s.Grace.Current(ctx); err != nil {
 		return Status{}, err

@@ -21,12 +21,12 @@ const (
 
 var nagiosNames = []string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 
-var checkNames = []string{"quorum", "controllers", "expiry", "agents", "freeze"}
+var checkNames = []string{"quorum", "controllers", "expiry", "agents", "freeze", "addresses", "rules"}
 
 // Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
 	l := doctor.DefaultLimits
-	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze ...]",
+	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze|addresses|rules ...]",
 		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: checkNames,
 		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
 			"arguments, or no permission). Without arguments it checks everything; -c limits the check to the nodes of\n" +
@@ -36,9 +36,9 @@ func Check(a *cli.App) *cobra.Command {
 			"  csm check quorum controllers\n" +
 			"  csm check expiry --warning 504h --critical 168h"}
 	c.Flags().VarP(duration.Flag(&l.Warning, l.Warning), "warning", "w",
-		"expiry: WARNING when a certificate expires within this time")
+		"expiry: WARNING when a node's certificate expires within this time")
 	c.Flags().Var(duration.Flag(&l.Critical, l.Critical), "critical",
-		"expiry: CRITICAL when a certificate expires within this time")
+		"expiry: CRITICAL when a node's certificate expires within this time")
 	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(ui.Of(cmd), err) })
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		for _, x := range args {

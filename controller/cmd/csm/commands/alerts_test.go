@@ -1,0 +1,209 @@
+package commands_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// settleAlerts runs the loops of alerts for longer than the delays of quickAlerts.
+func (u user) settleAlerts() {
+	for range 3 {
+		u.w.Log.Clock.Advance(time.Minute)
+		u.w.RunLoop("warn of expiring certificates")
+		u.w.RunLoop("announce changes of health conditions")
+	}
+}
+
+const quickAlerts = "notify settings --raise-after 1s --resolve-after 1s"
+
+// judgements returns the problems that the doctor and the alerts show, as "type resource", and whether each pages.
+func (u user) judgements() (byDoctor, byAlerts map[string]bool) {
+	var d doctor.Diagnosis
+	u.must(json.Unmarshal([]byte(u.prints(0, "api GET /v1/tenants/default/diagnosis")), &d))
+	byDoctor, byAlerts = map[string]bool{}, map[string]bool{}
+	for _, f := range d.Findings {
+		// These two repeat leaf-expires and expires-frozen.
+		if f.Severity != doctor.Info && f.Code != "do-not-restart" && f.Code != "problem" {
+			cluster, _, _ := strings.Cut(f.Resource, "/nodes/")
+			key := alert.CanonicalType(f.Code) + " " + cluster
+			byDoctor[key] = byDoctor[key] || f.Severity == doctor.Critical
+		}
+	}
+	open, err := alert.List(u.t.Context(), u.w.Log.Store, "")
+	u.must(err)
+	for _, a := range open {
+		if a.Severity >= events.Medium {
+			byAlerts[a.Type+" "+a.Resource] = a.Severity >= events.High
+		}
+	}
+	return byDoctor, byAlerts
+}
+
+func TestOpenAlertsAlwaysEqualTheConditions(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	seed, _ := strconv.ParseUint(cmp.Or(os.Getenv("RAPID_SEED"), "1"), 10, 64)
+	random, u := rand.New(rand.NewPCG(seed, 0)), newUser(t)
+	first, clock := u, u.w.Log.Clock
+	u.prints(0, quickAlerts+" --expiry-thresholds 14d,1d") // a threshold above 21 days warns ahead of the doctor
+	var agents []*resttest.Agent
+	for i, cluster := range slices.Repeat([]string{u.w.Cluster("a"), u.w.Cluster("b")}, 2) {
+		agents = append(agents, u.w.Join(cluster, fmt.Sprint("n", i)))
+		agents[i].Store.NotAfter = timestamppb.New(clock.Now().Add(90*day + 30*time.Minute))
+		agents[i].Install()
+	}
+	frozen, seen := map[string]bool{}, map[string]bool{}
+	for step := range 120 {
+		i := random.IntN(len(agents))
+		a, broken := agents[i], random.IntN(3) == 0
+		switch cluster := resource.Parent(a.Node); random.IntN(7) {
+		case 0:
+			a.Agent.Hold = map[bool]string{true: "forgotten"}[broken]
+		case 1:
+			a.Store.State = map[bool]agentv1.InstallState{true: agentv1.InstallState_INSTALL_STATE_FAILED,
+				false: agentv1.InstallState_INSTALL_STATE_INSTALLED_UNPROVEN}[broken]
+		case 2:
+			a.Store.NotAfter = timestamppb.New(clock.Now().Add(time.Duration(random.IntN(90)-10)*day + 30*time.Minute))
+		case 3:
+			if frozen[cluster] = !frozen[cluster]; frozen[cluster] {
+				u.must(u.w.Fleet.Freeze(t.Context(), cluster, "forgotten", time.Time{}, "ada"))
+			} else {
+				u.must(u.w.Fleet.Unfreeze(t.Context(), cluster, "done", "ada"))
+			}
+		case 4:
+			if broken {
+				u.must(u.w.Fleet.Disconnected(t.Context(), a.UID, a.Incarnation, fmt.Sprint(i+1)))
+			}
+		default:
+			u.w.Pass(time.Duration(random.IntN(10)) * day)
+			u = first.as(u.w.Admin("ada"))
+		}
+		a.Report()
+		// A step takes whole hours, so no deadline passes while the alerts settle. The hour also ends the batching of warnings.
+		clock.Advance(117 * time.Minute)
+		u.settleAlerts()
+
+		byDoctor, byAlerts := u.judgements()
+		if !maps.Equal(byDoctor, byAlerts) {
+			t.Fatalf("seed %d, step %d:\ndoctor: %v\nalerts: %v", seed, step, byDoctor, byAlerts)
+		}
+		code := min(len(byAlerts), 1)
+		for key, pages := range byAlerts {
+			if seen[strings.Fields(key)[0]] = true; pages {
+				code = 2
+			}
+		}
+		u.prints(code, "check")
+	}
+	if len(seen) < 6 {
+		t.Errorf("the walk met only %v", seen)
+	}
+}
+
+func TestRulesThatCannotMatchAreRefused(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	prod := u.w.Cluster("prod")
+	u.w.Join(prod, "n1")
+	u.prints(0, "notify create system/log --type syslog --url tls://127.0.0.1:6514 -c prod", "--resource "+prod)
+	for flags, want := range map[string]string{
+		"":                                       "no flag",
+		"--event alert:agent-awya":               "did you mean agent-away?",
+		"--event agent-away":                     "did you mean alert:agent-away?",
+		"--event alert:held --severity critical": "never critical",
+		"--event alert:no-quorum --for-tenant default": "belongs to no tenant",
+		"-c prdo":                                 "prdo",
+		"--resource " + prod + "/nodes/n2":        "n2",
+		"--resource tenants/default/cluster/prod": "not the full name",
+		"--resource system --for-tenant default":  "none of the rule's tenants",
+		"--owner group:nobody":                    "nobody",
+		"--owner user:nobody":                     "nobody",
+	} {
+		if r := u.run(strings.Fields("notify rule add system/log " + flags)...); r.code < 2 || !strings.Contains(r.err, want) {
+			t.Errorf("%s: exit %d: %s", flags, r.code, r.err)
+		}
+	}
+	u.prints(0, "notify rule add system/log --event alert:leaf-expires --resource "+prod+"/nodes/n1")
+	u.prints(0, "notify rule add system/log -c prod", "rule 3")
+}
+
+func TestASilenceHasAScopeAReasonAndAnEnd(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	a := u.w.Join(u.w.Cluster("prod"), "n1")
+	a.Agent.Hold = "maintenance"
+	a.Report()
+	u.prints(0, quickAlerts+" --repeat-after 2h --web-url https://csm.example.net/", "2h", "https://csm.example.net")
+	u.prints(2, "notify settings --web-url csm.example.net")
+	for _, flags := range []string{"-c prod --until 1h", "-c prod --reason work", "--until 1h --reason work",
+		"-c prod --until 31d --reason work", "--alert hled --until 1h --reason work", "--resource system --until 1h --reason work",
+		"--resource tenants/default2 --until 1h --reason work"} {
+		u.prints(2, "notify silence add work "+flags)
+	}
+	u.prints(4, "notify silence add work -c prdo --until 1h --reason work")
+	u.holding("vic", "viewer", "tenants/default").prints(3, "notify silence add work -c prod --until 1h --reason work")
+	olga := u.holding("olga", "operator", "tenants/default")
+	olga.prints(3, "notify silence add system/work -c prod --until 1h --reason work")
+	olga.prints(0, "notify silence add work -c prod --until 1h --reason work", "olga")
+	u.prints(0, "notify silence add system/backups --alert no-backup --until 2d --reason trial")
+	u.settleAlerts()
+	u.prints(0, "notify alerts", "(silenced by work) node default/prod/n1", "(silenced by system/backups)")
+	u.prints(0, "notify silence remove system/backups")
+	u.w.Pass(time.Hour)
+	u.settleAlerts()
+	u.omits("notify alerts", "silenced")
+	u.w.RunLoop("send digests and delete expired silences")
+	u.omits("notify silence list", "work")
+}
+
+func TestTheGuideOfNotifications(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.w.Cluster("prod-eu")
+	u.prints(0, "notify create system/pager --type pagerduty --url http://127.0.0.1 --secret-file "+u.file("key", "key"))
+	// The first block only creates channels, as the guide of channels does. No loop runs here, so nothing connects.
+	for _, block := range strings.Split(string(u.read("../../../../docs/guides/notifications.md")), "```sh\n")[2:] {
+		block, _, _ = strings.Cut(block, "```")
+		for line := range strings.Lines(block) {
+			u.prints(0, strings.TrimPrefix(strings.TrimSpace(strings.Replace(line, "'rack 4 moves'", "work", 1)), "csm "))
+		}
+	}
+}
+
+func TestNewFindingsMakeOneDigest(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	found := u.withFindings(5)
+	digests := func(after time.Duration, want int) {
+		t.Helper()
+		u.w.Pass(after)
+		u.w.RunLoop("send digests and delete expired silences")
+		if got := u.auditEntries("--action", "finding.digest"); len(got) != want {
+			t.Fatalf("want %d digests: %+v", want, got)
+		}
+	}
+	u.prints(0, "finding accept "+found[0]+" --for 2h --reason pilot")
+	digests(time.Hour, 1)
+	u.prints(0, "audit search --action finding.digest -o json", "new compliance findings: 4", "and 3 more")
+	digests(2*time.Hour, 1)
+	digests(24*time.Hour, 2) // the exception has expired
+	digests(48*time.Hour, 2)
+}
