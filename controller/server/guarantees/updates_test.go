@@ -12,6 +12,7 @@ import (
 var notUpdated = exceptions{
 	"createApiKey createOwnApiKey createJoinToken createControllerJoinToken createAcmeKey": "a credential never gains rights or time",
 	"createIssuer addCrossCertificate createBundle":                                        "it is a certificate; renewal replaces it",
+	"createSystemSilence createTenantSilence":                                              "it never gains scope or time; another one may overlap it",
 	"startRotation startSystemRotation startDrillRun createBackup":                         "it is the record of a run",
 	"createAccessRequest createAccessReview placeLegalHold placeSystemLegalHold":           "it is evidence",
 	"grantSystemRole grantTenantRole grantClusterRole":                                     "its subject and role are its identity",
