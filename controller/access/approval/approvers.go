@@ -1,6 +1,7 @@
 package approval
 
 import (
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -33,13 +34,10 @@ func countApprover(a *state.Apply, x Approval, c *clusterv1.DecideApproval, rule
 		a.Record(x.event(eventFirst))
 		return false, update(a, x.Name, `state = 'pending'`)
 	}
-	same, err := samePerson(a, x.FirstApprover, c.Subject)
+	same, err := person.Same(a.Context(), a.Querier(), x.FirstApprover, c.Subject)
 	if same {
 		return false, fault.New(fault.Refused, "same-approver", "you have already approved this request, which needs two approvers").
 			Do("ask another person to run `csm approval approve %s -T %s`", resource.Last(x.Name), tenantOf(x.Name))
 	}
 	return err == nil, err
 }
-
-// samePerson reports whether two subjects count as one person.
-func samePerson(_ *state.Apply, x, y string) (bool, error) { return Person(x) == Person(y), nil }

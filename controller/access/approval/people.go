@@ -10,7 +10,8 @@ import (
 // Holding keeps approvals with a renamed user, and cancels the open requests of a disabled or deleted one.
 var Holding = person.Holding{
 	Rename: person.RenameBy(`UPDATE approvals SET requester = ?2, person = ?2 WHERE requester = ?1`,
-		`UPDATE approvals SET decider = ?2 WHERE decider = ?1`),
+		`UPDATE approvals SET decider = ?2 WHERE decider = ?1`,
+		`UPDATE first_approvers SET first_subject = ?2 WHERE first_subject = ?1`),
 	Stop: func(a *state.Apply, subject string) error {
 		names, err := openRequestsOf(a.Context(), a.Querier(), subject)
 		for _, name := range names {

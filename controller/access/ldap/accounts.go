@@ -34,7 +34,7 @@ func (d *Directory) Find(ctx context.Context, previous login.Identity) (who logi
 		}
 		return err
 	})
-	return who, found, err
+	return who, found && d.config.CheckGroups(who.Groups) == nil, err
 }
 
 // findAccount returns the user with a permanent ID, or nil. It tries the last known name first, because the ID may have no index.

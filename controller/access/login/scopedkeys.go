@@ -1,7 +1,6 @@
 package login
 
 import (
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
@@ -13,10 +12,7 @@ func DeleteScopedAPIKeys(a *state.Apply, scope string, forget func(*state.Apply,
 		return err
 	}
 	for _, id := range ids {
-		if _, err := applyDeleteAPIKey(a, &clusterv1.DeleteAPIKey{Id: id}); err != nil {
-			return err
-		}
-		if err := forget(a, rest.APIKeySubject(id)); err != nil {
+		if _, err := (Hooks{Forget: forget}).deleteAPIKey(a, &clusterv1.DeleteAPIKey{Id: id}); err != nil {
 			return err
 		}
 	}

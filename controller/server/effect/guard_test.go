@@ -103,7 +103,7 @@ func TestACallerThatForgetsItsChecksIsRefused(t *testing.T) {
 	must(err)
 	sum := sha256.Sum256(issuer.Certificate.Raw)
 	api := &rest.API{}
-	api.Authorizer = access.NewAuthorizer(w.Log.Store, w.Permissions())
+	api.Authorizer = access.NewAuthorizer(w.Log.Store, w.Log.Clock, w.Permissions())
 	withoutRole := api.OnBehalfOf(ctx, &rest.Principal{Actor: "user:eve", Subject: "user:eve"}, "", "")
 	approvals := approval.New(w.Log.Store, w.Log, w.Log.Clock)
 

@@ -85,6 +85,8 @@ type Status struct {
 	FIPSModule  string             `json:"fips140Module,omitempty" doc:"version of the Go Cryptographic Module in that mode"`
 
 	AgentAddresses []string `json:"agentAddresses,omitempty" doc:"where agents reach the controllers, as host:port"`
+	// control is the source of Controllers and Problems.
+	control consensus.Status
 }
 
 // Verification compares the state of all controllers at one index.
