@@ -110,10 +110,26 @@ func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Dura
 	return k, secret, err
 }
 
-// capLifetime keeps a new credential from outliving that of a program that asks for it.
+// CapExpiry returns when a credential that the caller creates must expire. The zero time means never. With
+// Config.LimitPrograms, a program gets no more than the rest of its own lifetime.
+func (s *Service) CapExpiry(ctx context.Context, wanted time.Time) time.Time {
+	who := rest.PrincipalOf(ctx)
+	if !who.IsProgram() || !wanted.IsZero() && !wanted.After(who.Expires) {
+		return wanted
+	}
+	if !s.Config().LimitPrograms {
+		rest.AddWarning(ctx, "it outlives your own credential; an administrator can prevent that with login.limit_programs")
+		return wanted
+	}
+	rest.AddWarning(ctx, "it expires with your own credential, at "+who.Expires.UTC().Format(time.RFC3339)+
+		"; for a longer lifetime, log in as a person")
+	return who.Expires
+}
+
+// capLifetime is CapExpiry for a lifetime that begins now.
 func (s *Service) capLifetime(ctx context.Context, wanted time.Duration) time.Duration {
 	now := s.env.Clock.Now()
-	capped := rest.CapExpiry(ctx, now.Add(wanted)).Sub(now)
+	capped := s.CapExpiry(ctx, now.Add(wanted)).Sub(now)
 	if capped < wanted {
 		capped -= time.Second // the lifetime counts from the leader's later stamp
 	}

@@ -28,8 +28,8 @@ type Config struct {
 	DisableUnusedAfter time.Duration `yaml:"disable_unused_after"`
 	// Longest lifetime of a new API key. At least 1h.
 	MaxAPIKeyLifetime time.Duration `yaml:"max_api_key_lifetime"`
-	// `false`: API keys and pipelines cannot set passwords or create login links, which give access beyond their own expiry.
-	ProgramsSetPasswords bool `yaml:"programs_set_passwords"`
+	// Keys and trust rules that an API key or a pipeline creates expire with it, and only people set passwords or create login links.
+	LimitPrograms bool `yaml:"limit_programs"`
 	// Addresses at which browsers open CSM, `https://host:port`. The first goes into login links.
 	// Default: the address of each request.
 	URLs []string `yaml:"urls"`
@@ -42,7 +42,7 @@ const day = 24 * time.Hour
 // DefaultConfig follows PCI DSS 4.0.1, requirements 8.2.6, 8.2.8, 8.3.4 and 8.3.6.
 func DefaultConfig() Config {
 	return Config{MinPasswordLength: 12, MaxFailures: 10, Lockout: 30 * time.Minute, SessionIdle: 15 * time.Minute,
-		SessionLifetime: 12 * time.Hour, DisableUnusedAfter: 90 * day, MaxAPIKeyLifetime: 365 * day, ProgramsSetPasswords: true}
+		SessionLifetime: 12 * time.Hour, DisableUnusedAfter: 90 * day, MaxAPIKeyLifetime: 365 * day}
 }
 
 // Check reports every problem in the section.

@@ -179,7 +179,7 @@ func (s *Service) CreateLink(ctx context.Context, id string, ttl time.Duration,
 		return "", expires, fault.New(fault.Invalid, "bad-ttl", "a login link can last 7 days at most").
 			Do("choose a shorter lifetime")
 	}
-	token, ttl = "csml_"+rand.Text(), s.capLifetime(ctx, ttl)
+	token = "csml_" + rand.Text()
 	res, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor,
 		Command: &clusterv1.CreateLoginLink{User: id, Sha256: digest(token), LifetimeMs: ttl.Milliseconds()}})
 	if err != nil {

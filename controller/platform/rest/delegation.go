@@ -2,9 +2,7 @@ package rest
 
 import (
 	"context"
-	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -18,18 +16,4 @@ func RefuseLimited(ctx context.Context) error {
 	}
 	return fault.New(fault.Refused, "not-allowed", "an API key with limits cannot create or reset credentials").
 		Do("log in with `csm login`, or use a client certificate")
-}
-
-// CapExpiry returns when a credential that the caller creates must expire. The zero time means never. A program gets no
-// more than the rest of its own lifetime, and a warning if it wanted more.
-func CapExpiry(ctx context.Context, wanted time.Time) time.Time {
-	who := PrincipalOf(ctx)
-	if !who.IsProgram() || !wanted.IsZero() && !wanted.After(who.Expires) {
-		return wanted
-	}
-	if e, ok := ctx.Value(exchangeKey{}).(*exchange); ok {
-		e.AddHeader(plan.WarningHeader, "it expires with your own credential, at "+who.Expires.UTC().Format(time.RFC3339)+
-			"; for a longer lifetime, log in as a person")
-	}
-	return who.Expires
 }

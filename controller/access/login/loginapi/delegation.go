@@ -32,8 +32,8 @@ func (s *api) checkMayActAs(ctx context.Context, id string) error {
 
 // checkSetsPasswords guards passwords, which have neither limits nor an expiry. A login link leads to one.
 func (s *api) checkSetsPasswords(ctx context.Context) error {
-	if rest.PrincipalOf(ctx).IsProgram() && !s.logins.Config().ProgramsSetPasswords {
-		return fault.New(fault.Refused, "person-needed", "login.programs_set_passwords is false, so only a person can do this").
+	if rest.PrincipalOf(ctx).IsProgram() && s.logins.Config().LimitPrograms {
+		return fault.New(fault.Refused, "person-needed", "login.limit_programs is set, so only a person can do this").
 			Do("log in with `csm login`, or use a client certificate")
 	}
 	return rest.RefuseLimited(ctx)

@@ -78,7 +78,7 @@ func (s *api) exchange(ctx context.Context, in TokenExchange) (ExchangedToken, e
 		rule.TTL = min(rule.TTL, s.Clock.Until(rule.Expires))
 	}
 	g := grant{Rule: rule.Name, Actor: event.Actor, Revision: rule.Revision, Expires: s.Clock.Now().Add(rule.TTL).UTC().Truncate(time.Second)}
-	sealed, err := s.sealer.Seal(ctx, purpose, g, rule.TTL)
+	sealed, err := s.logins.Seal(ctx, purpose, g, rule.TTL)
 	if err != nil {
 		return ExchangedToken{}, err
 	}
@@ -111,7 +111,7 @@ func (s *api) Authenticate(r *http.Request) (*rest.Principal, error) {
 	}
 	var g grant
 	var rule trustrule.Rule
-	err := s.sealer.Open(r.Context(), purpose, sealed, &g)
+	err := s.logins.Open(r.Context(), purpose, sealed, &g)
 	if err == nil {
 		rule, err = trustrule.Kind.Get(r.Context(), s.env.Store, g.Rule)
 	}

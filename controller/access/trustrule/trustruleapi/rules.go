@@ -156,7 +156,7 @@ func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.
 			return err
 		}
 	}
-	spec.Expires = rest.CapExpiry(ctx, time.Time{})
+	spec.Expires = s.logins.CapExpiry(ctx, time.Time{})
 	if c.Spec, err = json.Marshal(spec); err != nil {
 		return err
 	}

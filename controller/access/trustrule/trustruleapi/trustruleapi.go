@@ -21,8 +21,9 @@ var permissions = rest.Permissions{
 	discover: rest.AdministratorOnly,
 }
 
-// Sealer makes tokens that every controller can open until they expire. *login.Service implements it.
-type Sealer interface {
+// Logins makes tokens that every controller can open until they expire. *login.Service implements it.
+type Logins interface {
+	CapExpiry(ctx context.Context, wanted time.Time) time.Time
 	Seal(ctx context.Context, purpose string, v any, ttl time.Duration) (string, error)
 	Open(ctx context.Context, purpose, token string, v any) error
 }
@@ -31,7 +32,7 @@ type api struct {
 	*rest.API
 	env        feature.Env
 	rules      *trustrule.Rules
-	sealer     Sealer
+	logins     Logins
 	authorizer *access.Authorizer
 
 	succeeded, failed atomic.Uint64
@@ -39,8 +40,8 @@ type api struct {
 
 // Feature returns the routes, the authenticator and the metrics of trust rules. It must precede the feature of logins,
 // whose authenticator refuses every bearer token that it does not know.
-func Feature(env feature.Env, sealer Sealer) feature.Feature {
-	s := &api{env: env, rules: trustrule.New(env.Store, env.Clock), sealer: sealer}
+func Feature(env feature.Env, logins Logins) feature.Feature {
+	s := &api{env: env, rules: trustrule.New(env.Store, env.Clock), logins: logins}
 	return feature.Feature{
 		Permissions:    permissions,
 		Events:         trustrule.Events,

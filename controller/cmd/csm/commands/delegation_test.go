@@ -21,7 +21,7 @@ func (u user) withKey(flags string, parts ...string) (user, string) {
 func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	t.Parallel()
 	ada := newUserWith(t, func(_ *rest.Deps, s *server.Services) {
-		s.Config.Login.ProgramsSetPasswords = false
+		s.Config.Login.LimitPrograms = true
 		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
 	})
 	job, issuer := ada.pipeline("viewer")
@@ -54,6 +54,17 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	for _, line := range []string{"user link ci", "apikey create x --user ci", "user reset-mfa ci --yes", "user password ci --password-stdin"} {
 		helpdesk.typing(password).prints(3, line, "cannot pass on")
 	}
+}
+
+func TestByDefaultAKeyCanReplaceItselfAsInEarlierReleases(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	ada.prints(0, "user create ci --no-password")
+	ada.prints(0, "access grant administrator ci --system")
+	old, _ := ada.withKey("--user ci --ttl 1h")
+	next, _ := old.withKey("--user ci --ttl 30d", "login.limit_programs")
+	ada.w.Pass(2 * time.Hour)
+	next.prints(0, "whoami")
 }
 
 func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) {
