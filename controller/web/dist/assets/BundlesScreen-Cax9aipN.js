@@ -1,1 +1,0 @@
-import{Eo as e,R as t,z as r}from"./index-DBq0tg_J.js";import{n}from"./BundleTable-Ckz2i1Dz.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{Eo as e,V as t,cs as n,ts as r}from"./index-DBq0tg_J.js";var i=n(r(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:t.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

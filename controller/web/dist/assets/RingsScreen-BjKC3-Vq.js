@@ -1,1 +1,0 @@
-import{Eo as e,R as t,Xn as o,ha as r,i,z as a}from"./index-DBq0tg_J.js";import{n}from"./RingTable-DkFUBeeO.js";var s=e();function c(){let e=r(o,i());return s.jsx(t,{title:`Rings`,description:`The Cassandra clusters whose certificates CSM manages.`,children:s.jsx(a,{children:s.jsx(n,{clusters:e})})})}export{c as default};

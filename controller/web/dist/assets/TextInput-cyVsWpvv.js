@@ -1,1 +1,0 @@
-import{Eo as e,Za as t,_o as n,wo as r}from"./index-DBq0tg_J.js";var i=e(),a=n(e=>{let n=r([`Input`,`InputWrapper`,`TextInput`],null,e);return i.jsx(t,{component:`input`,...n,__staticSelector:`TextInput`})});a.classes=t.classes,a.displayName=`@mantine/core/TextInput`;export{a as t};
