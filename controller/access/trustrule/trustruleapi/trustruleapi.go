@@ -21,7 +21,8 @@ var permissions = rest.Permissions{
 	discover: rest.AdministratorOnly,
 }
 
-// Logins makes tokens that every controller can open until they expire. *login.Service implements it.
+// Logins limits the life of a rule, and makes tokens that every controller can open until they expire.
+// *login.Service implements it.
 type Logins interface {
 	CapExpiry(ctx context.Context, wanted time.Time) time.Time
 	Seal(ctx context.Context, purpose string, v any, ttl time.Duration) (string, error)
