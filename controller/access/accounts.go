@@ -31,22 +31,22 @@ func Resolve(ctx context.Context, q state.Querier, subject, uid string, now time
 	return &rest.Principal{Subject: subject}, nil
 }
 
-// present returns what has become of the principal of a job or a schedule.
+// present returns what has become of the principal of a job or a schedule. Work that an API key started follows the key's
+// user within the key's limits, so that replacing the key does not stop it.
 func (a *Authorizer) present(ctx context.Context, stored *rest.Principal) (*rest.Principal, error) {
-	subject := stored.Subject
-	if stored.Method == rest.ByAPIKey {
-		subject = stored.Actor
-	}
 	who, err := state.Read(ctx, a.read, func(ctx context.Context, q state.Querier) (*rest.Principal, error) {
-		return Resolve(ctx, q, subject, stored.UID, a.clock.Now())
+		return Resolve(ctx, q, stored.Subject, stored.UID, a.clock.Now())
 	})
+	if err == nil {
+		who.Actor, who.Method, who.Limit = stored.Actor, stored.Method, stored.Limit
+	}
 	why := "the account was deleted"
 	if fault.Is(err, fault.Unauthenticated) {
 		why = fault.From(err).Message
 	} else if !fault.Is(err, fault.NotFound) {
 		return who, err
 	}
-	return nil, fault.New(fault.Refused, "not-allowed", "this work runs for %s, but %s", subject, why).
+	return nil, fault.New(fault.Refused, "not-allowed", "this work runs for %s, but %s", stored.Subject, why).
 		Do("start or save it again as another user")
 }
 

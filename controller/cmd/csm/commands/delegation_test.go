@@ -63,8 +63,11 @@ func TestByDefaultAKeyCanReplaceItselfAsInEarlierReleases(t *testing.T) {
 	ada.prints(0, "access grant administrator ci --system")
 	old, _ := ada.withKey("--user ci --ttl 1h")
 	next, _ := old.withKey("--user ci --ttl 30d", "login.limit_programs")
+	old.prints(0, "report schedule set daily --report expiry --every day")
 	ada.w.Pass(2 * time.Hour)
 	next.prints(0, "whoami")
+	ada.runSchedules()
+	ada.omits("report schedule list -o json", "this work runs for")
 }
 
 func TestThePlanListsWhatOutlivesAUserAndANamesakeInheritsNothing(t *testing.T) {

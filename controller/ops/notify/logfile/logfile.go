@@ -32,7 +32,7 @@ import (
 // positionFile holds the number of the next event, as text.
 const positionFile = "audit-log.position"
 
-// copyFailed tells the channels, because the leader does not see the conditions of other controllers.
+// copyFailed is a security event, because an intruder may have stopped the copy.
 var copyFailed = events.Type{Name: "audit-copy.fail", Severity: events.High, Security: true,
 	Doc: "A controller cannot write its copy of the audit log."}
 
