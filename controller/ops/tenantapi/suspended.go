@@ -16,7 +16,7 @@ var suspendedOperations = slices.Concat(
 	// These keep the rings running.
 	strings.Fields(`buildCRLs renewIssuer renewNode resumeNode rejoinNode replaceNode cycleNodeLinks approveNode resumeMigration
 		resumeRollout resumeRotation setAsideRotation resumeRemediation unfreezeNode unfreezeCluster unfreezeTenant recoverTenantKeys
-		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob`),
+		approveRequest denyRequest approveApproval denyApproval cancelApproval cancelJob rekeyIssuer createTenantSilence`),
 	// These take the tenant apart.
 	strings.Fields(`removeNode forgetNode releaseCluster forgetCluster removeAnchor removeCrossCertificate deleteApplication
 		deleteTenantChannel deleteTenantRole deleteReport deleteReportSchedule`),

@@ -116,3 +116,13 @@ func TestATenantCannotStopAnotherByRevokingTheirExternalRoot(t *testing.T) {
 	u.says(3, u.issueIn("default", "ext"), "is revoked")
 	u.ok(u.issueIn("acme", "ext"))
 }
+
+func TestASuspendedTenantSilencesAndReplacesARevokedCA(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.confirms("tenant suspend default --reason unpaid")
+	u.revokeCA("internal", "eu-1", "keyCompromise")
+	u.prints(0, "notify silence add known --alert authority-revoked --until 4h --reason known")
+	u.follow("ca rekey")
+	u.prints(0, "ca get internal", "eu-2 issuing eu active")
+}
