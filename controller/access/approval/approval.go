@@ -110,6 +110,21 @@ func Name(tenant, id string) string { return resource.Tenant(tenant) + "/approva
 // maxStored bounds a request's body and plan together, so that they fit into one command.
 const maxStored = state.MaxCommand - 8<<10
 
+// AddFitting adds as many lines to a plan as can be stored beside the request's body, and returns how many it left out. It is
+// for lines that come from a ring or a directory, whose number the requester cannot reduce.
+func AddFitting(p *plan.Plan, body []byte, lines []string) (omitted int) {
+	const restOfPlan, minRoom = 8 << 10, 8 << 10
+	room := max(maxStored-restOfPlan-len(body), minRoom)
+	for i, line := range lines {
+		encoded, _ := json.Marshal(line) // a string always encodes
+		if room -= len(encoded) + 1; room < 0 {
+			return len(lines) - i
+		}
+		p.Effects = append(p.Effects, line)
+	}
+	return 0
+}
+
 // Ask stores a request until a second person decides, and returns the approval's name. If the requester already has a
 // pending approval for the same request and plan, Ask returns that one.
 func (s *Approvals) Ask(ctx context.Context, tenant string, r Request, p *plan.Plan, subject, actor string) (string, error) {
@@ -118,7 +133,8 @@ func (s *Approvals) Ask(ctx context.Context, tenant string, r Request, p *plan.P
 		return "", err
 	}
 	if len(text)+len(r.Body) > maxStored {
-		return "", fault.New(fault.Invalid, "too-large", "the request is too large to be stored for approval").Do("send less")
+		return "", fault.New(fault.Invalid, "too-large", "the request is too large to be stored for approval").
+			Do("make the change in smaller steps")
 	}
 	// An ID of its own keeps the caller's idempotency key free for the approved request.
 	reply, err := state.Reply[*clusterv1.ApprovalRequested](ctx, s.log, state.Proposal{ID: rand.Text(), Actor: actor, Tenant: tenant,

@@ -2,6 +2,7 @@ package approval_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
@@ -84,5 +85,16 @@ func TestRulesBecomeWeakerOnlyUnderAnApproval(t *testing.T) {
 		if err := s.SetRules(t.Context(), "acme", step.rules, step.approval, "test"); (err != nil) != step.refused {
 			t.Errorf("step %d: %v", i, err)
 		}
+	}
+}
+
+func TestAPlanThatIsCutCanBeStored(t *testing.T) {
+	r := approval.Request{Method: "POST", Path: "/v1/tenants/acme/clusters/prod/database:apply", Body: make([]byte, 40<<10)}
+	p, lines := &plan.Plan{Action: plan.RemoveAccess}, slices.Repeat([]string{`DROP ROLE "<a>";`}, 10_000)
+	if omitted := approval.AddFitting(p, r.Body, lines); len(p.Effects) < 2000 || len(p.Effects)+omitted != len(lines) {
+		t.Errorf("%d lines are shown and %d omitted", len(p.Effects), omitted)
+	}
+	if _, err := newApprovals(t).Ask(t.Context(), "acme", r, p, "user:ada", "user:ada"); err != nil {
+		t.Error(err)
 	}
 }

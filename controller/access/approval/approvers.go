@@ -41,3 +41,26 @@ func countApprover(a *state.Apply, x Approval, c *clusterv1.DecideApproval, rule
 	}
 	return err == nil, err
 }
+
+// checkDistinct refuses an approved request if two of its accounts have been linked since they took part.
+func checkDistinct(a *state.Apply, x Approval) error {
+	if !a.InForce(person.Schema) {
+		return nil
+	}
+	pairs := [][2]string{{x.Requester, x.Decider}}
+	if x.FirstApprover != "" {
+		pairs = append(pairs, [2]string{x.Requester, x.FirstApprover})
+	}
+	if x.FirstApprover != "" && x.FirstApprover != x.Decider { // they are equal if the tenant went back to one approver
+		pairs = append(pairs, [2]string{x.FirstApprover, x.Decider})
+	}
+	for _, pair := range pairs {
+		if same, err := person.Same(a.Context(), a.Querier(), pair[0], pair[1]); err != nil {
+			return err
+		} else if same {
+			return fault.New(fault.Refused, "same-approver", "%s and %s are one person, so the approval does not count", pair[0], pair[1]).
+				Do("run `csm approval cancel %s -T %s`, then send the request again", resource.Last(x.Name), tenantOf(x.Name))
+		}
+	}
+	return nil
+}

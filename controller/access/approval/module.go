@@ -219,6 +219,9 @@ func applyBegin(a *state.Apply, c *clusterv1.BeginApproval) (*clusterv1.Empty, e
 	if x.State != Approved {
 		return nil, x.Refusal()
 	}
+	if err := checkDistinct(a, x); err != nil {
+		return nil, err
+	}
 	a.Record(x.event(eventBegin).With("approver", x.Decider))
 	return &clusterv1.Empty{}, update(a, c.Name, `begun = 1, expire_ms = min(expire_ms, ?)`, a.Now.Add(retryFor).UnixMilli())
 }

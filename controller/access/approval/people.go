@@ -7,16 +7,17 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// Holding keeps approvals with a renamed user, and cancels the open requests of a disabled or deleted one.
+// Holding keeps approvals with a renamed user, and cancels the open ones that a disabled or deleted user has requested
+// or approved.
 var Holding = person.Holding{
 	Rename: person.RenameBy(`UPDATE approvals SET requester = ?2, person = ?2 WHERE requester = ?1`,
 		`UPDATE approvals SET decider = ?2 WHERE decider = ?1`,
 		`UPDATE first_approvers SET first_subject = ?2 WHERE first_subject = ?1`),
 	Stop: func(a *state.Apply, subject string) error {
-		names, err := openRequestsOf(a.Context(), a.Querier(), subject)
-		for _, name := range names {
-			a.Record(eventOfDecision[Cancelled].On(name).With("requester", subject))
-			if err := update(a, name, `state = 'cancelled', decision_reason = ?`, "the requester was disabled or deleted"); err != nil {
+		open, err := dependingOn(a.Context(), a.Querier(), subject)
+		for _, x := range open {
+			a.Record(x.event(eventOfDecision[Cancelled]))
+			if err := update(a, x.Name, `state = 'cancelled', decision_reason = ?`, subject+" was disabled or deleted"); err != nil {
 				return err
 			}
 		}
@@ -26,17 +27,19 @@ var Holding = person.Holding{
 		if inForce, err := state.InForce(ctx, q, person.Schema); !inForce {
 			return nil, err
 		}
-		names, err := openRequestsOf(ctx, q, subject)
-		for i, name := range names {
-			names[i] = "the request " + name + " is cancelled"
+		open, err := dependingOn(ctx, q, subject)
+		var lines []string
+		for _, x := range open {
+			lines = append(lines, "the request "+x.Name+" is cancelled")
 		}
-		return names, err
+		return lines, err
 	},
 }
 
-func openRequestsOf(ctx context.Context, q state.Querier, subject string) ([]string, error) {
-	return state.Collect(ctx, q, state.Text, `SELECT name FROM approvals WHERE requester = ? AND state IN ('pending', 'approved')
-		ORDER BY seq`, subject)
+// dependingOn returns the approvals that a subject has requested or approved, and whose end is not recorded yet.
+func dependingOn(ctx context.Context, q state.Querier, subject string) ([]Approval, error) {
+	return state.Collect(ctx, q, scanApproval, selectApprovals+`WHERE ?2 IN (requester, decider, first_subject)
+		AND state IN ('pending', 'approved') ORDER BY seq`, 0, subject)
 }
 
 // personOf returns the key under which a subject decides on an approval. Another account of the requester gets the

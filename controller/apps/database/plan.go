@@ -69,6 +69,9 @@ func (s *Service) Plan(ctx context.Context, cluster string, file *roles.File) (*
 	p.cluster, p.Warnings = cluster, append(p.Warnings, r.Status.Warnings...)
 	if groups := encode(append([]roles.Group{}, file.Groups...)); !bytes.Equal(groups, encode(r.Groups)) {
 		p.groups, p.Records = groups, append(p.Records, "the directory groups change")
+		for _, g := range file.Groups { // a group without members has no statement yet
+			p.Records = append(p.Records, fmt.Sprintf("members of the group %q get the roles %q", g.Key(), g.MemberOf))
+		}
 	}
 	return p, nil
 }

@@ -124,6 +124,9 @@ func (s *api) describeReplace(ctx context.Context, c *rest.Call, p *plan.Plan) e
 		p.Add("names then: %s", names)
 	}
 	p.Add("the controller creates a join token for the new host")
+	if b.TTL != "" {
+		p.Add("token lifetime: %s", b.TTL)
+	}
 	return err
 }
 

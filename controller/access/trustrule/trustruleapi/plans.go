@@ -2,8 +2,10 @@ package trustruleapi
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/trustrule"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -15,5 +17,19 @@ func (s *api) plans() {
 		Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 			return accessapi.DescribeGrant(ctx, s.authorizer, c, p)
 		}}, "createTrustRule")
-	s.Dangerous(rest.Approvable(plan.GrantRole, "update", "pipelines whose ID token matches get the rule's roles"), "updateTrustRule")
+	s.Dangerous(rest.Danger{Verb: "update", Action: plan.GrantRole, Unconfirmed: true, Describe: s.describeUpdate,
+		Effects: []string{"pipelines whose ID token matches get the rule's roles"}}, "updateTrustRule")
+}
+
+// describeUpdate binds the plan to the rule's roles, which the request does not name.
+func (s *api) describeUpdate(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+	rule, err := s.view(ctx, trustrule.Rule{Name: c.Name})
+	if err != nil {
+		return err
+	}
+	for _, r := range rule.Roles {
+		p.Add("the rule has the role %s on %s", r.Role, r.Scope)
+	}
+	p.Version = fmt.Sprint(rule.Roles)
+	return rest.DescribeBody(ctx, c, p)
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -13,9 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// maxEffects bounds a confirmation. The route :plan returns all statements.
-const maxEffects = 100
 
 // DatabasePlan is the difference between a roles file and a ring.
 type DatabasePlan database.Plan
@@ -69,10 +67,11 @@ func (s api) describeApply(ctx context.Context, c *rest.Call, out *plan.Plan) er
 	if effects = append(effects, p.Records...); len(effects) == 0 {
 		out.Add("nothing changes")
 	}
-	if out.Effects = append(out.Effects, effects[:min(len(effects), maxEffects)]...); len(effects) > maxEffects {
-		out.Add("and %d more; `csm db plan` shows all", len(effects)-maxEffects)
+	body, err := c.Body()
+	if omitted := approval.AddFitting(out, body, effects); omitted > 0 {
+		out.Add("and %d more; `csm db plan` with the request's file shows all", omitted)
 	}
-	return nil
+	return err
 }
 
 func (s api) apply(ctx context.Context, in *planRequest) (*rest.Body[*DatabasePlan], error) {

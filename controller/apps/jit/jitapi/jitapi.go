@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
@@ -98,7 +99,6 @@ func askOf(ctx context.Context, cluster string, b NewAccessRequest) (jit.Ask, er
 
 // describe binds the approval to what the role may do, so that a role that has grown meanwhile needs a new one.
 func (s api) describe(ctx context.Context, c *rest.Call, p *plan.Plan) error {
-	const maxLines = 50
 	ask, err := askOf(ctx, resource.Cluster(c.Tenant, resource.Segment(c.Name, "clusters")), rest.BodyOf[NewAccessRequest](c))
 	if err != nil {
 		return err
@@ -112,12 +112,17 @@ func (s api) describe(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 		return err
 	}
 	p.Add("%s gets the role %q for %s: %s", ask.Requester, ask.Role, ask.Duration, ask.Reason)
-	for i, line := range ring.Access(ask.Role) {
-		if p.Version += line + "\n"; i < maxLines {
-			p.Add("the role has %s", line)
-		} else if i == maxLines {
-			p.Add("the role has more permissions than are shown here")
-		}
+	var permissions []string
+	for _, line := range ring.Access(ask.Role) {
+		p.Version += line + "\n"
+		permissions = append(permissions, "the role has "+line)
+	}
+	body, err := c.Body()
+	if err != nil {
+		return err
+	}
+	if omitted := approval.AddFitting(p, body, permissions); omitted > 0 {
+		p.Add("the role has %d more permissions than are shown here", omitted)
 	}
 	p.Add("open sessions lose the access at most %s after CSM has dropped their role", capabilities.EndsWithin)
 	p.Effects = append(p.Effects, capabilities.Warnings...)

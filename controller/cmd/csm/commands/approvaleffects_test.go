@@ -40,6 +40,7 @@ func TestEachWayToAnEffectWaitsForItsRuleAndThenRuns(t *testing.T) {
 		{"access grant operator certificate:sam -c prod", "role: operator"},
 		{"role update night --allow node:suspend", "node:suspend"},
 		{"trust-rule create ci --issuer https://127.0.0.1:1 --claim repository=acme/orders --role operator", "acme/orders"},
+		{"trust-rule update ci --claim repository=acme/billing", "the role operator on tenants/default"},
 		{importCA, "CN=foreign"},
 		{"trust anchor-add prod --owner dba --expires 720h --reason old --file " + ada.joined(cert), "CN=foreign"},
 		{"cluster join-command prod/n9 --dns payments.example", "payments.example"},
@@ -67,6 +68,11 @@ func TestAccessToDataWaitsForItsRuleAndThenRuns(t *testing.T) {
 	ada.w.StartLoop("end bundles")
 	ada.prints(0, "app register orders")
 	ada.prints(0, "approval require --action reach-data,revoke --yes")
+	many := shopRoles
+	for i := range 150 {
+		many += fmt.Sprintf("  - {name: role%03d}\n", i)
+	}
+	sam.prints(0, "approval get "+ada.asks("db apply --yes -f "+ada.file("many.yaml", many)), "role000", "role149")
 	for _, c := range [][2]string{
 		{"db apply --yes -f " + ada.file("more.yaml", strings.Replace(shopRoles, "name: carl", "name: otto", 1)), "otto"},
 		{`api POST /v1/tenants/default/clusters/prod/databaseRoles -d {"role":"extra"}`, "role: extra"},
@@ -137,4 +143,53 @@ func TestTwoApproversAreTwoPeople(t *testing.T) {
 		ada.prints(0, "approval fetch "+sue.approves(id, "certificate:sam"))
 	}
 	ada.prints(0, "approval fetch "+sam.approves(ada.pending(ada.issueIn("default", "internal"))))
+}
+
+func TestAnApprovalEndsWithItsApprovers(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ change, refusal string }{
+		{"user disable bob", "cancelled"},
+		{"user delete bob --yes", "cancelled"},
+		{"user update bob --same-person certificate:ada", "are one person"},
+		{"user update bob --same-person certificate:sam", "are one person"},
+	} {
+		ada, bob := withBob(t)
+		sam := ada.holding("sam", "security-officer", "tenants/default")
+		ada.prints(0, "access grant security-officer bob")
+		ada.prints(0, "approval require --action grant-role --approvers 2 --yes")
+		bob.logsIn(0, password)
+		first := sam.approves(bob.approves(ada.asks("access grant viewer certificate:sam --ttl 2h"), "ttl: 2h"))
+		last := bob.approves(sam.approves(ada.asks("access grant auditor certificate:sam")))
+		ada.prints(0, c.change)
+		ada.prints(3, "approval fetch "+first, c.refusal)
+		ada.prints(3, "approval fetch "+last, c.refusal)
+	}
+}
+
+func TestTheApproverSeesTheWholeChange(t *testing.T) {
+	t.Parallel()
+	ada, sam := withApprover(t, "--action", "change-policy")
+	long := "base: application\n" + strings.Repeat("# padding\n", 3000) + "subject: {organizational_unit: [superusers]}\n"
+	sam.approves(ada.asks("template set long --yes -f "+ada.file("long.yaml", long)), "superusers")
+	profile := ada.file("ours.yaml", "{title: Ours, controls: [{id: a, title: MFA, rules: [access-mfa]}]}")
+	sam.approves(ada.asks("compliance profile set ours --yes -f "+profile), "access-mfa")
+	ada.ring()
+	ada.prints(0, "approval require --action add-node --yes")
+	sam.approves(ada.pending(ada.byPlan(ada.words("node replace prod/n3 --ttl 20h --reason lost")...)), "token lifetime: 20h")
+}
+
+func TestNodesAndIssuersRenewUnderEveryRule(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	u.prints(0, "approval require --template * --yes --action "+strings.Join(approval.Actions, ","))
+	agent.Install()
+	u.w.Pass(700 * 24 * time.Hour)
+	u.must(u.w.Authorities.Upkeep(t.Context())) // creates the successor
+	u.must(u.w.Authorities.Upkeep(t.Context()))
+	old, err := u.w.Authorities.Issuer(t.Context(), "tenants/default/authorities/internal/issuers/eu-1")
+	u.must(err)
+	if old.State != "retired" {
+		t.Errorf("the previous issuer is %s", old.State)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
@@ -49,13 +50,21 @@ func (s *service) profile(ctx context.Context, name string) (compliance.Profile,
 	return compliance.Profile{}, cmp.Or(err, compliance.Profiles.NotFound(name))
 }
 
+func describeProfile(_ context.Context, c *rest.Call, p *plan.Plan) error {
+	for line := range strings.Lines(rest.BodyOf[ComplianceDocument](c).Document) {
+		p.Add("| %s", strings.TrimRight(line, "\r\n"))
+	}
+	return nil
+}
+
 func (s *service) profileRoutes(a *rest.API) {
 	c := &storedapi.Collection[compliance.Profile, ComplianceProfile]{API: a, Kind: compliance.Profiles, Parent: storedapi.Tenant,
 		Singular: "complianceProfile", Param: "profile", Example: "internal", Tag: "compliance",
 		View: profileOf, Get: s.profile, List: s.profiles}
 	c.Serve("List the built-in profiles and the tenant's own", "Get a compliance profile as YAML")
 	storedapi.Set(c, storedapi.Op{Summary: "Create or replace a profile of the tenant", Danger: &rest.Danger{Action: plan.ChangePolicy,
-		Effects: []string{"its rules raise findings from the next assessment on, and automatic remedies act on them"}}},
+		Effects:  []string{"its rules raise findings from the next assessment on, and automatic remedies act on them"},
+		Describe: describeProfile}},
 		func(ctx context.Context, name string, b ComplianceDocument) error {
 			if _, err := catalog.Parse(resource.Last(name), cmp.Or(b.File, resource.Last(name)), b.Document); err != nil {
 				return err

@@ -15,9 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// maxDiffLines keeps a plan small enough to be stored with an approval, next to the request's full text.
-const maxDiffLines = 200
-
 // registerPlan declares the operation dangerous. Setting a template counts as a change of policy too, because both
 // decide what a certificate may contain.
 func (s *api) registerPlan(k rules.Kind, operation string) {
@@ -34,11 +31,7 @@ func (s *api) registerPlan(k rules.Kind, operation string) {
 			p.Add("it is set even if nodes can no longer renew")
 		}
 		diff := udiff.Unified(fmt.Sprint("version ", old.Version), fmt.Sprint("version ", old.Version+1), old.Text, b.Text)
-		lines := strings.FieldsFunc(diff, func(r rune) bool { return r == '\n' })
-		p.Effects = append(p.Effects, lines[:min(len(lines), maxDiffLines)]...)
-		if more := len(lines) - maxDiffLines; more > 0 {
-			p.Add("%d more lines of the difference are not shown; read the text in the request", more)
-		}
+		p.Effects = append(p.Effects, strings.FieldsFunc(diff, func(r rune) bool { return r == '\n' })...)
 		return nil
 	}
 	s.Dangerous(rest.Danger{Verb: "set", Action: plan.ChangePolicy, Describe: describe}, operation)
