@@ -52,7 +52,11 @@ func (s *Service) syncUser(ctx context.Context, who Identity, actor string) (Use
 		ExternalId: who.ExternalID, Username: name, DisplayName: oneLine(who.DisplayName), Email: oneLine(who.Email)}
 	u, err := s.User(ctx, c.Id)
 	if err == nil {
-		err = checkSameIdentity(u, c)
+		if err = checkSameIdentity(u, c); err != nil && followsRenames(s.env.Store.InForce) {
+			// Deleting a user who was only renamed would drop the roles, or let a disabled person in again.
+			err = fault.From(err).Do("if that account was renamed, its next login frees the name; " +
+				"if it no longer exists, ask an administrator to remove it and its roles with `csm user delete`")
+		}
 	}
 	if err != nil && !fault.Is(err, fault.NotFound) {
 		return User{}, err

@@ -99,7 +99,7 @@ func TestARenamedUserKeepsEverythingAndTheOldNameNothing(t *testing.T) {
 	c.renameRita()
 	c.must(errors.Join(c.ldap.AddUser("rita", password),
 		harness.Set(c.ldap.Admin, harness.GroupDN("dbas"), "member", harness.UserDN("rita.new"))))
-	c.logIn(3, "corp/rita", "belonged to another account")
+	c.logIn(3, "corp/rita", "belonged to another account", "if that account was renamed")
 	c.w.RunLoop(sweep)
 	rita.prints(7, "whoami")
 	c.logIn(0, "corp/rita").prints(3, "cluster list", "you have no role")
