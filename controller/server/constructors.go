@@ -58,7 +58,8 @@ func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDe
 
 func (s Services) systemDeps() systemapi.Deps {
 	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
-		Pin: s.SystemCA.Pin, LastBackup: s.Backups.LastVerified, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses}
+		Pin: s.SystemCA.Pin, LastBackup: s.Backups.LastVerified, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
+		CapToken: s.Logins.CapToken}
 }
 
 func (s Services) keyring() feature.Feature {
@@ -89,7 +90,7 @@ func (s Services) issuance() feature.Feature {
 
 func (s Services) acme() feature.Feature {
 	return acmeapi.Feature(endpoint.Deps{Env: s.Env, Issuance: s.Issuance, Authorities: s.Authorities, Ledger: s.Ledger,
-		Keyring: s.Keyring, ClusterAuthority: trust.ClusterAuthority}, s.Rules)
+		Keyring: s.Keyring, ClusterAuthority: trust.ClusterAuthority}, s.Rules, s.Logins.CapToken)
 }
 
 func (s Services) rules() feature.Feature {
@@ -98,7 +99,7 @@ func (s Services) rules() feature.Feature {
 
 func (s Services) fleet() feature.Feature {
 	return fleetapi.Feature(fleetapi.Deps{Env: s.Env, Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		Readiness: s.readiness()})
+		Readiness: s.readiness(), CapToken: s.Logins.CapToken})
 }
 
 func (s Services) gateways() feature.Feature {

@@ -136,6 +136,21 @@ func (s *Service) capLifetime(ctx context.Context, wanted time.Duration) time.Du
 	return capped
 }
 
+// CapToken returns the lifetime of a join token or an ACME key that the caller creates. Pipelines create these routinely,
+// so there is no warning without Config.LimitPrograms.
+func (s *Service) CapToken(ctx context.Context, wanted time.Duration) (time.Duration, error) {
+	if !s.Config().LimitPrograms {
+		return wanted, nil
+	}
+	capped := s.capLifetime(ctx, wanted)
+	if capped < min(wanted, time.Minute) {
+		return 0, fault.New(fault.Refused, "not-allowed",
+			"your credential expires within a minute, and with login.limit_programs it creates none that lasts longer").
+			Do("log in again, or use a newer API key")
+	}
+	return capped, nil
+}
+
 // DeleteAPIKey revokes a key on all controllers.
 func (s *Service) DeleteAPIKey(ctx context.Context, id, actor string) error {
 	return s.revoke(ctx, state.Proposal{Actor: actor, Command: &clusterv1.DeleteAPIKey{Id: id}})

@@ -28,7 +28,8 @@ type Config struct {
 	DisableUnusedAfter time.Duration `yaml:"disable_unused_after"`
 	// Longest lifetime of a new API key. At least 1h.
 	MaxAPIKeyLifetime time.Duration `yaml:"max_api_key_lifetime"`
-	// Keys and trust rules that an API key or a pipeline creates expire with it, and only people set passwords or create login links.
+	// API keys, ACME keys, join tokens and trust rules that an API key or a pipeline creates expire with it. Only people set
+	// passwords or create login links.
 	LimitPrograms bool `yaml:"limit_programs"`
 	// Addresses at which browsers open CSM, `https://host:port`. The first goes into login links.
 	// Default: the address of each request.

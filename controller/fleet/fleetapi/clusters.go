@@ -1,6 +1,7 @@
 package fleetapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -203,6 +204,9 @@ func (s *api) joinTokens() {
 		}) (*rest.Body[JoinToken], error) {
 			spec, err := in.Body.spec()
 			if err != nil {
+				return nil, err
+			}
+			if spec.TTL, err = s.CapToken(ctx, cmp.Or(spec.TTL, joining.DefaultTokenTTL)); err != nil {
 				return nil, err
 			}
 			secret, t, err := s.Joining.CreateToken(ctx, in.Name(), spec, rest.Actor(ctx))

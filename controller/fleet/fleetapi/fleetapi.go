@@ -2,6 +2,7 @@
 package fleetapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
@@ -24,6 +25,8 @@ type Deps struct {
 	Rollouts  *rollout.Rollouts
 	Rotations *rotation.Rotations
 	Readiness readiness.Sources
+	// CapToken shortens the lifetime of a new join token to what the caller may give it.
+	CapToken func(ctx context.Context, wanted time.Duration) (time.Duration, error)
 }
 
 type api struct {

@@ -1,8 +1,10 @@
 package fleetapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -65,7 +67,7 @@ func (s *api) nodeTokens() {
 			rest.Created
 			Body ReplaceBody
 		}) (*rest.Body[JoinToken], error) {
-			ttl, err := rest.Span("ttl", in.Body.TTL)
+			ttl, err := s.tokenLifetime(ctx, in.Body.TTL)
 			if err != nil {
 				return nil, err
 			}
@@ -88,7 +90,7 @@ func (s *api) nodeTokens() {
 				return nil, fault.New(fault.NotFound, "no-agent", "no agent has ever joined for this node").
 					Do("let it join: `csm cluster join-command`")
 			}
-			ttl, err := rest.Span("ttl", in.Body.TTL)
+			ttl, err := s.tokenLifetime(ctx, in.Body.TTL)
 			if err != nil {
 				return nil, err
 			}
@@ -96,6 +98,15 @@ func (s *api) nodeTokens() {
 				joining.TokenSpec{Node: in.Node, TTL: ttl, Rejoin: true}, rest.Actor(ctx))
 			return shownOnce(ctx, secret, t, err)
 		})
+}
+
+// tokenLifetime returns the lifetime of a join token for the time span in a request, which may be empty.
+func (s *api) tokenLifetime(ctx context.Context, span string) (time.Duration, error) {
+	ttl, err := rest.Span("ttl", span)
+	if err != nil {
+		return 0, err
+	}
+	return s.CapToken(ctx, cmp.Or(ttl, joining.DefaultTokenTTL))
 }
 
 // shownOnce builds a response that contains a token. It refuses a repeated request, because a token is shown only once.

@@ -77,7 +77,7 @@ func createToken(s *cli.Session, r op.Request[api.JoinToken], node string, p pas
 		return err
 	}
 	_, err = fmt.Fprint(s.Out, lines)
-	s.Say("# the token is shown once and ends in %s", ui.Span(p.ttl))
+	s.Say("# the token is shown once and ends in %s", ui.Span(t.ExpireTime.Sub(t.CreateTime)))
 	return err
 }
 

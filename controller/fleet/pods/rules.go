@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
@@ -94,6 +95,10 @@ func applySetRule(a *state.Apply, c *clusterv1.SetPodRule) error {
 	if err != nil {
 		return err
 	}
-	return Rules.Put(a, stored.Change{Name: c.Name, Set: stored.Columns{"issuer": c.Issuer, "keys": c.Keys, "namespace": c.Namespace,
+	err = Rules.Put(a, stored.Change{Name: c.Name, Set: stored.Columns{"issuer": c.Issuer, "keys": c.Keys, "namespace": c.Namespace,
 		"service_account": c.ServiceAccount, "domain": c.Domain, "networks": string(networks), "updated_ms": a.Now.UnixMilli()}})
+	if err != nil {
+		return err
+	}
+	return person.AddMaker(a, c.Name)
 }

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -119,7 +120,10 @@ func applySet(a *state.Apply, c *clusterv1.SetChannel) error {
 	if change.Before = auditValues(old.Spec); !bytes.Equal(old.sealed, c.Sealed) {
 		change.Details = events.Values{"secret": "replaced"}
 	}
-	return Channels.Update(a, change)
+	if err := Channels.Update(a, change); err != nil {
+		return err
+	}
+	return person.AddMaker(a, c.Name)
 }
 
 func auditValues(s *clusterv1.ChannelSpec) events.Values {

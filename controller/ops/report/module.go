@@ -87,6 +87,7 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, applyAdvance)
 			state.HandleSince(r, Schema, applyFile)
 			r.Audit(&clusterv1.RecordReportFile{}, fileCreated)
+			r.OnCreate(orphanNamesakes)
 		},
 		TenantData: []state.TenantData{{Tables: "report_files.tenant", Readable: "The list of report files"}},
 	}))

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -18,12 +19,16 @@ func (u user) withKey(flags string, parts ...string) (user, string) {
 	return program, strings.Split(key, "_")[1]
 }
 
-func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
-	t.Parallel()
-	ada := newUserWith(t, func(_ *rest.Deps, s *server.Services) {
+func withLimitedPrograms(t *testing.T) user {
+	return newUserWith(t, func(_ *rest.Deps, s *server.Services) {
 		s.Config.Login.LimitPrograms = true
 		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
 	})
+}
+
+func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
+	t.Parallel()
+	ada := withLimitedPrograms(t)
 	job, issuer := ada.pipeline("viewer")
 	ada.prints(0, "user create ci --no-password")
 	ada.prints(0, "access grant administrator ci --system")
@@ -53,6 +58,63 @@ func TestACredentialCreatesNoneWithMoreRightsOrALongerLife(t *testing.T) {
 	ada.prints(0, "access grant helpdesk certificate:helpdesk --system")
 	for _, line := range []string{"user link ci", "apikey create x --user ci", "user reset-mfa ci --yes", "user password ci --password-stdin"} {
 		helpdesk.typing(password).prints(3, line, "cannot pass on")
+	}
+}
+
+func TestJoinTokensAndACMEKeysExpireWithTheProgramThatMadeThem(t *testing.T) {
+	t.Parallel()
+	ada := withLimitedPrograms(t)
+	prod := ada.w.Cluster("prod")
+	ada.w.Join(prod, "n1")
+	ada.w.Join(prod, "n2")
+	ada.prints(0, "acme create web --ca internal --domain *.apps.test")
+	ada.prints(0, "user create ci --no-password")
+	ada.prints(0, "access grant administrator ci --system")
+	program, _ := ada.withKey("--user ci --ttl 10m")
+	for _, line := range []string{"acme key create web", "node rejoin prod/n1", "system join-token"} {
+		program.prints(0, line, "expires with your own credential")
+	}
+	program.prints(0, "cluster join-command prod/n9 --ip 10.0.0.99", "ends in 9m")
+	program.confirms("node replace prod/n2 --reason lost", "ends in 9m")
+	ada.w.Pass(9*time.Minute + 30*time.Second)
+	program.prints(3, "acme key create web", "within a minute")
+	ada.prints(0, "user get ci", "ACME key", "join token")
+	ada.w.Pass(30 * time.Second)
+	ada.omits("user get ci", "made")
+}
+
+func TestANewTrustRuleRunsNoScheduleOfItsNamesake(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	job, issuer := ada.pipeline("administrator")
+	token := job.file("token", issuer.Token(t, pipelineClaims("acme/orders", "csm")))
+	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+token))
+	job.prints(0, "report schedule set daily --report expiry --every day")
+	ada.prints(0, "trust-rule update deploy --ttl 2h")
+	ada.runSchedules()
+	ada.omits("report schedule list -o json", "problem")
+	ada.prints(0, "trust-rule delete deploy --yes")
+	ada.pipeline("administrator")
+	ada.runSchedules()
+	ada.prints(0, "report schedule list -o json", "must be saved again")
+}
+
+func TestThePlanListsThePodRulesAndChannelsThatAUserMadeOrChanged(t *testing.T) {
+	t.Parallel()
+	ada, pods := newUser(t), idtokentest.New(t)
+	ada.w.Cluster("prod")
+	for _, step := range [][2]string{{"maker", "create system/log --type syslog --url tls://127.0.0.1:6514"},
+		{"editor", "update system/log --url tls://127.0.0.1:6515"}} {
+		name := step[0]
+		ada.prints(0, "user create "+name+" --no-password")
+		ada.prints(0, "access grant administrator "+name+" --system")
+		u, _ := ada.withKey("--user " + name)
+		u.prints(0, "notify "+step[1])
+		u.prints(0, "pod-rule set dc1 -c prod --yes --service-account cassandra --network 10.244.0.0/16 --namespace "+name+
+			" --issuer "+pods.URL+" --keys "+u.file("keys.json", pods.JWKS))
+	}
+	for _, name := range []string{"maker", "editor"} {
+		ada.prints(0, "user disable "+name+" --dry-run", "keeps working: pod rule", "keeps working: channel system/channels/log")
 	}
 }
 

@@ -1,6 +1,7 @@
 package systemapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -67,6 +68,9 @@ func (s *api) joinTokenRoutes() {
 			}
 		}) (*rest.Body[ControllerToken], error) {
 			ttl, err := rest.Span("ttl", in.Body.TTL)
+			if err == nil {
+				ttl, err = s.CapToken(ctx, cmp.Or(ttl, time.Hour))
+			}
 			if err != nil {
 				return nil, err
 			}

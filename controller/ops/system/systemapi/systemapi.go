@@ -30,6 +30,8 @@ type Deps struct {
 	Stopping func() bool
 	// AgentAddresses returns the agent ports of all controllers.
 	AgentAddresses func() []string
+	// CapToken shortens the lifetime of a new join token to what the caller may give it.
+	CapToken func(ctx context.Context, wanted time.Duration) (time.Duration, error)
 }
 
 type api struct {

@@ -40,12 +40,16 @@ type api struct {
 	rules     *rules.Rulebooks
 	tenants   *tenant.Tenants
 	approvals *approval.Approvals
+	capKey    CapKey
 }
 
+// CapKey shortens the lifetime of a new binding key to what the caller may give it.
+type CapKey func(ctx context.Context, wanted time.Duration) (time.Duration, error)
+
 // Feature returns the ACME server with its routes, its loop and its metrics. It sets d.Admit.
-func Feature(d endpoint.Deps, rulebooks *rules.Rulebooks) feature.Feature {
+func Feature(d endpoint.Deps, rulebooks *rules.Rulebooks, capKey CapKey) feature.Feature {
 	env := d.Env
-	s := &api{read: acme.Reader{Store: env.Store, ClusterAuthority: d.ClusterAuthority}, rules: rulebooks,
+	s := &api{read: acme.Reader{Store: env.Store, ClusterAuthority: d.ClusterAuthority}, rules: rulebooks, capKey: capKey,
 		tenants:   tenant.New(env.Store, env.Log, env.Clock),
 		approvals: approval.New(env.Store, env.Log, env.Clock)}
 	d.Admit = s.admit

@@ -123,6 +123,9 @@ func (s *api) keyCommand(ctx context.Context, in *createKeyRequest) (*clusterv1.
 	if ttl > maxKeyLifetime {
 		err = fault.New(fault.Invalid, "bad-ttl", "a binding key can last at most 3650 days").Do("choose a shorter lifetime")
 	}
+	if err == nil {
+		ttl, err = s.capKey(ctx, cmp.Or(ttl, defaultKeyLifetime))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -134,5 +137,5 @@ func (s *api) keyCommand(ctx context.Context, in *createKeyRequest) (*clusterv1.
 		err = s.Lookup(ctx, application)
 	}
 	return &clusterv1.CreateAcmeKey{Directory: in.name(), Id: acme.NewID(), Application: application, Uses: cmp.Or(in.Body.Uses, 1),
-		LifetimeMs: cmp.Or(ttl, defaultKeyLifetime).Milliseconds()}, err
+		LifetimeMs: ttl.Milliseconds()}, err
 }
