@@ -2,12 +2,16 @@ package audit
 
 import (
 	"context"
+	"regexp"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+// hexNumber matches a serial number or a fingerprint as openssl and keytool print it.
+var hexNumber = regexp.MustCompile(`^[[:xdigit:]]{2}(:?[[:xdigit:]]{2}){15,}$`)
 
 // Resolve turns the Actor and the Resource of a filter, as a person typed them, into what a search needs. isCollection
 // reports whether the system or a tenant has a collection of that name.
@@ -21,6 +25,11 @@ func (l Log) Resolve(ctx context.Context, f events.Filter, isCollection func(str
 	f.Resource = strings.TrimPrefix(strings.TrimPrefix(f.Resource, "/v1/"), "/")
 	first, below, nested := strings.Cut(f.Resource, "/")
 	switch {
+	case first == "system" && below != "" && !strings.Contains(below, "/"): // tables show channels and silences as system/ID
+		f.Parents, f.Resource = []string{"system/", "system/channels/", "system/silences/"}, below
+		return f, nil
+	case hexNumber.MatchString(f.Resource):
+		f.Resource = strings.ToLower(strings.ReplaceAll(f.Resource, ":", ""))
 	case first == "" || first == "tenants" || first == "system":
 		return f, nil
 	case first == "users" && strings.Contains(strings.TrimSuffix(below, "/"), "/"): // SOURCE/NAME is not the user's ID

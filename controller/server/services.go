@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/ldap"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
@@ -115,7 +116,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Env = feature.Env{Controller: name, Region: region, SystemID: b.Installation.SystemID, DataDir: b.Config.DataDir,
 		Store: store, Log: s.Log, Quorum: quorum, WhileOnDuty: s.Router.WhileOnDuty, Clock: b.Clock, Logger: b.Logger,
 		Jobs:   jobs.New(jobs.Options{Controller: name, Store: store, Log: s.Log, Clock: b.Clock, Logger: b.Logger, Serves: s.Router.Serves}),
-		Events: events.NewRecorder(s.Sealing.Events(state.AppendEvents(store, quorum)), b.Clock, b.Logger)}
+		Events: events.NewRecorder(audit.WithoutSecrets(s.Sealing.Events(state.AppendEvents(store, quorum))), b.Clock, b.Logger)}
 	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, login.Costs{})
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
 		Directories: s.ldapDirectories()})

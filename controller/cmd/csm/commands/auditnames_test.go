@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -47,6 +48,10 @@ func TestEventsNameCertificatesAndFailedInstallsAndAreFoundAsShown(t *testing.T)
 		t.Errorf("%q, want %s %s", e.Items, c.Serial, c.Subject)
 	}
 
+	u.prints(0, "audit search --resource "+strings.ToUpper(c.Serial), "certificate.issue", "certificate.revoke")
+	u.prints(0, "notify silence add system/repair --resource system --until 1h --reason test")
+	u.prints(0, "audit search --resource system/repair", "silence.create")
+
 	agent := u.w.Join(u.w.Cluster("prod"), "n1")
 	n, err := u.w.Fleet.GetNode(t.Context(), agent.Node)
 	u.must(err)
@@ -92,6 +97,23 @@ func TestInvalidChangesAreRecordedWithinBoundsAndLoginPagesAreNot(t *testing.T) 
 	u.sealAudit()
 	if e := u.oneAuditEntry("--action", "audit.export"); e.Details["from"] != "1" || e.Details["events"] != "2" {
 		t.Errorf("%+v", e)
+	}
+}
+
+func TestARefusalRecordsNoSecretThatItQuotes(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	const secret = "0123hidden456789abcdef"
+	forms := []string{`-----BEGIN EC PRIVATE KEY-----\n%s`, "https://chat.example/services/%s", "smtp://ada:%s@mail.example", "csmk_id_%s"}
+	for _, form := range forms {
+		body := `{"keySha256": "` + fmt.Sprintf(form, secret) + `"}`
+		u.says(2, u.run("api", "POST", "/v1/tenants/default/certificates:revoke", "-d", body), secret)
+	}
+	u.prints(2, "api POST /v1/system/users/csmk_id_"+secret+":setPassword -d {}")
+	u.sealAudit()
+	all := u.auditEntries("--action", "request.refuse")
+	if text := fmt.Sprintf("%+v", all); len(all) != len(forms)+1 || strings.Contains(text, "hidden") || !strings.Contains(text, "chat.example") {
+		t.Error(text)
 	}
 }
 
