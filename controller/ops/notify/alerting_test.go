@@ -127,8 +127,14 @@ func TestAMessageLinksToItsScreenAndSaysWhatToDo(t *testing.T) {
 	} {
 		f.record(events.High, name)
 		f.work(f.newLeader(hook), time.Hour)
-		if m := r.got[len(r.got)-1]; !strings.Contains(m.Summary, want[0]) || m.Link != "https://csm1:9640"+want[1] || m.Remedy == "" {
+		m := r.got[len(r.got)-1]
+		screen, _, _ := strings.Cut(m.Link, "?")
+		if !strings.Contains(m.Summary, want[0]) || screen != "https://csm1:9640"+want[1] || m.Remedy == "" {
 			t.Errorf("%s: %+v", name, m)
 		}
+	}
+	refused := sender.Message{Type: "request.refuse", Result: "refused", Resource: "tenants/a/templates/t", Tenant: "a", Sequence: new(uint64)}
+	if got := screenOf(refused).String(); got != "/tenants/a/auditEntries?action=request.refuse" {
+		t.Errorf("a refused request links to %s", got)
 	}
 }

@@ -24,7 +24,7 @@ func (n *Notifier) present(ctx context.Context, batch []sender.Message) []sender
 	for i := range out {
 		m := &out[i]
 		if settings.WebURL != "" {
-			m.Link = settings.WebURL + (&url.URL{Path: screenOf(*m)}).EscapedPath()
+			m.Link = settings.WebURL + screenOf(*m).String()
 		}
 		switch {
 		case m.Type == alert.Reminded.Name:
@@ -52,16 +52,17 @@ var screens = regexp.MustCompile(`^(system/(?:users/[^/]+|backups)|tenants/[^/]+
 	`(?:acmeDirectories|applications|approvals|authorities|bundles|certificates|policies|scans|templates)/[^/]+|` +
 	`channels|findings|jobs|reports|roles|trustRules))(?:/|$)`)
 
-// screenOf returns the path of the screen for a message. Without a screen of its resource, that is the list of alerts or of events.
-func screenOf(m sender.Message) string {
+// screenOf returns the screen for a message. Without a screen of its resource, that is the list of alerts or of events.
+func screenOf(m sender.Message) *url.URL {
 	tenant := "/" + resource.Tenant(cmp.Or(m.Tenant, resource.DefaultTenant))
+	mayNotExist := strings.HasSuffix(m.Type, ".delete") || m.Result == string(events.Refused) || m.Result == string(events.Denied)
 	switch own := screens.FindStringSubmatch(m.Resource); {
-	case own != nil && !strings.HasSuffix(m.Type, ".delete"):
-		return "/" + own[1]
+	case own != nil && !mayNotExist:
+		return &url.URL{Path: "/" + own[1]}
 	case strings.HasPrefix(m.Resource, resource.Controller("")), m.Alert == "" && m.Sequence == nil:
-		return tenant
+		return &url.URL{Path: tenant}
 	case m.Alert != "", strings.HasPrefix(m.Type, "silence."):
-		return tenant + "/channels"
+		return &url.URL{Path: tenant + "/channels"}
 	}
-	return tenant + "/auditEntries"
+	return &url.URL{Path: tenant + "/auditEntries", RawQuery: "action=" + url.QueryEscape(m.Type)}
 }
