@@ -7,8 +7,8 @@ const markup = /(`[^`]+`|\bdocs\/[\w/-]+\.md(?:#[\w-]+)?)/
 
 /** A message from the controller. Commands in backquotes become code, and paths of the manual become links. */
 export function Prose({ text }: { text: string }) {
-  // A first word with a digit or punctuation is a name, whose case matters.
-  const sentence = /^[a-z]+(,|:? )/.test(text) ? capitalize(text) : text
+  // A first word with a digit or punctuation is a name, whose case matters. So is csm.
+  const sentence = /^(?!csm )[a-z]+(,|:? )/.test(text) ? capitalize(text) : text
   return createElement(Fragment, null, ...sentence.split(markup).map((part, i) => (i % 2 ? marked(part) : part)))
 }
 

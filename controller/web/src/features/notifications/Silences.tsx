@@ -51,6 +51,14 @@ export function Silences({ tenant }: { tenant: string }) {
   )
 }
 
+/** Includes the resource, because several rings often have an alert of the same type. */
+const suggestedId = ({ type, resource }: Schemas['Alert']) =>
+  `${type}-${lastId(resource)}`
+    .toLowerCase()
+    .replace(/[^a-z0-9]+/g, '-')
+    .slice(0, 63)
+    .replace(/-$/, '')
+
 export function AddSilence({ tenant, alert }: { tenant: string; alert?: Schemas['Alert'] }) {
   return (
     <Action<'createTenantSilence' | 'createSystemSilence'>
@@ -61,7 +69,7 @@ export function AddSilence({ tenant, alert }: { tenant: string; alert?: Schemas[
       small
       description="People get no messages about these alerts. Those that are still open at the end are sent then."
       fields={[
-        { key: 'id', label: 'Name', required: true, half: true, initial: alert?.type },
+        { key: 'id', label: 'Name', required: true, half: true, initial: alert && suggestedId(alert) },
         { key: 'until', label: 'Duration', required: true, half: true, initial: '4h' },
         {
           key: 'resource',

@@ -8,7 +8,7 @@ import { Note } from '@/ui/Page'
 import { Status, type Tone } from '@/ui/Status'
 import { useNow } from '@/ui/Time'
 import classes from './RingPicture.module.css'
-import { firstExpiry, groupNodes, type Node, nodeStatus } from './summary'
+import { countProved, firstExpiry, groupNodes, type Node, nodeStatus } from './summary'
 
 // A larger ring gets small tiles without text.
 const maxLabelledNodes = 60
@@ -26,7 +26,10 @@ export function RingPicture({ nodes }: { nodes: Node[] }) {
         return (
           <div key={datacenter} className={classes.datacenter}>
             <div className={classes.summary}>
-              <Circle tones={racks.map(([, rack]) => rack.map((node) => nodeStatus(node, now).tone))} />
+              <Circle
+                tones={racks.map(([, rack]) => rack.map((node) => nodeStatus(node, now).tone))}
+                proved={countProved(members, now)}
+              />
               <div>
                 <Title order={3}>{datacenter}</Title>
                 <Note>
@@ -99,7 +102,7 @@ const Tile = memo(function Tile({ name, tone, text, detail, compact }: TileProps
 })
 
 /** One arc for each node, with a wider gap between racks. */
-function Circle({ tones }: { tones: Tone[][] }) {
+function Circle({ tones, proved }: { tones: Tone[][]; proved: number }) {
   const total = tones.flat().length
   const rackGap = tones.length > 1 ? Math.min(2.5, 30 / tones.length) : 0
   const step = (100 - rackGap * tones.length) / total
@@ -110,7 +113,6 @@ function Circle({ tones }: { tones: Tone[][] }) {
     position += rack.length * step + rackGap
     return rack.map((tone, i) => ({ tone, start: start + i * step }))
   })
-  const proved = arcs.filter(({ tone }) => tone === 'ok').length
   return (
     <svg viewBox="0 0 120 120" className={classes.circle} role="img" aria-label={`${proved} of ${total} nodes proved`}>
       {arcs.map(({ tone, start }) => (

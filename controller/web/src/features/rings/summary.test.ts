@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { type Node, nodeStatus, ringStatus } from './summary'
+import { countProved, type Node, nodeStatus, ringStatus } from './summary'
 
 const now = Date.parse('2030-01-01T00:00:00Z')
 const proved = { name: 'main', state: 'proven', generation: 2, installed: 2, notAfter: '2030-02-01T00:00:00Z' }
@@ -17,6 +17,11 @@ test.each([
   ['No certificate', { stores: null }],
 ])('%s: %j', (text, change) => {
   expect(nodeStatus({ ...healthy, ...change } as unknown as Node, now).text).toBe(text)
+})
+
+test('a node with a warning counts as proved', () => {
+  const nodes = [healthy, { ...healthy, conditions: [{ severity: 'warning' }] }, { ...healthy, stores: [] }]
+  expect(countProved(nodes as unknown as Node[], now)).toBe(2)
 })
 
 const ring = { name: 'tenants/a/clusters/prod', state: 'active', nodes: 2, connected: 2 }

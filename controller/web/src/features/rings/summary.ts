@@ -27,7 +27,13 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   if (stores.length === 0 || has('absent')) return { tone: 'idle', text: 'No certificate' }
   if (stores.some((store) => store.installed < store.generation)) return { tone: 'busy', text: 'Waiting' }
   if (stores.some((store) => store.state !== 'proven' || store.unproved)) return { tone: 'warn', text: 'Not proved' }
-  return { tone: node.conditions?.some(({ severity }) => severity === 'warning') ? 'warn' : 'ok', text: 'Proved' }
+  if (node.conditions?.some(({ severity }) => severity === 'warning')) return { tone: 'warn', text: 'Proved, warning' }
+  return { tone: 'ok', text: 'Proved' }
+}
+
+/** A warning changes a node's colour, but does not undo its proof. */
+export function countProved(nodes: Node[], now: number): number {
+  return nodes.filter((node) => nodeStatus(node, now).text.startsWith('Proved')).length
 }
 
 /** The one thing to say about a ring. It is green only if the controllers hear every node and find no problem on any. */
