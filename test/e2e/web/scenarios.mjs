@@ -195,6 +195,18 @@ scenario('a backup is made by its button', async () => {
   await eventually(async () => (await ready()) > before)
 })
 
+scenario('a silence is added and ended, and the audit log finds it by its shown name', async () => {
+  await visit(page, `/${tenant}/channels`)
+  const silence = { Name: 'rack-move', Resource: `${tenant}/clusters/prod`, Reason: markup }
+  await act(page, 'Add a silence', silence, 'Add a silence')
+  await see(page.getByRole('table', { name: 'Silences of this tenant' }), markup)
+  await (await act(page, 'End', {}, 'End')).waitFor({ state: 'detached' })
+  await page.goto(`/${tenant}/auditEntries?actor=ada&resource=rack-move&since=1h`)
+  await see(page, 'silence.delete')
+  await page.getByLabel(/^Actor/).fill('adda')
+  await see(page, 'check the spelling')
+})
+
 scenario('every screen passes axe, and markup stays text', async () => {
   for (const path of screens) {
     await visit(page, path)

@@ -93,3 +93,25 @@ scenario(
     await see(tom, 'Your session has ended')
   },
 )
+
+// This comes last, because every later grant would need approval.
+scenario('a role that expires is granted after two approvals', async () => {
+  const approvers = [await createUser('bob', 'administrator', tenant), await createUser('eve', 'administrator', tenant)]
+  const rules = { templates: ['short-lived'], actions: ['grant-role'], approvers: 2 }
+  await admin(`${tenant}/approvalRules:set`, rules)
+  await visit(page, '/system/users/erin')
+  const dialog = await act(page, 'Grant a role', { Role: 'auditor', Expires: '8h' })
+  await dialog.locator('[type=submit]').click()
+  await dialog.getByRole('link', { name: 'Follow the approval' }).click()
+  await see(page, 'Waiting for a second person')
+  for (const user of approvers) {
+    const approver = await logIn(user)
+    await visit(approver, new URL(page.url()).pathname)
+    await act(approver, 'Approve', {}, 'Show the plan', 'Approve')
+    await see(page, `Approved by ${user.username}`)
+    await approver.context().close()
+  }
+  await (await act(page, 'Complete the request', {}, 'Complete the request')).waitFor({ state: 'detached' })
+  await visit(page, '/system/users')
+  await see(page.getByRole('table', { name: 'Effective roles' }), 'auditor, expires')
+})
