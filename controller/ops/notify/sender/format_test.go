@@ -117,3 +117,11 @@ func TestMistakesInADestinationAreExplained(t *testing.T) {
 		wantError(t, err, c.want)
 	}
 }
+
+func TestAnEndWithARemedyDoesNotReadAsFixed(t *testing.T) {
+	for remedy, want := range map[string]string{"": "RESOLVED: s", "renew it": "CLOSED, NOT FIXED: s"} {
+		if got := (Message{Summary: "s", Resolved: true, Remedy: remedy}).title(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -90,7 +90,10 @@ func (m Message) codes() severityCodes {
 // title is the message in one line, for people.
 func (m Message) title() string {
 	label := m.Severity
-	if m.Resolved {
+	switch {
+	case m.Resolved && m.Remedy != "": // something is left to do
+		label = "closed, not fixed"
+	case m.Resolved:
 		label = "resolved"
 	}
 	return strings.ToUpper(label) + ": " + oneLine(m.Summary)
@@ -122,6 +125,19 @@ func (m Message) text() string {
 	}
 	return b.String()
 }
+
+// textWithin returns at most limit bytes of text. It leaves out items first, because the next step and the link follow them.
+func (m Message) textWithin(limit int) string {
+	text, all := m.text(), m.Items
+	for n := len(all); len(text) > limit && n > 0; {
+		n = n * 3 / 4
+		m.Items = append(all[:n:n], shortenedNote)
+		text = m.text()
+	}
+	return clip.Ellipsis(text, limit)
+}
+
+const shortenedNote = "(shortened for this chat; the audit log has the whole message)"
 
 // freeText returns the fields whose text a user can influence.
 func (m *Message) freeText() []*string {
@@ -158,7 +174,7 @@ func (m Message) abridged() Message {
 	for _, item := range m.Items[:min(len(m.Items), 3)] {
 		short.Items = append(short.Items, clip.Ellipsis(item, 150))
 	}
-	short.Items = append(short.Items, "(shortened for this chat; the audit log has the whole message)")
+	short.Items = append(short.Items, shortenedNote)
 	return short
 }
 

@@ -39,12 +39,15 @@ const syslogReserve = 450
 // splitForSyslog replaces each message that is too long for one line by parts that share out its lists and values.
 // Parts after the first get IDs of their own, because receivers drop duplicates by ID.
 func splitForSyslog(t Type, messages []Message) (out []Message) {
-	format := jsonText
-	if t == CEF {
-		format = cefText
+	fits := func(m Message) bool {
+		if m = m.withoutFormulas(); t != CEF {
+			return len(jsonText(m)) <= maxSyslog-syslogReserve
+		}
+		text, overflows := formatCEF(m)
+		return len(text) <= maxSyslog-syslogReserve && !overflows
 	}
 	for _, m := range messages {
-		parts := m.split(func(m Message) bool { return len(format(m.withoutFormulas())) <= maxSyslog-syslogReserve })
+		parts := m.split(fits)
 		for i, part := range parts {
 			if len(parts) > 1 {
 				part.Part, part.Parts = i+1, len(parts)

@@ -109,8 +109,17 @@ var (
 // cefLimits are the lengths in CEF's extension dictionary. A receiver cuts a longer value without saying so.
 var cefLimits = map[string]int{"msg": 1023, "reason": 1023, "suser": 1023}
 
+// cefJSONLimits are those of the keys that hold JSON, which is split and never cut. flexString2 keeps room for the numbers of a part.
+var cefJSONLimits = map[string]int{"cs5": 4000, "flexString2": 1023 - 30}
+
 // cefText formats a message in the Common Event Format, version 0.
 func cefText(m Message) string {
+	text, _ := formatCEF(m)
+	return text
+}
+
+// formatCEF also reports whether a value exceeds cefJSONLimits.
+func formatCEF(m Message) (text string, overflows bool) {
 	var extension []string
 	add := func(key, value string) {
 		if value == "" {
@@ -118,6 +127,9 @@ func cefText(m Message) string {
 		}
 		if limit := cefLimits[key]; limit > 0 && len(value) > limit {
 			value, m.Truncated = clip.Ellipsis(value, limit), true
+		}
+		if limit := cefJSONLimits[key]; limit > 0 && len(value) > limit {
+			overflows = true
 		}
 		lines := strings.Split(value, "\n")
 		for i, line := range lines {
@@ -142,15 +154,16 @@ func cefText(m Message) string {
 	}
 	add("outcome", m.Result)
 	add("reason", m.Reason)
-	add("msg", strings.Join(append([]string{m.Summary}, m.Items...), "\n"))
+	fields := object{"details": m.Details, "before": m.Before, "after": m.After}
+	msg := strings.Join(append([]string{m.Summary}, m.Items...), "\n")
+	if len(msg) > cefLimits["msg"] && len(m.Items) > 0 {
+		msg, fields["items"] = m.Summary, m.Items
+	}
+	add("msg", msg)
 	custom("cs1", "tenant", m.Tenant)
 	custom("cs2", "resource", m.Resource)
 	custom("cs3", "alert", m.Alert)
 	custom("cs4", "remedy", m.Remedy)
-	fields := object{"details": m.Details, "before": m.Before, "after": m.After}
-	if m.Truncated && len(m.Items) > 0 { // msg has no room for them
-		fields["items"] = m.Items
-	}
 	if len(m.Details)+len(m.Before)+len(m.After) > 0 || fields["items"] != nil {
 		values, _ := json.Marshal(fields)
 		custom("cs5", "values", string(values))
@@ -168,7 +181,7 @@ func cefText(m Message) string {
 	}
 	header := func(s string) string { return cefHeader.Replace(clip.Ellipsis(oneLine(s), 512)) }
 	return fmt.Sprintf("CEF:0|CSM|csm-controller|%s|%s|%s|%d|%s",
-		header(cli.Version), header(m.Type), header(m.Summary), m.codes().cef, strings.Join(extension, " "))
+		header(cli.Version), header(m.Type), header(m.Summary), m.codes().cef, strings.Join(extension, " ")), overflows
 }
 
 // sourceIP parses an IP address with or without a port.

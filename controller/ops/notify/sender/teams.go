@@ -37,6 +37,9 @@ func teamsBlocks(m Message) (blocks []object) {
 	for line := range strings.Lines(m.text()) {
 		run := object{"type": "TextRun", "text": strings.TrimSpace(line)}
 		block := object{"type": "RichTextBlock", "spacing": "none", "inlines": []object{run}}
+		if run["text"] == "Open: "+m.Link {
+			run["selectAction"] = object{"type": "Action.OpenUrl", "url": m.Link}
+		}
 		if len(blocks) == 0 {
 			block["spacing"], run["weight"] = "medium", "bolder"
 			if color := teamsColors[m.Severity]; color != "" && !m.Resolved {

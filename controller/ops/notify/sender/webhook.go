@@ -68,7 +68,7 @@ var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 func slackPayload(messages []Message) map[string]any {
 	var texts []string
 	for _, m := range messages {
-		texts = append(texts, clip.Ellipsis(m.text(), 3000)) // Slack cuts a post after 40,000 characters
+		texts = append(texts, m.textWithin(3000)) // Slack cuts a post after 40,000 characters
 	}
 	return map[string]any{
 		"text":   slackEscaper.Replace(strings.Join(texts, "\n")),
