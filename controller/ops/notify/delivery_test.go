@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -218,5 +219,28 @@ func TestWhatAnOlderLeaderCannotDeliverWaitsForTheUpgrade(t *testing.T) {
 		if err := n.checkType(Channel{Name: hook, Spec: s}); !fault.HasReason(err, "not-upgraded") {
 			t.Errorf("%v: %v", s, err)
 		}
+	}
+}
+
+func TestASkippedEndStillResolvesItsIncident(t *testing.T) {
+	f := newFixture(t)
+	var triggers, resolves atomic.Int32
+	f.createStrict(sender.PagerDuty, func(body string) int {
+		triggers.Add(int32(strings.Count(body, `"event_action":"trigger"`)))
+		resolves.Add(int32(strings.Count(body, `"event_action":"resolve"`)))
+		return http.StatusAccepted
+	})
+	a := alert.Alert{Name: "system/alerts/1", Resource: "system/disk", Severity: events.High, Peak: events.High}
+	f.must(f.Events.RecordNow(t.Context(), a.Event(alert.Raised)))
+	f.work(f.newLeader(hook), time.Hour)
+	for _, kind := range []events.Type{alert.Resolved, alert.Raised, alert.Resolved} {
+		f.must(f.Events.RecordNow(t.Context(), a.Event(kind)))
+	}
+	for range 2 { // the second skips the first
+		f.must(f.Skip(t.Context(), hook, "ada"))
+	}
+	f.work(f.newLeader(hook), time.Hour)
+	if triggers.Load() != 1 || resolves.Load() != 1 {
+		t.Errorf("%d triggers and %d resolves", triggers.Load(), resolves.Load())
 	}
 }

@@ -3,6 +3,7 @@ package notify
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
@@ -157,12 +158,12 @@ func (w *worker) deliver(ctx context.Context) (more bool, err error) {
 		if selected {
 			batch = append(batch, m)
 		}
-		if e.Type == channelSkipped.Name && e.Resource == w.channel.Name && e.Result == events.OK {
+		if w.isOwnSkip(e) {
 			open, err := w.openAlerts(ctx, func(a alert.Alert) bool { return !a.Announced.After(e.Time) })
 			if err != nil {
 				return false, err
 			}
-			batch = append(batch, open...)
+			batch = slices.Concat(batch, w.skippedEnds(ctx, e), open)
 		}
 		if len(batch) > 0 && len(batch) < w.channel.kind().BatchSize() && i < len(page)-1 {
 			continue
