@@ -95,8 +95,7 @@ func (n *Notifier) CheckRule(ctx context.Context, channel string, r *clusterv1.C
 		if isAlert && strings.EqualFold(r.Severity, events.Critical.String()) && !alert.CanBeCritical(kind) {
 			return badRule("an alert of type %s is never critical", kind).Do("use --severity high, or leave it out")
 		}
-		ofControllers := kind == alert.NoQuorum || strings.HasPrefix(kind, "controller-")
-		if isAlert && ofControllers && (events.TenantOf(channel) != "" || len(r.Tenants)+len(r.Owners) > 0) {
+		if isAlert && alert.IsOfSystem(kind) && (events.TenantOf(channel) != "" || len(r.Tenants)+len(r.Owners) > 0) {
 			return badRule("an alert of type %s belongs to no tenant", kind).Do("use a channel of the system, without --for-tenant or --owner")
 		}
 	}

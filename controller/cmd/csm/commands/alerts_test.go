@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -155,7 +158,7 @@ func TestASilenceHasAScopeAReasonAndAnEnd(t *testing.T) {
 	u.prints(2, "notify settings --web-url csm.example.net")
 	for _, flags := range []string{"-c prod --until 1h", "-c prod --reason work", "--until 1h --reason work",
 		"-c prod --until 31d --reason work", "--alert hled --until 1h --reason work", "--resource system --until 1h --reason work",
-		"--resource tenants/default2 --until 1h --reason work"} {
+		"--resource tenants/default2 --until 1h --reason work", "--alert controller-unreachable --until 1h --reason work"} {
 		u.prints(2, "notify silence add work "+flags)
 	}
 	u.prints(4, "notify silence add work -c prdo --until 1h --reason work")
@@ -178,14 +181,42 @@ func TestTheGuideOfNotifications(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.w.Cluster("prod-eu")
-	u.prints(0, "notify create system/pager --type pagerduty --url http://127.0.0.1 --secret-file "+u.file("key", "key"))
-	// The first block only creates channels, as the guide of channels does. No loop runs here, so nothing connects.
-	for _, block := range strings.Split(string(u.read("../../../../docs/guides/notifications.md")), "```sh\n")[2:] {
+	var posts atomic.Int32
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { posts.Add(1) }))
+	defer receiver.Close()
+	url := u.file("url", receiver.URL+"/hook\n")
+	local := strings.NewReplacer("--type pagerduty", "--type pagerduty --url "+receiver.URL, "pagerduty.key", u.file("key", "key\n"),
+		"slack.url", url, "ping.url", url, "'rack 4 moves'", "work")
+	for _, block := range strings.Split(string(u.read("../../../../docs/guides/notifications.md")), "```sh\n")[1:] {
 		block, _, _ = strings.Cut(block, "```")
 		for line := range strings.Lines(block) {
-			u.prints(0, strings.TrimPrefix(strings.TrimSpace(strings.Replace(line, "'rack 4 moves'", "work", 1)), "csm "))
+			u.prints(0, strings.TrimPrefix(strings.TrimSpace(local.Replace(line)), "csm "))
 		}
 	}
+	if posts.Load() != 3 {
+		t.Errorf("%d requests, want a page, its end and a chat message", posts.Load())
+	}
+}
+
+func TestTheDoctorShowsEachStoreOfAnExpiryAlert(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	a := u.w.Join(u.w.Cluster("prod"), "n1")
+	expiresIn := func(days int) {
+		a.Store.NotAfter = timestamppb.New(u.w.Log.Clock.Now().AddDate(0, 0, days))
+		a.Report()
+	}
+	expiresIn(25)
+	u.settleAlerts()
+	u.prints(0, "check expiry", "prod/n1: the certificate of store node expires at")
+	expiresIn(3)
+	u.settleAlerts()
+	a.Store.NotAfter = nil
+	a.Report()
+	u.settleAlerts()
+	u.prints(2, "check expiry -c prod", "prod/n1: the agent reads no certificate", "within 7d")
+	expiresIn(90)
+	u.prints(0, "check expiry", "all is well")
 }
 
 func TestNewFindingsMakeOneDigest(t *testing.T) {

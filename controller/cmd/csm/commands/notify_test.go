@@ -108,6 +108,10 @@ func TestARenewalResolvesTheWarningOfAnApplication(t *testing.T) {
 	if open := u.expiryAlerts(time.Minute); strings.Contains(open, "orders") || !strings.Contains(open, "other.example") {
 		t.Errorf("after the renewal: %s", open)
 	}
+	const ends = "audit search --action alert.resolve -o json"
+	u.omits(ends, "NOT renewed")
+	u.expiryAlerts((7*24 + 6) * time.Hour)
+	u.as(u.w.Admin("ada")).prints(0, ends, "NOT renewed", "other.example", "if it is still in use")
 }
 
 func TestCertificatesOnNodesAndInTheirFilesWarn(t *testing.T) {

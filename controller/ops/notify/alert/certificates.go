@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
-	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -42,7 +40,8 @@ const scanPage = 2000
 // applications need their tenant's key. The leader examines all others, so their alerts outlast a tenant's regions.
 func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration, d Delays) error {
 	now := t.Clock.Now()
-	w := window{now: now, from: now.Add(-expiredFor), to: now.Add(slices.Max(thresholds))}
+	// The extra day lets compareExpiry tell an abandoned certificate from a renewed one.
+	w := window{now: now, from: now.Add(-expiredFor - day), to: now.Add(slices.Max(thresholds))}
 	var all []Certificate
 	var failures []error
 	examined := map[string]bool{}
@@ -69,24 +68,6 @@ func (t *ExpiryTracker) Run(ctx context.Context, thresholds []time.Duration, d D
 	return errors.Join(append(failures, announce(ctx, t.Store, t.Log, compareExpiry(all, open, thresholds, now), d, now))...)
 }
 
-// Conditions returns the open expiry alerts as conditions, for the doctor. Nodes have conditions of their own.
-func (t *ExpiryTracker) Conditions(ctx context.Context) (out []health.Condition, err error) {
-	open, err := List(ctx, t.Store, "")
-	for _, a := range open {
-		if !isExpiry(a.Type) || a.Type == NodeExpiry {
-			continue
-		}
-		c := health.Condition{Type: a.Type, Severity: health.Warning, Resource: a.Resource, Since: a.Created,
-			Message: strings.TrimPrefix(a.Summary, DisplayName(a.Resource)+": "),
-			Remedy:  "`csm notify alerts -o wide` lists the certificates; " + a.Remedy}
-		if a.Severity >= events.High {
-			c.Severity = health.Error
-		}
-		out = append(out, c)
-	}
-	return out, err
-}
-
 // window is the range of expiry times that can cause a warning. from applies only to the certificates of applications.
 type window struct{ now, from, to time.Time }
 
@@ -101,7 +82,8 @@ func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, e
 	return state.Select(ctx, t.Store, func(row state.Scanner) (c Certificate, err error) {
 		var node string
 		var sum, der []byte
-		err = row.Scan(&node, &c.Store, &sum, state.Millis(&c.RenewAt), state.Millis(&c.NotBefore), state.Millis(&c.NotAfter), &der)
+		err = row.Scan(&node, &c.Store, &sum, state.Millis(&c.RenewAt), state.Millis(&c.NotBefore), state.Millis(&c.NotAfter),
+			&der, &c.unread)
 		c.Type, c.Group, c.Label = NodeExpiry, resource.Parent(node), resource.Short(node)+", store "+resource.Last(c.Store)
 		copy(c.SHA256[:], sum)
 		if foreign, err := x509.ParseCertificate(der); err == nil {
@@ -109,8 +91,8 @@ func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, e
 		}
 		return c, err
 	}, `SELECT x.node, x.name, x.leaf_sha256, x.renew_at_ms, coalesce(c.not_before, 0),
-		coalesce(nullif(x.not_after_ms, 0), c.not_after, 0), (SELECT der FROM found_bodies WHERE sha256 = x.leaf_sha256 AND c.seq IS NULL)
-		FROM stores x LEFT JOIN certificates c ON c.sha256 = x.leaf_sha256
+		coalesce(nullif(x.not_after_ms, 0), c.not_after, 0), (SELECT der FROM found_bodies WHERE sha256 = x.leaf_sha256 AND c.seq IS NULL),
+		x.not_after_ms = 0 FROM stores x LEFT JOIN certificates c ON c.sha256 = x.leaf_sha256
 		WHERE x.not_after_ms <= max(?, ?) AND `+managedNode, w.to.UnixMilli(), w.now.Add(health.LeafWarning).UnixMilli())
 }
 

@@ -45,6 +45,8 @@ type Certificate struct {
 	// Store and RenewAt are set for a node's certificate. Its NotAfter is zero while the agent cannot read the store.
 	Store   string
 	RenewAt time.Time
+	// unread is set if the agent reports no expiry, even if the ledger supplies NotAfter.
+	unread bool
 }
 
 // key identifies a node's certificate by its store, because nodes may share a certificate.
@@ -111,20 +113,18 @@ func compareExpiry(certs []Certificate, open []Alert, thresholds []time.Duration
 	for _, a := range open {
 		byName[a.Name], levels[a.Name] = a, a.levels()
 	}
-	groups := map[string][]warning{}
+	groups, abandoned := map[string][]warning{}, map[string][]member{}
 	for _, c := range certs {
 		name := nameOf(c.Type, c.Group)
 		if w, due := warningOf(c, thresholds, levels[name], now); due {
 			groups[name] = append(groups[name], w)
+		} else if _, known := levels[name][c.key()]; known && c.Type == IssuedExpiry && c.NotAfter.Before(now) {
+			abandoned[name] = append(abandoned[name], member{item: c.item()})
 		}
 	}
 	for _, a := range open {
 		if isExpiry(a.Type) && groups[a.Name] == nil {
-			how := " or removed"
-			if a.Type == IssuedExpiry {
-				how = " or revoked, or expired a week ago and counts as abandoned"
-			}
-			out = append(out, resolution(a, fmt.Sprintf("%s: each %s has been renewed%s", DisplayName(a.Resource), nouns[a.Type], how)))
+			out = append(out, endExpiry(a, abandoned[a.Name]))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
@@ -133,6 +133,21 @@ func compareExpiry(certs []Certificate, open []Alert, thresholds []time.Duration
 		}
 	}
 	return out
+}
+
+// endExpiry ends an alert. If certificates were abandoned, the end names them and has a remedy, so that it does not read as a repair.
+func endExpiry(a Alert, abandoned []member) comparison {
+	group := DisplayName(a.Resource)
+	switch {
+	case a.Type != IssuedExpiry:
+		return resolution(a, fmt.Sprintf("%s: each %s has been renewed or removed", group, nouns[a.Type]))
+	case len(abandoned) == 0: // some may have left the alert earlier
+		return resolution(a, group+": each certificate has been renewed or revoked, except any that expired over a week ago")
+	}
+	c := resolution(a, group+": a certificate expired a week ago and was NOT renewed; CSM sends no more reminders")
+	slices.SortFunc(abandoned, func(a, b member) int { return cmp.Compare(a.item, b.item) })
+	c.change.News, c.change.Remedy = items(abandoned), "if it is still in use, issue a certificate with the same names"
+	return c
 }
 
 func compareWarnings(name string, all []warning, old Alert) comparison {
@@ -153,14 +168,18 @@ func compareWarnings(name string, all []warning, old Alert) comparison {
 var nouns = map[string]string{NodeExpiry: "node certificate", IssuedExpiry: "certificate", FoundExpiry: "found certificate",
 	ServedExpiry: "served certificate"}
 
-func expirySummary(first warning, count int) string {
-	when := fmt.Sprintf("expires within %dh", first.hours)
+func (w warning) when() string {
 	switch {
-	case first.hours == 0:
-		when = "has expired"
-	case first.hours%24 == 0:
-		when = fmt.Sprintf("expires within %dd", first.hours/24)
+	case w.hours == 0:
+		return "has expired"
+	case w.hours%24 == 0:
+		return fmt.Sprintf("expires within %dd", w.hours/24)
 	}
+	return fmt.Sprintf("expires within %dh", w.hours)
+}
+
+func expirySummary(first warning, count int) string {
+	when := first.when()
 	if count == 1 {
 		return fmt.Sprintf("%s: a %s %s", DisplayName(first.Group), nouns[first.Type], when)
 	}

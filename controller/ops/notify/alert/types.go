@@ -60,6 +60,12 @@ func CanonicalType(kind string) string {
 // CanBeCritical reports whether alerts of a type can be worse than high.
 func CanBeCritical(kind string) bool { return isExpiry(CanonicalType(kind)) || kind == NoQuorum }
 
+// IsOfSystem reports whether alerts of a type are known to belong to no tenant.
+func IsOfSystem(kind string) bool {
+	noun, _, _ := strings.Cut(kind, "-")
+	return kind == NoQuorum || kind == "no-backup" || slices.Contains([]string{"controller", "voters", "backup", "upgrade"}, noun)
+}
+
 // CheckType refuses an unknown type of alerts. An open alert makes its type known, because a newer agent may report new ones.
 func CheckType(ctx context.Context, store state.Viewer, kind string) error {
 	if slices.Contains(Types(), CanonicalType(kind)) {

@@ -45,6 +45,7 @@ var checks = map[string]string{
 	"template-misread":  CheckRules,
 
 	"certificate-expires": CheckExpiry, "found-certificate-expires": CheckExpiry, "served-certificate-expires": CheckExpiry,
+	"node-certificate-expires": CheckExpiry,
 }
 
 func fromCondition(c api.Condition, subject, defaultCheck string) Finding {
@@ -65,7 +66,11 @@ func systemConditions(f Facts, _ Limits) (out []Finding) {
 		out = append(out, fromCondition(c, subject, CheckControllers))
 	}
 	for _, c := range f.Diagnosed {
-		out = append(out, fromCondition(c, resource.Last(c.Resource), CheckControllers))
+		subject := resource.Last(c.Resource)
+		if resource.Segment(c.Resource, "nodes") == subject {
+			subject = resource.Short(c.Resource)
+		}
+		out = append(out, fromCondition(c, subject, CheckControllers))
 	}
 	return out
 }
