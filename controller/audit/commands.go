@@ -72,7 +72,6 @@ var commandTypes = []commandType{
 	plain(&v1.SetAsideMember{}, "rotation.set-aside", medium, "A rotation continues without a member of the ring."),
 
 	plain(&v1.RecordCertificate{}, "certificate.issue", info, "A certificate was issued."),
-	security(&v1.BlockKey{}, "certificate.block-key", medium, "A key was blocked in all tenants at its holder's request."),
 	plain(&v1.RevokeCertificate{}, "certificate.revoke", low, "Certificates were revoked."),
 	plain(&v1.RevokeCertificates{}, "certificate.revoke", low, ""),
 	plain(&v1.InheritRevocations{}, "crl.import", low, "The revocations of an imported CA were taken over."),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -103,6 +104,10 @@ func (r revocable) blockEverywhere(a *state.Apply) error {
 	_, err := a.Exec(`INSERT INTO compromised_keys (key_sha256, time) VALUES (?, ?) ON CONFLICT DO NOTHING`, r.key, a.Now.UnixMilli())
 	return err
 }
+
+// KeyBlocked is the event of the command BlockKey.
+var KeyBlocked = events.Type{Name: "certificate.block-key", Severity: events.Medium, Security: true,
+	Doc: "A key was blocked in all tenants at its holder's request."}
 
 func blockKey(a *state.Apply, c *clusterv1.BlockKey) (*clusterv1.Empty, error) {
 	sum, err := fingerprint(c.Certificate)

@@ -31,6 +31,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			state.Handle(r, revoke)
 			state.HandleSince(r, BlockedKeys, revokeBatch)
 			state.HandleSince(r, BlocksByTenant, blockKey)
+			r.Audit(&clusterv1.BlockKey{}, KeyBlocked)
 			state.HandleSince(r, Inheritance, inherit)
 			state.Handle(r, upsertFound)
 		},

@@ -113,6 +113,9 @@ func searchCommand(a *cli.App) *cobra.Command {
 	f.BoolVar(&x.csv, "csv", false, "print CSV for a spreadsheet, newest first")
 	f.IntVar(&x.limit, "limit", 100, "maximum number of results; 0 for all")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
+		if c.Flags().Changed("cluster") {
+			s.Say("warning: -c does not filter the log; use --resource clusters/%s/", resource.Last(s.Cluster))
+		}
 		filter := x.asFilter(s)
 		switch {
 		case x.csv && s.Cmd.Flags().Changed("output"):

@@ -3,8 +3,8 @@ package alert
 import (
 	"cmp"
 	"context"
-	"errors"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"

@@ -37,7 +37,8 @@ type api struct {
 
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose, Events: []events.Type{authority.Updated, ledger.CARevoked},
+	return feature.Feature{Conditions: d.conditions, Diagnose: d.diagnose,
+		Events:      []events.Type{authority.Updated, ledger.CARevoked, ledger.KeyBlocked},
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
 			{Name: "replace issuing CAs in time", Leader: true, ByTenant: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
