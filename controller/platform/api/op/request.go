@@ -46,7 +46,7 @@ type Empty struct{}
 
 // As returns r with the result type T, which must decode the same JSON. It is for a caller that also computes such a
 // result itself, or that treats several operations alike.
-func As[T, R any](r Request[R]) Request[T] { return Request[T]{r.Call} }
+func As[T, R any](r Request[R]) Request[T] { return Request[T](r) }
 
 // IfMatch makes the controller refuse the request if the resource no longer has this ETag.
 func (r Request[R]) IfMatch(etag string) Request[R] {
