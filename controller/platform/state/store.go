@@ -206,7 +206,7 @@ func (s *Store) createFirst(ctx context.Context) (uint64, error) {
 func (s *Store) publish() {
 	s.stateClock.Store(uint64(s.head.clock))
 	s.appliedTerm.Store(s.head.term)
-	s.inForce.Store(&s.head.force)
+	s.inForce.Store(new(s.head.force)) // a copy, because the next batch overwrites head while others read
 	s.applied.Store(s.head.applied)
 }
 
