@@ -26,7 +26,15 @@ const (
 	Met     Result = "met"
 	NotMet  Result = "not-met"
 	Unknown Result = "unknown"
+	// NotApplicable is the result of a rule that applies to none of the subjects of its kind. No control has it.
+	NotApplicable Result = "not-applicable"
 )
+
+// FromRecords is the source of facts that the controllers hold themselves. They are as recent as the assessment.
+const FromRecords = "CSM's records"
+
+// EachSubject receives the result of one subject of a rule.
+type EachSubject func(rule string, e RuleEvidence)
 
 // Tally counts results.
 type Tally struct {
@@ -83,6 +91,25 @@ func (a Assessment) Profile(id string) *ProfileResult {
 	return nil
 }
 
+// CountOpen counts the findings without a valid exception by level: the listed ones, and those beyond MaxFindings.
+func (a Assessment) CountOpen(listed []RiskFinding) map[string]int {
+	counts := map[string]int{}
+	for _, f := range listed {
+		if f.State == Open {
+			counts[f.Level]++
+		}
+	}
+	for _, r := range a.Rules {
+		if r.UnlistedByLevel == nil && r.Unlisted > 0 { // recorded by an earlier release
+			counts[r.Severity] += r.Unlisted
+		}
+		for level, n := range r.UnlistedByLevel {
+			counts[level] += n
+		}
+	}
+	return counts
+}
+
 // ProfileResult holds the results of a profile's controls.
 type ProfileResult struct {
 	ID       string          `json:"id" example:"pci-dss"`
@@ -96,11 +123,13 @@ type ProfileResult struct {
 
 // ControlResult is the result of one control: the worst result of its rules.
 type ControlResult struct {
-	ID     string   `json:"id" example:"4.2.1"`
-	Title  string   `json:"title"`
-	Result Result   `json:"result" enum:"met,not-met,unknown"`
-	Rules  []string `json:"rules" doc:"IDs of the rules that give evidence"`
-	Manual string   `json:"manual,omitempty" doc:"what CSM cannot know; such a control is never met"`
+	ID          string       `json:"id" example:"4.2.1"`
+	Title       string       `json:"title"`
+	Result      Result       `json:"result" enum:"met,not-met,unknown"`
+	Rules       []string     `json:"rules" doc:"IDs of the rules that give evidence"`
+	Manual      string       `json:"manual,omitempty" doc:"what CSM cannot know; a person must attest it"`
+	Reason      string       `json:"reason,omitempty" doc:"why the control is not met or unknown"`
+	Attestation *Attestation `json:"attestation,omitempty" doc:"of the manual part, also after it has expired"`
 }
 
 // RuleResult is the result of one rule over all of its subjects.
@@ -109,19 +138,26 @@ type RuleResult struct {
 	Title    string         `json:"title"`
 	Subject  string         `json:"subject" doc:"the kind of thing that the rule assesses" example:"certificate"`
 	Severity string         `json:"severity" enum:"low,medium,high,critical"`
-	Result   Result         `json:"result" enum:"met,not-met,unknown"`
+	Result   Result         `json:"result" enum:"met,not-met,unknown,not-applicable"`
+	Reason   string         `json:"reason,omitempty" doc:"why the rule is unknown or not applicable"`
+	Problem  string         `json:"problem,omitempty" doc:"the wording of a failure" example:"A certificate has a weak key"`
+	Advice   string         `json:"advice,omitempty" doc:"what a person can do about a failure"`
 	Tally    Tally          `json:"tally" doc:"counts subjects"`
 	Excepted int            `json:"excepted" doc:"subjects that do not meet the rule and have an exception"`
 	Unlisted int            `json:"unlisted" doc:"subjects that do not meet an enforced rule, beyond the limit of findings"`
 	Evidence []RuleEvidence `json:"evidence" doc:"a few subjects, the worst results first"`
+
+	UnlistedByLevel map[string]int `json:"unlistedByLevel,omitempty" doc:"unlisted, by the level of risk"`
 }
 
 // RuleEvidence is what a rule saw in one subject.
 type RuleEvidence struct {
-	Resource string `json:"resource"`
-	Label    string `json:"label" doc:"the subject's name for people" example:"CN=db1.example.net"`
-	Result   Result `json:"result" enum:"met,not-met,unknown"`
-	Detail   string `json:"detail" doc:"the values that the rule read" example:"certificate.key_bits = 1024"`
+	Resource    string    `json:"resource"`
+	Label       string    `json:"label" doc:"the subject's name for people" example:"CN=db1.example.net"`
+	Result      Result    `json:"result" enum:"met,not-met,unknown"`
+	Detail      string    `json:"detail" doc:"the values that the rule read" example:"key size: 1024 bits"`
+	Source      string    `json:"source,omitempty" doc:"the origin of the values" example:"scan dmz"`
+	ObserveTime time.Time `json:"observeTime,omitzero" doc:"when the source last confirmed them; absent if it never did"`
 }
 
 // AssessmentName returns the resource name of a tenant's assessment.
@@ -134,7 +170,12 @@ const (
 )
 
 // ReadAssessment returns the latest assessment of a tenant, given by its ID. Its Time is zero if there is none.
-func ReadAssessment(ctx context.Context, q state.Querier, tenant string) (Assessment, error) {
+func ReadAssessment(ctx context.Context, q state.Querier, tenant string, now time.Time) (Assessment, error) {
+	return ReadRecorded(ctx, q, tenant)
+}
+
+// ReadRecorded returns an assessment as Record stored it.
+func ReadRecorded(ctx context.Context, q state.Querier, tenant string) (Assessment, error) {
 	a := Assessment{Name: AssessmentName(tenant), Disclaimer: Disclaimer, Profiles: []ProfileResult{}, Rules: []RuleResult{}}
 	var ms int64
 	err := q.QueryRowContext(ctx, `SELECT coalesce(max(finished_ms), 0) FROM compliance_runs WHERE tenant = ?`, tenant).Scan(&ms)

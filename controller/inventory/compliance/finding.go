@@ -37,16 +37,23 @@ type RiskFinding struct {
 type Violation struct {
 	Rule     string        `json:"rule" example:"certificate-key-strength"`
 	Title    string        `json:"title" doc:"what the rule requires"`
+	Problem  string        `json:"problem" doc:"what is wrong" example:"A certificate has a weak key"`
 	Resource string        `json:"resource" doc:"the subject"`
 	Label    string        `json:"label" doc:"the subject's name for people" example:"CN=db1.example.net"`
-	Evidence string        `json:"evidence" doc:"the values that the rule read" example:"certificate.key_bits = 1024"`
+	Evidence string        `json:"evidence" doc:"the values that the rule read" example:"key size: 1024 bits"`
 	Risk     int           `json:"risk" doc:"from 1 to 100: the sum of the reasons' points"`
 	Level    string        `json:"level" enum:"low,medium,high,critical" doc:"medium from 25, high from 50, critical from 75"`
 	Reasons  []RiskReason  `json:"reasons"`
 	Owner    string        `json:"owner,omitempty"`
 	Advice   string        `json:"advice,omitempty" doc:"what a person can do"`
 	Remedy   *ProposedStep `json:"remedy,omitempty" doc:"what CSM can do"`
+
+	Source      string    `json:"source,omitempty" doc:"the origin of the evidence" example:"scan dmz"`
+	ObserveTime time.Time `json:"observeTime,omitzero" doc:"when the source last confirmed it, within an hour"`
 }
+
+// DefaultProblem words the failure of a rule that has only a title.
+func DefaultProblem(title string) string { return "Not met: " + title }
 
 // RiskReason is one part of a risk score.
 type RiskReason struct {
@@ -119,6 +126,7 @@ func scanFinding(r state.Scanner, now time.Time) (RiskFinding, error) {
 		return f, err
 	}
 	err := json.Unmarshal(body, &f.Violation)
+	f.Problem = cmp.Or(f.Problem, DefaultProblem(f.Title))
 	f.Owner, f.Assigned, f.CreateTime = cmp.Or(owner, f.Owner), owner != "", state.Time(created)
 	if e.ExpireTime = state.Time(until); until != 0 {
 		f.Exception = &e

@@ -184,7 +184,7 @@ func TestALargeAssessmentIsStoredWholeAndLosesItsOldRules(t *testing.T) {
 		}
 		var err error
 		previous, err = state.Read(t.Context(), f.Store, func(ctx context.Context, q state.Querier) (Assessment, error) {
-			return ReadAssessment(ctx, q, "default")
+			return ReadRecorded(ctx, q, "default")
 		})
 		if err != nil || len(previous.Rules) != len(next.Rules) {
 			t.Fatalf("%d of %d rules, %v", len(previous.Rules), len(next.Rules), err)

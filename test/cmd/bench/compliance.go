@@ -128,7 +128,7 @@ func (m *machine) assess(ctx context.Context, certificates int) (took time.Durat
 	}
 	took = time.Since(began)
 	result, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (compliance.Assessment, error) {
-		return compliance.ReadAssessment(ctx, q, "default")
+		return compliance.ReadRecorded(ctx, q, "default")
 	})
 	if err == nil && result.Rule("certificate-lifetime").Tally.NotMet != certificates {
 		err = fmt.Errorf("the assessment saw %d of %d certificates", seen, certificates)

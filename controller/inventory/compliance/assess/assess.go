@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -23,36 +22,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-// Subject is one thing to assess.
-type Subject struct {
-	// Kind is one of the kinds in package catalog. Resource identifies the subject within the tenant.
-	Kind, Resource string
-	// Label is its name for people, and Owner the default owner of its findings.
-	Label, Owner string
-	Facts        catalog.Facts
-	// Hidden names the facts that rules may test but evidence must not show, because evidence replicates everywhere.
-	Hidden []string
-	// Exposure adds to the risk of its findings.
-	Exposure []compliance.RiskReason
-	// Targets holds the target of each action that is possible for the subject.
-	Targets map[string]string
-}
-
-// shownFacts returns the facts for evidence.
-func (s *Subject) shownFacts() catalog.Facts {
-	if len(s.Hidden) == 0 {
-		return s.Facts
-	}
-	shown := maps.Clone(s.Facts)
-	for _, name := range s.Hidden {
-		shown[name] = events.SealedText
-	}
-	return shown
-}
-
-// Source passes each of a tenant's subjects once to take, which does not keep it.
-type Source func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error
 
 // Assessor assesses tenants.
 type Assessor struct {
@@ -77,7 +46,7 @@ func (a *Assessor) read(ctx context.Context, tenant string, now time.Time) (stor
 		var errs [4]error
 		s.settings, errs[0] = compliance.ReadSettings(ctx, q, tenant)
 		s.profiles, errs[1] = compliance.Profiles.Where(ctx, q, `tenant = ?`, tenant)
-		s.assessment, errs[2] = compliance.ReadAssessment(ctx, q, tenant)
+		s.assessment, errs[2] = compliance.ReadRecorded(ctx, q, tenant)
 		s.findings, errs[3] = compliance.ReadFindings(ctx, q, tenant, now)
 		return s, errors.Join(errs[:]...)
 	})
@@ -89,7 +58,7 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 	now := a.Clock.Now()
 	runs := map[string]*run{}
 	for _, tenant := range tenants {
-		if r, err := a.begin(ctx, tenant, now); err != nil {
+		if r, err := a.begin(ctx, tenant, now, nil); err != nil {
 			failures = errors.Join(failures, fmt.Errorf("assess tenant %s: %w", tenant, err))
 		} else {
 			runs[tenant] = r
@@ -124,6 +93,17 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 	return failures
 }
 
+// Survey assesses one tenant now and records nothing. It passes the result of each subject of each rule to each, in no order.
+func (a *Assessor) Survey(ctx context.Context, tenant string, each compliance.EachSubject) (compliance.Assessment, error) {
+	now := a.Clock.Now()
+	r, err := a.begin(ctx, tenant, now, each)
+	if err != nil {
+		return compliance.Assessment{}, err
+	}
+	err = a.Certificates(ctx, tenant, now, func(s *Subject) { r.take(ctx, s) })
+	return r.assessment(now), cmp.Or(err, ctx.Err())
+}
+
 // run is one assessment of one tenant.
 type run struct {
 	before   stored
@@ -134,7 +114,7 @@ type run struct {
 }
 
 // begin compiles a tenant's rules and assesses the subjects of Sources.
-func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time) (*run, error) {
+func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time, each compliance.EachSubject) (*run, error) {
 	before, err := a.read(ctx, tenant, now)
 	if err != nil {
 		return nil, err
@@ -151,6 +131,7 @@ func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time) (*ru
 	}
 	r.trackers = newTrackers(tenant, r.profiles, r.enforced, before.findings)
 	for _, t := range r.trackers {
+		t.each = each
 		r.byKind[t.rule.Subject] = append(r.byKind[t.rule.Subject], t)
 	}
 	for _, source := range a.Sources {

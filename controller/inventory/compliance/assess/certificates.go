@@ -70,6 +70,7 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 		s.Label = "certificate " + i.SHA256[:16]
 	}
 
+	s.Source, s.Places = compliance.FromRecords, placesOf(i.Uses)
 	served, hosts := false, map[string]bool{}
 	for _, u := range i.Uses {
 		switch {

@@ -33,6 +33,7 @@ type tracker struct {
 	rule     *catalog.Rule
 	enforced bool
 	credit   int64
+	each     compliance.EachSubject
 
 	tally    compliance.Tally
 	excepted int
@@ -79,12 +80,16 @@ func (t *tracker) keepEvidence(s *Subject, result compliance.Result, cause error
 	for at > 0 && worstFirst[t.evidence[at-1].Result] > worstFirst[result] {
 		at--
 	}
-	if at < maxEvidence {
+	if at < maxEvidence || t.each != nil {
 		if cause != nil && cause != errTooExpensive && len(s.Hidden) > 0 {
 			cause = errors.New("the error may quote sealed names")
 		}
 		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip.Runes(s.Label, 200), Result: result,
-			Detail: t.rule.Evidence(s.shownFacts(), cause)}
+			Detail: t.rule.Evidence(s.shownFacts(), cause), Source: s.Source, ObserveTime: s.Observed}
+		if t.each != nil {
+			t.each(t.rule.ID, e)
+			return
+		}
 		t.evidence = slices.Insert(t.evidence[:min(len(t.evidence), maxEvidence-1)], at, e)
 	}
 }
@@ -129,7 +134,7 @@ func (t *tracker) risk(s *Subject) int {
 
 func (t *tracker) violation(s *Subject) compliance.Violation {
 	r := t.rule
-	v := compliance.Violation{Rule: r.ID, Title: r.Title, Resource: s.Resource, Label: clip.Runes(s.Label, 200),
+	v := compliance.Violation{Rule: r.ID, Title: r.Title, Problem: r.Problem, Resource: s.Resource, Label: clip.Runes(s.Label, 200),
 		Owner: clip.Runes(s.Owner, 200), Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice,
 		Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
 	v.Reasons = append([]compliance.RiskReason{{Points: severityPoints[r.Severity], Reason: "the rule's severity is " + r.Severity}},
@@ -142,7 +147,7 @@ func (t *tracker) violation(s *Subject) compliance.Violation {
 
 func (t *tracker) result() compliance.RuleResult {
 	r := compliance.RuleResult{ID: t.rule.ID, Title: t.rule.Title, Subject: t.rule.Subject, Severity: t.rule.Severity,
-		Result: t.tally.Result(), Tally: t.tally, Excepted: t.excepted, Evidence: t.evidence}
+		Problem: t.rule.Problem, Advice: t.rule.Advice, Result: t.tally.Result(), Tally: t.tally, Excepted: t.excepted, Evidence: t.evidence}
 	if t.enforced {
 		r.Unlisted = t.tally.NotMet - len(t.top) - len(t.pinned)
 	}

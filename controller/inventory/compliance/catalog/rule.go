@@ -21,6 +21,8 @@ type Rule struct {
 	Title    string `yaml:"title"`
 	Subject  string `yaml:"subject"`
 	Severity string `yaml:"severity"`
+	// Problem words a failure of the rule, as the headline of its findings.
+	Problem string `yaml:"problem"`
 	// When selects the subjects that the rule applies to, and Require is what they must meet. Both are CEL.
 	When    string `yaml:"when"`
 	Require string `yaml:"require"`
@@ -78,6 +80,8 @@ func (r *Rule) Evidence(f Facts, cause error) string {
 func (r *Rule) compile(p *config.Problems, key string, trusted bool) {
 	r.Severity = cmp.Or(r.Severity, "medium")
 	checkText(p, key+".title", r.Title, 1, maxTitle)
+	checkText(p, key+".problem", r.Problem, 0, maxTitle)
+	r.Problem = cmp.Or(r.Problem, compliance.DefaultProblem(r.Title))
 	checkText(p, key+".advice", r.Advice, 0, maxNote)
 	checkChoice(p, key+".severity", r.Severity, compliance.Levels)
 	if !checkChoice(p, key+".subject", r.Subject, slices.Sorted(maps.Keys(schema))) {

@@ -72,13 +72,19 @@ type service struct {
 	lastPass time.Duration
 }
 
+// NewAssessor returns an assessor with all sources.
+func NewAssessor(env feature.Env, d Deps) *assess.Assessor {
+	approvals := approval.New(env.Store, env.Log, env.Clock)
+	return &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store, d.Ledger),
+		Sources: []assess.Source{assess.Settings(env.Store, d.Login, approvals), assess.Authorities(d.Authorities),
+			assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness), assess.Endpoints(env.Store)}}
+}
+
 // Feature returns the routes, loops, job and metrics of compliance.
 func Feature(env feature.Env, d Deps) feature.Feature {
 	approvals := approval.New(env.Store, env.Log, env.Clock)
 	s := &service{env: env, tenants: tenant.New(env.Store, env.Log, env.Clock),
-		assessor: &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store, d.Ledger),
-			Sources: []assess.Source{assess.Settings(env.Store, d.Login, approvals), assess.Authorities(d.Authorities),
-				assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness), assess.Endpoints(env.Store)}},
+		assessor: NewAssessor(env, d),
 		remedies: &remedy.Remedies{Env: env, Fleet: d.Fleet, Rollouts: d.Rollouts, Issuance: d.Issuance, Ledger: d.Ledger,
 			Approvals: approvals}}
 	return feature.Feature{
@@ -207,7 +213,9 @@ func (s *service) assessment(ctx context.Context, tenant string) (compliance.Ass
 	if err := s.checkTenant(ctx, tenant); err != nil {
 		return compliance.Assessment{}, err
 	}
-	return read(ctx, s, compliance.ReadAssessment, tenant)
+	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (compliance.Assessment, error) {
+		return compliance.ReadAssessment(ctx, q, tenant, s.env.Clock.Now())
+	})
 }
 
 func (s *service) assessmentRoutes(a *rest.API) {

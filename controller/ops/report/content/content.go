@@ -43,7 +43,7 @@ type Reader struct {
 // Assessment returns the latest assessment. If profile is not empty, it holds only that profile.
 func (r Reader) Assessment(ctx context.Context, profile string) (compliance.Assessment, error) {
 	a, err := state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (compliance.Assessment, error) {
-		return compliance.ReadAssessment(ctx, q, r.Tenant)
+		return compliance.ReadAssessment(ctx, q, r.Tenant, r.Now)
 	})
 	if err != nil || profile == "" || a.Time.IsZero() {
 		return a, err

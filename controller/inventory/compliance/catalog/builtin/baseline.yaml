@@ -25,6 +25,7 @@ controls:
 rules:
   - id: certificate-not-expired
     title: Certificates in use have not expired
+    problem: A certificate in use has expired
     subject: certificate
     severity: critical
     when: certificate.in_use && !certificate.ca
@@ -33,6 +34,7 @@ rules:
     actions: [renew]
   - id: certificate-renewed-in-time
     title: Certificates in use have 21 days left, or a fifth of a shorter lifetime
+    problem: A certificate in use expires soon
     subject: certificate
     severity: high
     when: certificate.in_use && !certificate.ca && certificate.remaining > duration("0s")
@@ -43,6 +45,7 @@ rules:
     actions: [renew]
   - id: certificate-not-revoked
     title: Certificates in use are not revoked
+    problem: A revoked certificate is still in use
     subject: certificate
     severity: critical
     when: certificate.in_use && certificate.managed && !certificate.ca
@@ -51,6 +54,7 @@ rules:
     actions: [renew]
   - id: certificate-key-strength
     title: Keys have at least 112 bits of strength
+    problem: A certificate has a weak key
     subject: certificate
     severity: high
     require: >-
@@ -60,6 +64,7 @@ rules:
     actions: [renew, revoke]
   - id: certificate-signature
     title: Certificates are not signed with MD5 or SHA-1
+    problem: A certificate is signed with MD5 or SHA-1
     subject: certificate
     severity: high
     when: '!(certificate.ca && certificate.self_signed)'
@@ -67,6 +72,7 @@ rules:
     advice: Have the certificate issued again with SHA-256 or stronger.
   - id: certificate-lifetime
     title: Leaf certificates are valid for at most two years
+    problem: A certificate is valid for more than two years
     subject: certificate
     severity: medium
     when: '!certificate.ca && !certificate.revoked'
@@ -75,6 +81,7 @@ rules:
     actions: [renew, revoke]
   - id: certificate-from-ca
     title: Served certificates are not self-signed
+    problem: A port serves a self-signed certificate
     subject: certificate
     severity: medium
     when: certificate.served
@@ -82,6 +89,7 @@ rules:
     advice: Serve a certificate from a CA that the clients trust.
   - id: certificate-managed
     title: CSM manages the leaf certificates in use
+    problem: A certificate in use is not managed by CSM
     subject: certificate
     severity: low
     when: certificate.in_use && !certificate.ca
@@ -89,6 +97,7 @@ rules:
     advice: Let CSM issue the certificate, or assign an owner and accept the finding.
   - id: certificate-fips-key
     title: Keys are of a kind that FIPS 186-5, 204 or 205 approves
+    problem: A certificate has a key that FIPS does not approve
     subject: certificate
     severity: high
     require: >-
@@ -99,6 +108,7 @@ rules:
     actions: [renew, revoke]
   - id: certificate-cnsa-key
     title: Leaf certificates have ML-DSA-87 keys
+    problem: A certificate has no ML-DSA-87 key
     subject: certificate
     severity: medium
     when: '!certificate.ca'
@@ -106,6 +116,7 @@ rules:
     advice: The TLS of Cassandra's JVMs cannot use such keys yet. Record a plan, and accept the finding.
   - id: endpoint-encrypted
     title: Cassandra and JMX ports on the network accept only TLS
+    problem: A Cassandra or JMX port accepts plaintext
     subject: endpoint
     severity: high
     when: 'endpoint.service in ["cql", "internode", "jmx"]'
@@ -113,6 +124,7 @@ rules:
     advice: Enable TLS on the port, and set optional to false.
   - id: endpoint-protocols
     title: TLS ports do not negotiate versions before TLS 1.2
+    problem: A port accepts a version before TLS 1.2
     subject: endpoint
     severity: high
     when: endpoint.tls
@@ -120,6 +132,7 @@ rules:
     advice: Allow only TLS 1.2 and 1.3.
   - id: endpoint-suites
     title: TLS ports do not negotiate weak cipher suites
+    problem: A port accepts weak cipher suites
     subject: endpoint
     severity: high
     when: endpoint.tls
@@ -127,6 +140,7 @@ rules:
     advice: Allow only suites with ECDHE and AES-GCM or ChaCha20.
   - id: key-age
     title: Signing keys of issuing CAs are at most three years old
+    problem: The key of an issuing CA is more than three years old
     subject: key
     severity: medium
     when: key.purpose == "issuing"
@@ -134,6 +148,7 @@ rules:
     advice: Create a new issuing CA for the region, and retire the old one.
   - id: data-key-age
     title: Keys that encrypt stored secrets are at most two years old
+    problem: The key that encrypts stored secrets is more than two years old
     subject: key
     severity: medium
     when: key.purpose == "data"
@@ -141,6 +156,7 @@ rules:
     advice: 'Run `csm key rotate`.'
   - id: key-in-module
     title: Signing keys of CAs stay in an HSM or in Vault
+    problem: A CA's signing key is outside an HSM or Vault
     subject: key
     severity: medium
     when: key.purpose != "data"
@@ -148,12 +164,14 @@ rules:
     advice: 'Create an authority with `--key-protection hsm`, and rotate to it.'
   - id: authority-not-expiring
     title: Active CAs have at least 90 days left
+    problem: An active CA has less than 90 days left
     subject: authority
     severity: high
     require: authority.remaining > duration("2160h")
     advice: 'Run `csm ca renew`, or rotate to a new root.'
   - id: authority-revocation
     title: Issuing CAs name their revocation lists in what they sign
+    problem: An issuing CA names no revocation list
     subject: authority
     severity: medium
     when: '!authority.root'
@@ -161,66 +179,77 @@ rules:
     advice: Give the controllers a public address for revocation lists, then create a new issuing CA.
   - id: authority-cnsa-key
     title: CAs sign with ML-DSA-87
+    problem: A CA does not sign with ML-DSA-87
     subject: authority
     severity: medium
     require: authority.second_key == "ML-DSA-87"
     advice: 'A root can use `--second-key ML-DSA-87`. Issuing CAs keep ML-DSA-65, because a node''s chain would be too large.'
   - id: node-internode-encrypted
     title: Nodes encrypt all internode traffic and refuse plaintext
+    problem: A node allows plaintext internode traffic
     subject: node
     severity: critical
     require: node.internode_encryption == "all" && !node.internode_optional
     advice: In server_encryption_options, set internode_encryption to all and optional to false.
   - id: node-internode-authenticated
     title: Nodes require a certificate from their peers
+    problem: A node accepts peers without a certificate
     subject: node
     severity: high
     require: node.internode_encryption != "none" && node.internode_client_auth
     advice: In server_encryption_options, set require_client_auth to true.
   - id: node-peer-names-verified
     title: Nodes verify the names in their peers' certificates
+    problem: A node does not verify the names of its peers
     subject: node
     severity: medium
     require: node.endpoint_verification
     advice: In server_encryption_options, set require_endpoint_verification to true.
   - id: node-client-encrypted
     title: Nodes encrypt CQL and refuse plaintext
+    problem: A node accepts plaintext CQL
     subject: node
     severity: high
     require: node.client_encryption && !node.client_optional
     advice: In client_encryption_options, set enabled to true and optional to false.
   - id: node-authentication
     title: Nodes authenticate CQL clients
+    problem: A node accepts CQL clients without a login
     subject: node
     severity: high
     require: node.authenticator != "AllowAllAuthenticator"
     advice: Set authenticator to PasswordAuthenticator or MutualTlsAuthenticator.
   - id: node-jmx-protected
     title: JMX is local, or encrypted and authenticated
+    problem: Remote JMX lacks encryption or authentication
     subject: node
     severity: high
     require: node.jmx_protected
     advice: 'See `csm cluster readiness`.'
   - id: node-keys-private
     title: Each node's key is its own, and only its user can read it
+    problem: A node's key is shared, or other users can read it
     subject: node
     severity: high
     require: '!node.concerns.exists(c, c in ["shared-key", "key-copied", "key-readable"])'
     advice: 'See `csm cluster readiness`.'
   - id: node-version
     title: Nodes run Cassandra 4.0 or newer
+    problem: A node runs a Cassandra version before 4.0
     subject: node
     severity: medium
     require: node.major_version >= 4
     advice: Upgrade Cassandra.
   - id: node-verifies-post-quantum
     title: The node's JVM verifies post-quantum signatures
+    problem: A node does not verify post-quantum signatures
     subject: node
     severity: medium
     require: node.verifies_post_quantum
     advice: The JVM checks only the classical signature of a hybrid certificate. Record a plan, and accept the finding.
   - id: ring-renewed
     title: No node is more than a day late with its renewal
+    problem: A ring has renewals that are more than a day late
     subject: ring
     severity: high
     require: ring.overdue_stores == 0
@@ -228,60 +257,70 @@ rules:
     actions: [rollout]
   - id: access-mfa
     title: Logins need a second factor
+    problem: Logins to CSM need no second factor
     subject: access
     severity: high
     require: access.require_mfa
     advice: Set login.require_mfa in controller.yaml.
   - id: access-passwords
     title: Passwords have at least 12 characters
+    problem: CSM allows passwords of fewer than 12 characters
     subject: access
     severity: medium
     require: access.min_password_length >= 12
     advice: Raise login.min_password_length in controller.yaml.
   - id: access-lockout
     title: Ten wrong passwords lock a user for at least 30 minutes
+    problem: Wrong passwords lock a user too late or too briefly
     subject: access
     severity: medium
     require: access.max_failures <= 10 && access.lockout >= duration("30m")
     advice: Set login.max_failures and login.lockout in controller.yaml.
   - id: access-idle-sessions
     title: Sessions end after 15 idle minutes
+    problem: Idle sessions last longer than 15 minutes
     subject: access
     severity: low
     require: access.session_idle <= duration("15m")
     advice: Lower login.session_idle in controller.yaml.
   - id: access-unused-users
     title: Local users are disabled after 90 days without use
+    problem: Unused local users stay enabled for more than 90 days
     subject: access
     severity: medium
     require: access.disable_unused_after > duration("0s") && access.disable_unused_after <= duration("2160h")
     advice: Set login.disable_unused_after in controller.yaml.
   - id: access-dual-control
     title: Exporting keys, signing CAs and retiring roots need a second person
+    problem: One person alone can export a key, sign a CA or retire a root
     subject: access
     severity: medium
     require: 'sets.contains(access.approval_actions, ["export-key", "retire-root", "sign-ca"])'
     advice: 'Run `csm approval require --action export-key,retire-root,sign-ca`.'
   - id: access-change-approval
     title: Changes of templates and policies need a second person
+    problem: One person alone can change templates and policies
     subject: access
     severity: medium
     require: '"change-policy" in access.approval_actions'
     advice: 'Run `csm approval require --action change-policy`.'
   - id: system-audit-log
     title: Changes are recorded in a log that shows tampering
+    problem: The audit log does not show tampering
     subject: system
     severity: high
     require: system.audit_log
     advice: 'Run `csm system finalize-upgrade`.'
   - id: system-audit-retention
     title: Audit events are kept for at least a year
+    problem: Audit events are deleted within a year
     subject: system
     severity: medium
     require: system.audit_retention == duration("0s") || system.audit_retention >= duration("8760h")
     advice: 'Raise the period with `csm retention set`.'
   - id: system-fips-mode
     title: The controller runs in FIPS 140 mode
+    problem: The controller does not run in FIPS 140 mode
     subject: system
     severity: high
     require: system.fips_mode
