@@ -151,7 +151,7 @@ func (s Services) notify() feature.Feature {
 
 func (s Services) reports() feature.Feature {
 	return reportapi.Feature(s.Env, reportapi.Deps{Keyring: s.Keyring, Ledger: s.Ledger,
-		Audit: s.auditLog()})
+		Audit: s.auditLog(), Assessor: complianceapi.NewAssessor(s.Env, s.complianceDeps())})
 }
 
 func (s Services) backup() feature.Feature {
@@ -168,8 +168,12 @@ func (s Services) tenants() feature.Feature {
 }
 
 func (s Services) compliance() feature.Feature {
-	return complianceapi.Feature(s.Env, complianceapi.Deps{Fleet: s.Fleet, Readiness: s.readiness(), Rollouts: s.Rollouts,
-		Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger, Keyring: s.Keyring, Login: s.Config.Login})
+	return complianceapi.Feature(s.Env, s.complianceDeps())
+}
+
+func (s Services) complianceDeps() complianceapi.Deps {
+	return complianceapi.Deps{Fleet: s.Fleet, Readiness: s.readiness(), Rollouts: s.Rollouts,
+		Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger, Keyring: s.Keyring, Login: s.Config.Login}
 }
 
 func (s Services) approvals() feature.Feature {

@@ -38,7 +38,7 @@ type recipe struct {
 	options, permissions []string
 	build                func(context.Context, content.Reader, ReportOptions) (*document.Document, error)
 	write                func(context.Context, content.Reader, ReportOptions, io.Writer) error
-	// proves adds audit proofs if the user may read the audit log.
+	// proves adds audit proofs if the user may read the audit log, and all subjects if the user may read the inventory.
 	proves bool
 }
 

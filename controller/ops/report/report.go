@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
@@ -30,6 +31,7 @@ import (
 type Reports struct {
 	feature.Env
 	Audit    audit.Log
+	Assessor *assess.Assessor
 	Bodies   ledger.BodySource
 	Notifier *notify.Notifier
 	// API gives a schedule the rights of its user.

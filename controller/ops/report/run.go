@@ -149,6 +149,9 @@ func (s *Reports) write(ctx context.Context, run *jobs.Run, b recipe, o ReportOp
 	if b.proves && authorizeAll(ctx, r.Tenant, content.ReadAudit) == nil {
 		r.Audit, f.Permissions = &s.Audit, append(f.Permissions, content.ReadAudit)
 	}
+	if b.proves && authorizeAll(ctx, r.Tenant, content.ReadInventory) == nil {
+		r.Assessor, f.Permissions = s.Assessor, append(f.Permissions, content.ReadInventory)
+	}
 	var out boundedBuffer
 	var err error
 	if f.Title, err = b.render(ctx, r, o, resource.ActorName(run.Actor), &out); err != nil {

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"bytes"
 	"encoding/csv"
 	"errors"
 	"io"
@@ -18,6 +19,16 @@ func (d *Document) WriteCSV(w io.Writer) error {
 		}
 	}
 	return errors.New("the report has no main table")
+}
+
+// attachment returns the table as CSV, or nil if there is nothing to attach.
+func (t *ReportTable) attachment() []byte {
+	if t == nil || t.Attachment == "" || len(t.Rows) == 0 {
+		return nil
+	}
+	var b bytes.Buffer
+	_ = t.writeCSV(&b) // a buffer does not fail
+	return b.Bytes()
 }
 
 func (t *ReportTable) writeCSV(w io.Writer) error {

@@ -73,6 +73,8 @@ type ReportTable struct {
 	Main bool `json:"main,omitempty"`
 	// DataOnly leaves the table out of PDF and HTML.
 	DataOnly bool `json:"-"`
+	// Attachment is the name under which PDF and HTML carry all rows as a CSV file.
+	Attachment string `json:"-"`
 }
 
 // Add appends a row.
@@ -107,7 +109,11 @@ func (t *ReportTable) printed() (columns []ReportColumn, rows [][]string, note s
 		}
 		columns = append(columns, c)
 		for r := range rows {
-			rows[r] = append(rows[r], visible(Format(t.Rows[r][i], time.DateOnly)))
+			text := visible(Format(t.Rows[r][i], time.DateOnly))
+			if c.Type == Status && text == "not-met" {
+				text = "not met"
+			}
+			rows[r] = append(rows[r], text)
 		}
 	}
 	switch {

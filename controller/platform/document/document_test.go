@@ -2,9 +2,11 @@ package document
 
 import (
 	"bytes"
+	"encoding/base64"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"html"
 	"io"
 	"os"
 	"os/exec"
@@ -84,6 +86,23 @@ func TestPDFContinuesTablesAndSaysWhatItLeavesOut(t *testing.T) {
 	if heads, pages := strings.Count(text, "Subject"), strings.Count(text, "\f"); heads < pages-1 {
 		t.Errorf("%d pages have %d table heads", pages, heads)
 	}
+}
+
+func TestPDFAndHTMLCarryAnAttachedTableWhole(t *testing.T) {
+	d, dir := sample(), t.TempDir()
+	d.Sections[0].Table.Attachment, d.Sections[0].Table.DataOnly = "all.csv", true
+	want, file := render(t, d.WriteCSV), filepath.Join(dir, "report.pdf")
+	if err := os.WriteFile(file, []byte(render(t, d.WritePDF)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.Command("pdfdetach", "-saveall", "-o", dir, file).CombinedOutput(); err != nil {
+		t.Fatalf("pdfdetach: %v: %s", err, out)
+	}
+	if got, err := os.ReadFile(filepath.Join(dir, "all.csv")); string(got) != want {
+		t.Errorf("the PDF carries %q, %v", got, err)
+	}
+	contains(t, html.UnescapeString(render(t, d.WriteHTML)),
+		`download="all.csv" href="data:text/csv;base64,`+base64.StdEncoding.EncodeToString([]byte(want)))
 }
 
 func TestHTMLKeepsMarkupAsText(t *testing.T) {

@@ -2,6 +2,7 @@ package document
 
 import (
 	_ "embed"
+	"encoding/base64"
 	"html/template"
 	"io"
 	"sync"
@@ -22,6 +23,9 @@ var page = sync.OnceValue(func() *template.Template {
 		"toneOf":  ToneOf,
 		"byline":  (*Document).byline,
 		"draw":    func(c *ReportChart) drawing { return c.draw(620) },
+		"attachment": func(t *ReportTable) template.URL {
+			return template.URL("data:text/csv;base64," + base64.StdEncoding.EncodeToString(t.attachment()))
+		},
 		"printed": func(t *ReportTable) (p printedTable) {
 			p.Columns, p.Rows, p.Note = t.printed()
 			return p

@@ -31,7 +31,8 @@ type printer struct {
 	// width is that of the text, bottom is where the footer begins, and y is where the next element begins.
 	width, bottom, y float64
 	// spelledOut is set once a character was replaced by its code point.
-	spelledOut bool
+	spelledOut  bool
+	attachments []fpdf.Attachment
 }
 
 // WritePDF writes A4 pages with embedded fonts and a bookmark for each section.
@@ -56,6 +57,7 @@ func (d *Document) WritePDF(w io.Writer) error {
 			"The HTML and JSON formats hold the character itself.")
 	}
 	p.footers(d)
+	p.pdf.SetAttachments(p.attachments)
 	return p.pdf.Output(w)
 }
 
@@ -146,6 +148,10 @@ func (p *printer) section(s ReportSection) {
 	p.chart(chart)
 	if s.Table != nil && !s.Table.DataOnly {
 		p.table(s.Table)
+	}
+	if content := s.Table.attachment(); content != nil {
+		p.attachments = append(p.attachments, fpdf.Attachment{Filename: s.Table.Attachment, Content: content})
+		p.paragraph(noteStyle, "Attached to this PDF: "+s.Table.Attachment+". If your viewer shows no attachments, use the HTML format.")
 	}
 	p.code(s.Code)
 }

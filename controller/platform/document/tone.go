@@ -20,7 +20,7 @@ func ToneOf(status string) Tone {
 		return Good
 	case "medium", "high", "expiring", "hybrid":
 		return Warning
-	case "not-met", "critical", "expired", "revoked":
+	case "not met", "critical", "expired", "revoked":
 		return Bad
 	}
 	return Idle

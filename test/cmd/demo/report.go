@@ -32,7 +32,7 @@ func (d *demo) report(ctx context.Context) bool {
 	d.prove("agents open no port and stay small", d.agentReport())
 	d.prove("the state is the same on all controllers", d.checksum(ctx))
 	d.prove("one proof verified without us", d.openssl(ctx))
-	d.prove("a compliance report of the ring is written", d.complianceReport(ctx))
+	d.prove(`each "met" in the ring's PCI DSS report has dated evidence`, d.complianceReport(ctx))
 	d.prove("a developer gets certificates for one application only", d.developer(ctx))
 	d.prove("an application connects with a bundle, through the gateway", d.bundle(ctx))
 	d.prove("the audit log of the whole run verifies offline", d.auditor(ctx))

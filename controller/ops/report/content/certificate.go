@@ -3,7 +3,6 @@ package content
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -79,13 +78,10 @@ func Place(u inventory.Use) string {
 
 func (c Certificate) places() string {
 	var lines []string
-	for _, u := range c.Uses[:min(len(c.Uses), maxPlaces)] {
+	for _, u := range c.Uses {
 		lines = append(lines, Place(u))
 	}
-	if more := len(c.Uses) - maxPlaces; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(lines, "\n")
+	return firstLines(lines, maxPlaces)
 }
 
 var certificateFields = []ReportField{

@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,33 +11,23 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const notAssessed = "The tenant has not been assessed yet, so every result is unknown. To assess it now, run: csm compliance assess"
 
 // Compliance reports the controls of one profile, or of all if profile is empty, with evidence and audit proofs.
 func (r Reader) Compliance(ctx context.Context, profile string) (*document.Document, error) {
-	a, err := r.Assessment(ctx, profile)
+	s, err := r.survey(ctx, profile)
 	if err != nil {
 		return nil, err
 	}
-	d := &document.Document{Title: "Compliance report"}
-	if len(a.Profiles) == 1 {
-		d.Title = "Compliance: " + a.Profiles[0].Title
+	d := &document.Document{Title: "Compliance report",
+		Sections: []document.ReportSection{{Text: []string{notAssessed}, Table: controlData(s.Assessment)}}}
+	if len(s.Profiles) == 1 {
+		d.Title = "Compliance: " + s.Profiles[0].Title
 	}
-	summary := document.ReportSection{Text: []string{notAssessed}, Table: controlData(a)}
-	if !a.Time.IsZero() {
-		d.Subtitle = "Assessment of " + a.Time.UTC().Format("2 January 2006, 15:04 UTC")
-		summary.Text, summary.Figures = []string{compliance.Disclaimer}, controlFigures(a)
-	}
-	if len(a.Profiles) > 1 {
-		summary.Chart = profileChart(a)
-	}
-	d.Sections = append(d.Sections, summary)
-	for _, p := range a.Profiles {
-		d.Sections = append(d.Sections, profileSection(a, p))
-	}
-	if !a.Time.IsZero() {
+	if !s.Time.IsZero() {
 		findings, err := r.findings(ctx)
 		if err != nil {
 			return nil, err
@@ -45,12 +36,27 @@ func (r Reader) Compliance(ctx context.Context, profile string) (*document.Docum
 		if err != nil {
 			return nil, err
 		}
-		rules := RulesOf(a, a.Profiles...)
-		d.Sections = append(append(d.Sections, historySections(a, history)...), evidenceSection(rules), exceptionSection(rules, findings))
+		d.Subtitle = "Assessment of " + s.Time.UTC().Format("2 January 2006, 15:04 UTC")
+		d.Sections = s.sections(findings, history)
 	}
 	proofs, err := r.auditSections(ctx)
 	d.Sections = append(d.Sections, proofs...)
 	return d, err
+}
+
+func (s survey) sections(findings []compliance.RiskFinding, history []trend.DailyFigures) []document.ReportSection {
+	rules := RulesOf(s.Assessment, s.Profiles...)
+	problems := problemsOf(rules)
+	scope, ports := s.scope.section(), portSections(s.ports)
+	if s.sampled != "" {
+		scope, ports = document.ReportSection{Title: "Scope", Text: []string{s.sampled}}, nil
+	}
+	opening := []document.ReportSection{s.summary(problems), scope, fixSection(problems)}
+	for _, p := range s.Profiles {
+		opening = append(opening, profileSection(s.Assessment, p))
+	}
+	return slices.Concat(opening, historySections(s.Assessment, history), []document.ReportSection{exceptionSection(rules, findings)},
+		ports, s.evidenceSections(rules))
 }
 
 // RulesOf returns the results of the rules that the profiles' controls use.
@@ -66,15 +72,27 @@ func RulesOf(a compliance.Assessment, profiles ...compliance.ProfileResult) []co
 	return slices.DeleteFunc(slices.Clone(a.Rules), func(r compliance.RuleResult) bool { return !used[r.ID] })
 }
 
-func controlFigures(a compliance.Assessment) []document.ReportFigure {
+func (s survey) summary(problems []compliance.RuleResult) document.ReportSection {
 	var t compliance.Tally
-	for _, p := range a.Profiles {
+	for _, p := range s.Profiles {
 		for _, c := range p.Controls {
 			t.Add(c.Result)
 		}
 	}
-	return []document.ReportFigure{figure("Controls", t.Met+t.NotMet+t.Unknown, ""), figure("Met", t.Met, document.Good),
-		figure("Not met", t.NotMet, document.Bad), figure("Unknown", t.Unknown, document.Idle)}
+	subjects := "the tenant"
+	if s.sampled == "" {
+		subjects = fmt.Sprintf("%s, %s, %s and its own settings", count(s.scope.total("Nodes"), "node"),
+			count(s.scope.total("Ports"), "port"), count(s.scope.total("Certificates"), "certificate"))
+	}
+	text := fmt.Sprintf("CSM assessed %s against %s. It found %d met and %d not met, and lacks the evidence for %d. %s",
+		subjects, count(total(t), "control"), t.Met, t.NotMet, t.Unknown, worstProblem(problems))
+	section := document.ReportSection{Text: []string{text, compliance.Disclaimer}, Table: controlData(s.Assessment),
+		Figures: []document.ReportFigure{figure("Controls", total(t), ""), figure("Met", t.Met, document.Good),
+			figure("Not met", t.NotMet, document.Bad), figure("Unknown", t.Unknown, document.Idle)}}
+	if len(s.Profiles) > 1 {
+		section.Chart = profileChart(s.Assessment)
+	}
+	return section
 }
 
 func tallyChart(kind string) *document.ReportChart {
@@ -117,10 +135,12 @@ func historySections(a compliance.Assessment, history []trend.DailyFigures) []do
 // Verdict says in a few words what a rule found.
 func Verdict(r compliance.RuleResult) string {
 	t := r.Tally
-	all := t.Met + t.NotMet + t.Unknown
+	all := total(t)
 	switch {
+	case r.Result == compliance.NotApplicable:
+		return "not applicable"
 	case all == 0:
-		return "nothing to assess"
+		return cmp.Or(r.Reason, "nothing to assess")
 	case t.NotMet > 0:
 		return fmt.Sprintf("%d of %d not met", t.NotMet, all)
 	case t.Unknown > 0:
@@ -129,17 +149,27 @@ func Verdict(r compliance.RuleResult) string {
 	return fmt.Sprintf("%d of %d met", t.Met, all)
 }
 
-func basis(a compliance.Assessment, c compliance.ControlResult) string {
+// basis lists what a control's result rests on. name gives a rule's title for readers, or its ID for programs.
+func basis(a compliance.Assessment, c compliance.ControlResult, name func(*compliance.RuleResult) string) string {
 	var lines []string
 	for _, id := range c.Rules {
 		if r := a.Rule(id); r != nil {
-			lines = append(lines, id+": "+Verdict(*r))
+			lines = append(lines, name(r)+": "+Verdict(*r))
 		}
 	}
 	if c.Manual != "" {
 		lines = append(lines, "Check by hand: "+c.Manual)
 	}
+	if c.Attestation != nil {
+		lines = append(lines, Attested(*c.Attestation))
+	}
 	return strings.Join(lines, "\n")
+}
+
+// Attested describes an attestation in one sentence.
+func Attested(a compliance.Attestation) string {
+	return fmt.Sprintf("Attested by %s for %s to %s: %s", resource.ActorName(a.Actor), a.AttestTime.UTC().Format(time.DateOnly),
+		a.ExpireTime.UTC().Format(time.DateOnly), a.Evidence)
 }
 
 var controlColumns = []document.ReportColumn{column("control", "Control", document.Text),
@@ -154,7 +184,7 @@ func profileSection(a compliance.Assessment, p compliance.ProfileResult) documen
 		s.Text = []string{p.Note}
 	}
 	for _, c := range p.Controls {
-		s.Table.Add(c.ID, c.Title, string(c.Result), basis(a, c))
+		s.Table.Add(c.ID, c.Title, string(c.Result), basis(a, c, func(r *compliance.RuleResult) string { return "• " + r.Title }))
 	}
 	return s
 }
@@ -165,37 +195,8 @@ func controlData(a compliance.Assessment) *document.ReportTable {
 		Columns: append([]document.ReportColumn{dataColumn("profile")}, controlColumns...)}
 	for _, p := range a.Profiles {
 		for _, c := range p.Controls {
-			t.Add(p.ID, c.ID, c.Title, string(c.Result), basis(a, c))
+			t.Add(p.ID, c.ID, c.Title, string(c.Result), basis(a, c, func(r *compliance.RuleResult) string { return r.ID }))
 		}
 	}
 	return t
-}
-
-func evidenceSection(rules []compliance.RuleResult) document.ReportSection {
-	t := &document.ReportTable{Empty: "No rule had anything to assess.", Columns: []document.ReportColumn{
-		column("rule", "Rule", document.Text), column("subject", "Subject", document.Text), column("result", "Result", document.Status),
-		column("detail", "Values that the rule read", document.Text), dataColumn("resource")}}
-	for _, result := range []compliance.Result{compliance.NotMet, compliance.Unknown, compliance.Met} {
-		for _, r := range rules {
-			for i, e := range r.Evidence {
-				if r.Result == result && (i == 0 || e.Result != compliance.Met) {
-					t.Add(r.ID, e.Label, string(e.Result), e.Detail, e.Resource)
-				}
-			}
-		}
-	}
-	return document.ReportSection{Title: "Evidence", Table: t,
-		Text: []string{"Each rule keeps a sample of its subjects, the worst first. The counts above cover all subjects."}}
-}
-
-func exceptionSection(rules []compliance.RuleResult, findings []compliance.RiskFinding) document.ReportSection {
-	t := &document.ReportTable{Empty: "No finding has an exception.", Columns: []document.ReportColumn{
-		column("rule", "Rule", document.Text), column("subject", "Subject", document.Text), column("reason", "Reason", document.Text),
-		column("actor", "Accepted by", document.Text), column("until", "Until", document.Time)}}
-	for _, f := range findings {
-		if f.State == compliance.Accepted && slices.ContainsFunc(rules, func(r compliance.RuleResult) bool { return r.ID == f.Rule }) {
-			t.Add(f.Rule, f.Label, f.Exception.Reason, f.Exception.Actor, f.Exception.ExpireTime.UTC())
-		}
-	}
-	return document.ReportSection{Title: "Exceptions", Table: t}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -38,6 +39,8 @@ type Reader struct {
 	Now    time.Time
 	// Audit is nil if the user may not read the tenant's audit events.
 	Audit *audit.Log
+	// Assessor is nil if the user may not read the tenant's inventory.
+	Assessor *assess.Assessor
 }
 
 // Assessment returns the latest assessment. If profile is not empty, it holds only that profile.
@@ -45,8 +48,15 @@ func (r Reader) Assessment(ctx context.Context, profile string) (compliance.Asse
 	a, err := state.Read(ctx, r.Store, func(ctx context.Context, q state.Querier) (compliance.Assessment, error) {
 		return compliance.ReadAssessment(ctx, q, r.Tenant, r.Now)
 	})
-	if err != nil || profile == "" || a.Time.IsZero() {
+	if err != nil {
 		return a, err
+	}
+	return keepProfile(a, profile)
+}
+
+func keepProfile(a compliance.Assessment, profile string) (compliance.Assessment, error) {
+	if profile == "" || a.Time.IsZero() {
+		return a, nil
 	}
 	var known []string
 	for _, p := range a.Profiles {

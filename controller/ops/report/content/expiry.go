@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -14,11 +15,17 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 	table := certificateTable(fmt.Sprintf("No certificate expires within %d days.", days),
 		"subject", "state", "notAfter", "daysLeft", "management", "owners", "places")
 	chart, step := expiryChart(r.Now, days)
-	var past, week, unattended int
+	var known, past, week, unattended int
+	covered, first := scope{}, ""
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
+		known++
+		covered.addCertificate(c, r.Now)
 		left := c.Certificate.NotAfter.Sub(r.Now)
 		if left >= time.Duration(days)*day {
 			return nil
+		}
+		if first == "" && (left < 0 || c.Status != inventory.Managed) {
+			first = fmt.Sprintf("Replace %s first: its last day is %s.", c.Label(), c.Certificate.NotAfter.UTC().Format("2 January 2006"))
 		}
 		bar := 0
 		if left < 0 {
@@ -36,11 +43,16 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 	if len(table.Rows) == 0 {
 		chart = nil
 	}
+	summary := fmt.Sprintf("This report covers %s. It lists %d already expired, and %d expiring within %s. %s",
+		count(known, "certificate"), past, len(table.Rows)-past, count(days, "day"),
+		cmp.Or(first, "It lists none that a holder or another CA must renew."))
 	return &document.Document{Title: fmt.Sprintf("Certificates that expire within %d days", days), Subtitle: filterNote(filter),
 		Sections: []document.ReportSection{
-			{Chart: chart, Figures: []document.ReportFigure{figure("Expired and in use", past, document.Bad),
+			{Text: []string{summary}, Chart: chart, Figures: []document.ReportFigure{
+				figure("Expired and in use", past, document.Bad),
 				figure("Expire within 7 days", week, document.Warning), figure("Expire in this period", len(table.Rows)-past, ""),
 				figure("Unmanaged", unattended, document.Warning)}},
+			covered.section(),
 			{Title: "By date of expiry", Table: table, Text: []string{"Managed certificates belong to nodes, CAs and CSM itself. " +
 				"Issued ones come from CSM, but their holders renew them. Unmanaged ones come from other CAs."}},
 		}}, err

@@ -2,6 +2,7 @@ package content
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
 
@@ -50,12 +51,13 @@ func (r Reader) ServiceLevels(ctx context.Context, month string) (*document.Docu
 	table := tableOf(levelFields, len(levelFields))
 	table.Main, table.Empty = true, "Nothing was measured in this month."
 	var controllers, clusters servicelevel.Figures
+	rings := 0
 	for _, f := range all {
 		table.Add(levelRow(month, f)...)
 		if f.Cluster == "" {
 			controllers = f
 		} else {
-			clusters = clusters.Add(f)
+			clusters, rings = clusters.Add(f), rings+1
 		}
 	}
 	percent := func(label string, f servicelevel.Figures) document.ReportFigure {
@@ -64,8 +66,12 @@ func (r Reader) ServiceLevels(ctx context.Context, month string) (*document.Docu
 		}
 		return document.ReportFigure{Label: label, Value: "no data"}
 	}
+	summary := fmt.Sprintf("This report covers the controllers and %s in %s. CSM completed %s, and %d failed. "+
+		"Cassandra's own availability is not measured.", count(rings, "ring"), month, count(int(clusters.Renewals), "renewal"),
+		clusters.FailedRenewals)
 	return &document.Document{Title: "Service levels", Subtitle: "Month " + month + ", in UTC", Sections: []document.ReportSection{
-		{Figures: []document.ReportFigure{percent("Controllers available", controllers), percent("Certificates available", clusters),
+		{Text: []string{summary}, Figures: []document.ReportFigure{
+			percent("Controllers available", controllers), percent("Certificates available", clusters),
 			figure("Renewals", clusters.Renewals, ""), figure("Failed renewals", clusters.FailedRenewals, document.Bad)}},
 		{Title: "Controllers and clusters", Table: table, Text: []string{"The controllers are available while they can write. " +
 			"A cluster's figure is the time in which its stores held a valid certificate from CSM. " +

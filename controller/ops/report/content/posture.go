@@ -17,6 +17,10 @@ const worstFindings = 15
 
 // Measure returns the current figures of tenants, by their IDs. It reads the inventory once. It ignores r.Tenant.
 func (r Reader) Measure(ctx context.Context, tenants ...string) (map[string]*trend.DailyFigures, error) {
+	return r.measure(ctx, tenants, func(Certificate) {})
+}
+
+func (r Reader) measure(ctx context.Context, tenants []string, visit func(Certificate)) (map[string]*trend.DailyFigures, error) {
 	all := map[string]*trend.DailyFigures{}
 	for _, r.Tenant = range tenants {
 		f, err := r.measureCompliance(ctx)
@@ -35,6 +39,7 @@ func (r Reader) Measure(ctx context.Context, tenants ...string) (map[string]*tre
 	}
 	return all, r.EachCertificate(ctx, "", func(c Certificate) error {
 		if f := all[c.Tenant]; f != nil {
+			visit(c)
 			f.Certificates++
 			count(&f.Unmanaged, c.Status == inventory.Unmanaged)
 			count(&f.Expired, c.State == expired)
@@ -46,8 +51,7 @@ func (r Reader) Measure(ctx context.Context, tenants ...string) (map[string]*tre
 }
 
 func (r Reader) measureCompliance(ctx context.Context) (*trend.DailyFigures, error) {
-	f := &trend.DailyFigures{Day: r.Now.UTC().Format(time.DateOnly), Findings: map[string]int{},
-		Profiles: map[string]compliance.Tally{}}
+	f := &trend.DailyFigures{Day: r.Now.UTC().Format(time.DateOnly), Profiles: map[string]compliance.Tally{}}
 	a, err := r.Assessment(ctx, "")
 	if err != nil {
 		return nil, err
@@ -59,10 +63,9 @@ func (r Reader) measureCompliance(ctx context.Context) (*trend.DailyFigures, err
 	for _, finding := range findings {
 		if finding.State == compliance.Accepted {
 			f.Accepted++
-		} else {
-			f.Findings[finding.Level]++
 		}
 	}
+	f.Findings = a.CountOpen(findings)
 	return f, err
 }
 
@@ -75,7 +78,8 @@ func openFindings(f trend.DailyFigures) (n int) {
 
 // Posture reports the current figures, their trend over so many days, and the worst findings.
 func (r Reader) Posture(ctx context.Context, days int) (*document.Document, error) {
-	measured, err := r.Measure(ctx, r.Tenant)
+	covered := scope{}
+	measured, err := r.measure(ctx, []string{r.Tenant}, func(c Certificate) { covered.addCertificate(c, r.Now) })
 	if err != nil {
 		return nil, err
 	}
@@ -93,27 +97,43 @@ func (r Reader) Posture(ctx context.Context, days int) (*document.Document, erro
 	if err != nil {
 		return nil, err
 	}
-	findings = slices.DeleteFunc(findings, func(f compliance.RiskFinding) bool { return f.State != compliance.Open })
-	risks := document.ReportSection{Title: "Highest risks", Table: tableOf(findingFields, 5)}
-	risks.Table.Empty = "There are no open findings."
-	for _, f := range findings[:min(len(findings), worstFindings)] {
-		risks.Table.Add(findingRow(f)...)
-	}
-	if len(findings) > worstFindings {
-		risks.Text = []string{fmt.Sprintf("These are %d of %d open findings.", worstFindings, len(findings))}
-	}
-	sections := []document.ReportSection{{Figures: []document.ReportFigure{figure("Certificates", today.Certificates, ""),
-		figure("Unmanaged", today.Unmanaged, document.Warning), figure("Expired and in use", today.Expired, document.Bad),
-		figure("Open findings", len(findings), document.Warning), figure("Critical findings", today.Findings["critical"], document.Bad)}},
-		trendSection(history)}
+	d := &document.Document{Title: "Security posture", Subtitle: fmt.Sprintf("Today and the trend of %d days", days)}
+	known := fmt.Sprintf("CSM knows of %s: %d from other CAs, and %d expired and in use. ", count(today.Certificates, "certificate"),
+		today.Unmanaged, today.Expired)
+	summary := document.ReportSection{Text: []string{known + notAssessed}, Figures: []document.ReportFigure{
+		figure("Certificates", today.Certificates, ""), figure("Unmanaged", today.Unmanaged, document.Warning),
+		figure("Expired and in use", today.Expired, document.Bad)}}
 	if a.Time.IsZero() {
-		sections = append(sections, document.ReportSection{Title: "Compliance", Text: []string{notAssessed}})
-	} else {
-		sections = append(sections, document.ReportSection{Title: "Compliance", Chart: profileChart(a),
-			Text: []string{compliance.Disclaimer}}, risks)
+		d.Sections = []document.ReportSection{summary, covered.section(), trendSection(history)}
+		return d, nil
 	}
-	return &document.Document{Title: "Security posture", Subtitle: fmt.Sprintf("Today and the trend of %d days", days),
-		Sections: sections}, nil
+	open := slices.DeleteFunc(findings, func(f compliance.RiskFinding) bool { return f.State != compliance.Open })
+	problems := slices.DeleteFunc(problemsOf(a.Rules), func(r compliance.RuleResult) bool { // only enforced rules have findings
+		return r.Unlisted == 0 && !slices.ContainsFunc(open, func(f compliance.RiskFinding) bool { return f.Rule == r.ID })
+	})
+	summary.Text = []string{fmt.Sprintf("%sThe assessment of %s UTC has %s. %s", known, a.Time.UTC().Format(minuteLayout),
+		count(openFindings(today), "open finding"), worstProblem(problems))}
+	summary.Figures = append(summary.Figures, figure("Open findings", openFindings(today), document.Warning),
+		figure("Critical findings", today.Findings["critical"], document.Bad))
+	d.Sections = []document.ReportSection{summary, covered.section(), fixSection(problems), trendSection(history),
+		{Title: "Compliance", Chart: profileChart(a), Text: []string{compliance.Disclaimer}}, riskSection(open, openFindings(today))}
+	return d, nil
+}
+
+// riskSection lists the first of the open findings. total also counts those that the state does not list.
+func riskSection(open []compliance.RiskFinding, total int) document.ReportSection {
+	s := document.ReportSection{Title: "Highest risks", Table: tableOf(findingFields, 0)}
+	s.Table.Empty = "There are no open findings."
+	for i, c := range s.Table.Columns {
+		s.Table.Columns[i].DataOnly = !slices.Contains([]string{"level", "risk", "subject", "owner", "problem"}, c.Name)
+	}
+	for _, f := range open[:min(len(open), worstFindings)] {
+		s.Table.Add(findingRow(f)...)
+	}
+	if shown := len(s.Table.Rows); total > shown {
+		s.Text = []string{fmt.Sprintf("These are %d of %d open findings. The compliance report lists every subject.", shown, total)}
+	}
+	return s
 }
 
 func trendSection(history []trend.DailyFigures) document.ReportSection {

@@ -3,6 +3,7 @@ package content
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -22,10 +23,11 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 	table := certificateTable("The inventory holds no certificate that is only classical.",
 		"subject", "notAfter", "management", "key", "signature", "owners")
 	classes, keys, exchangeAt := map[string]int{}, map[string]int{}, map[string]string{}
-	late := 0
+	late, covered := 0, scope{}
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
 		classes[c.Quantum]++
 		keys[c.Key]++
+		covered.addCertificate(c, r.Now)
 		for _, u := range c.Uses {
 			if u.Endpoint != nil {
 				exchangeAt[u.Location] = cmp.Or(u.Endpoint.KeyExchange, "unknown")
@@ -47,19 +49,27 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 	ports := &document.ReportTable{Empty: "No scan has seen a TLS port.", Columns: []document.ReportColumn{
 		column("keyExchange", "Key exchange", document.Text), column("quantum", "Quantum", document.Status),
 		column("ports", "Ports", document.Number)}}
+	exposed := 0
 	for _, name := range largestFirst(exchanges) {
+		if exchangeClass(name) == classical {
+			exposed += exchanges[name]
+		}
 		ports.Add(name, exchangeClass(name), exchanges[name])
 	}
+	opening := fmt.Sprintf("This report covers %s and %s. A quantum computer could forge %s, and decrypt recorded traffic of %s. "+
+		"Change the key exchange first, and then the certificates that are valid after %d.",
+		count(classes[classical]+classes[hybrid]+classes[postQuantum], "certificate"), count(len(exchangeAt), "scanned port"),
+		count(classes[classical], "certificate"), count(exposed, "port"), deprecatedAfter)
 	summary := document.ReportSection{
 		Figures: []document.ReportFigure{figure("Classical certificates", classes[classical], ""),
 			figure("Of these, valid after 2030", late, document.Warning), figure("Hybrid", classes[hybrid], ""),
 			figure("Post-quantum", classes[postQuantum], document.Good)},
-		Text: []string{"NIST IR 8547 deprecates RSA and elliptic curves of 112 bits, such as RSA-2048, after " +
+		Text: []string{opening, "NIST IR 8547 deprecates RSA and elliptic curves of 112 bits, such as RSA-2048, after " +
 			document.Format(deprecatedAfter, "") + ". It disallows every size after " + document.Format(disallowedAfter, "") + ".",
 			"A hybrid certificate also carries a post-quantum signature. Cassandra verifies only the classical one, " +
 				"so a hybrid certificate does not protect a ring yet."},
 	}
-	sections := []document.ReportSection{summary}
+	sections := []document.ReportSection{summary, covered.section()}
 	if len(keys) > 0 {
 		sections = append(sections, document.ReportSection{Title: "Keys", Chart: oneSeries(document.Bar, "Certificates",
 			largestFirst(keys), func(key string) float64 { return float64(keys[key]) })})

@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -64,10 +65,11 @@ var findingFields = []ReportField{
 	field("evidence", "Evidence", document.Text),
 	field("since", "Since", document.Time),
 	field("resource", "Resource", document.Text),
+	field("problem", "Problem", document.Text),
 }
 
 func findingRow(f compliance.RiskFinding) []any {
-	return []any{f.Level, f.Risk, f.Title, f.Label, f.Owner, f.State, f.Rule, f.Evidence, f.CreateTime.UTC(), f.Resource}
+	return []any{f.Level, f.Risk, f.Title, f.Label, f.Owner, f.State, f.Rule, f.Evidence, f.CreateTime.UTC(), f.Resource, f.Problem}
 }
 
 func (r Reader) findingRows(ctx context.Context, visit func([]any) error) error {
@@ -75,7 +77,22 @@ func (r Reader) findingRows(ctx context.Context, visit func([]any) error) error 
 	if err != nil {
 		return err
 	}
-	return visitAll(all, findingRow, visit)
+	a, err := r.Assessment(ctx, "")
+	if err = cmp.Or(err, visitAll(all, findingRow, visit)); err != nil {
+		return err
+	}
+	// The state only counts a rule's findings beyond compliance.MaxFindings. They get rows too, so that counts are totals.
+	for _, rule := range a.Rules {
+		for _, level := range slices.Backward(compliance.Levels) {
+			for range rule.UnlistedByLevel[level] {
+				if err := visit([]any{level, nil, rule.Title, "(named in the compliance report)", "", compliance.Open, rule.ID, "", nil, "",
+					problemOf(rule)}); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
 }
 
 var controlFields = []ReportField{

@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"regexp"
@@ -73,13 +74,14 @@ func profileResult(a compliance.Assessment, p compliance.ProfileResult) object {
 		byRule[r.ID] = observe(r.ID, r.Title+": "+content.Verdict(r))
 		var evidence []object
 		for _, e := range r.Evidence {
-			evidence = append(evidence, object{"description": markup(e.Label + ": " + string(e.Result) + "; " + e.Detail)})
+			evidence = append(evidence, object{"description": markup(e.Label + ": " + string(e.Result) + "; " + e.Detail),
+				"remarks": markup("Observed (UTC): " + content.Observation(e))})
 		}
 		setList(byRule[r.ID], "relevant-evidence", evidence)
 	}
 	for _, c := range p.Controls {
 		if c.Result == compliance.Unknown {
-			observe("Control "+c.ID+" is unknown", c.Title+". CSM lacks the facts to assess this control. "+c.Manual)
+			observe("Control "+c.ID+" is unknown", c.Title+". CSM lacks the facts to assess this control: "+cmp.Or(c.Reason, c.Manual))
 			continue
 		}
 		state := map[compliance.Result]string{compliance.Met: "satisfied", compliance.NotMet: "not-satisfied"}[c.Result]
@@ -90,6 +92,11 @@ func profileResult(a compliance.Assessment, p compliance.ProfileResult) object {
 			if o := byRule[id]; o != nil {
 				related = append(related, object{"observation-uuid": o["uuid"]})
 			}
+		}
+		if c.Attestation != nil {
+			o := observe("Attestation of control "+c.ID, content.Attested(*c.Attestation))
+			o["methods"], o["collected"] = []string{"EXAMINE"}, timestamp(c.Attestation.AttestTime)
+			related = append(related, object{"observation-uuid": o["uuid"]})
 		}
 		setList(finding, "related-observations", related)
 		findings = append(findings, finding)

@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/audit"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
@@ -21,9 +22,10 @@ import (
 
 // Deps are the packages behind the feature.
 type Deps struct {
-	Ledger  ledger.Ledger
-	Audit   audit.Log
-	Keyring notify.Sealer
+	Ledger   ledger.Ledger
+	Audit    audit.Log
+	Keyring  notify.Sealer
+	Assessor *assess.Assessor
 }
 
 // An auditor may run reports, because a run changes nothing that it reports on.
@@ -42,7 +44,8 @@ type api struct {
 
 // Feature returns the routes, the job, the loops and the metrics of reports.
 func Feature(env feature.Env, d Deps) feature.Feature {
-	r := &report.Reports{Env: env, Audit: d.Audit, Bodies: d.Ledger, Notifier: &notify.Notifier{Env: env, Keyring: d.Keyring}}
+	r := &report.Reports{Env: env, Audit: d.Audit, Assessor: d.Assessor, Bodies: d.Ledger,
+		Notifier: &notify.Notifier{Env: env, Keyring: d.Keyring}}
 	return feature.Feature{
 		Permissions: permissions, Events: report.EventTypes, Jobs: []jobs.Kind{r.JobKind()}, Peers: r.Serve, Diagnose: r.Conditions,
 		Metrics: []feature.Metrics{metrics(r)},

@@ -46,6 +46,9 @@ func runCommand(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if ending := strings.TrimPrefix(strings.ToLower(filepath.Ext(out)), "."); slices.Contains(formats, ending) {
 			o.Format = cmp.Or(o.Format, ending)
+		} else if o.Format == "" && slices.Contains(foreignFormats, ending) {
+			return fault.New(fault.Invalid, "bad-report", "CSM writes no .%s files", ending).
+				Do("end --out in one of %s; spreadsheets open csv", strings.Join(formats, ", "))
 		}
 		job, _, err := cli.Send(s, op.RunReport(s.NameIn("reports", args[0]), o))
 		if err != nil || s.DryRun {
@@ -65,7 +68,11 @@ func runCommand(a *cli.App) *cobra.Command {
 	})
 }
 
-var formats = []string{"pdf", "html", "csv", "json"}
+var (
+	formats = []string{"pdf", "html", "csv", "json"}
+	// foreignFormats are endings under which a PDF would open as a damaged file.
+	foreignFormats = []string{"xlsx", "xls", "ods", "docx", "doc", "odt", "md"}
+)
 
 func filesCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "files", Short: "List the files that reports wrote, newest first", Args: cobra.NoArgs,

@@ -1,0 +1,65 @@
+package content
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+)
+
+// withOldPorts lets the fixture assess so many ports that accept TLS 1.0, observed an hour apart.
+func (f *fixture) withOldPorts(n int) *fixture {
+	f.Assessor = &assess.Assessor{Store: f.Store, Log: f.log, Clock: f.log.Clock,
+		Certificates: func(_ context.Context, _ string, now time.Time, take func(*assess.Subject)) error {
+			for i := range n {
+				address := fmt.Sprintf("192.0.2.%d:443", i)
+				take(&assess.Subject{Kind: catalog.Endpoint, Resource: "tenants/default/endpoints/" + address, Label: address,
+					Source: "scan dmz", Observed: now.Add(-time.Duration(i) * time.Hour), MaxAge: assess.MaxScanAge,
+					Facts: catalog.Facts{"tls": true, "protocols": []string{"TLS 1.0"}, "suites": []string{"TLS_RSA_WITH_RC4_128_SHA"}}})
+			}
+			return nil
+		}}
+	return f
+}
+
+func TestAComplianceReportOpensWithItsScopeAndHoldsEverySubject(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).withOldPorts(120)
+	r := f.must(f.Compliance(t.Context(), "pci-dss"))
+	period := f.Now.UTC().Add(-119*time.Hour).Format(minuteLayout) + " to " + f.Now.UTC().Format(minuteLayout)
+	for got, want := range map[string]string{
+		r.Sections[0].Text[0]:                       "CSM assessed 0 nodes, 120 ports",
+		r.rows("Scope", 4):                          "Ports scan dmz 120 " + period,
+		r.rows("What to fix first", 3):              "120 of 120",
+		r.rows("TLS versions and cipher suites", 3): "and 114 more TLS 1.0 TLS_RSA_WITH_RC4_128_SHA",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q", got, want)
+		}
+	}
+	if n := strings.Count(r.rows("Evidence", 3), "not-met"); n != 120 {
+		t.Errorf("the evidence names %d of 120 failing ports", n)
+	}
+}
+
+func TestReportsCountFindingsThatTheStateDoesNotList(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).withOldPorts(120)
+	if err := f.Assessor.Assess(t.Context(), "default"); err != nil {
+		t.Fatal(err)
+	}
+	if got := f.must(f.Posture(t.Context(), 30)).figures(); !strings.Contains(got, "Open findings 120;") {
+		t.Errorf("posture: %s", got)
+	}
+	q, err := Compile(ReportDefinition{Source: "findings", GroupBy: "state"}, f.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := f.must(q.Build(t.Context(), f.Reader)).rows("", 2); got != "open 120" {
+		t.Errorf("findings by state: %s", got)
+	}
+}
