@@ -304,7 +304,7 @@ func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 			return err
 		}
 		for _, x := range r.Reasons {
-			if x.Code == "links" || x.Code == "seen" {
+			if x.Code == "links" || x.Code == "seen" || x.OfRing() { // the leader asks for new views of the ring each minute
 				return fmt.Errorf("%s: %s", x.Node, x.Message)
 			}
 		}
