@@ -39,7 +39,7 @@ targets=$(git ls-files '*_test.go' | xargs grep -HoE '^func Fuzz[A-Za-z0-9_]+' |
 for folder in $(sed 's#/[^/]*$##' <<<"$targets" | sort -u); do
   program="$work/$(tr / - <<<"$folder").test"
   flags=(-fuzz .)
-  if [ "$guided" != all ] && go list -deps -test "./$folder" | grep -q '^modernc.org/sqlite$'; then
+  if [ "$guided" != all ] && go list -deps -test "./$folder" | grep -x modernc.org/sqlite >/dev/null; then
     flags=()
   fi
   go test -vet=off -c "${flags[@]}" -o "$program" "./$folder"
