@@ -256,8 +256,8 @@ rules:
     advice: '`csm node list` shows what each node waits for.'
     actions: [rollout]
   - id: access-mfa
-    title: Logins need a second factor
-    problem: Logins to CSM need no second factor
+    title: Login sessions of CSM need a second factor
+    problem: Login sessions of CSM need no second factor
     subject: access
     severity: high
     require: access.require_mfa

@@ -13,6 +13,7 @@ controls:
   - id: "800-52"
     title: TLS versions and suites are current
     rules: [endpoint-protocols, endpoint-suites]
+    manual: CSM checks for weak suites. It accepts some that NIST does not approve, such as those with ChaCha20.
   - id: "800-57"
     title: Keys are replaced at the end of their period
     rules: [key-age, data-key-age, certificate-lifetime]

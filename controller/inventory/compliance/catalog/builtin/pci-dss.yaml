@@ -1,14 +1,14 @@
 title: PCI DSS 4.0.1
-note: Only controls that concern TLS, keys and access to CSM. Sections 3.6 and 3.7 are about keys for stored account data, so they apply to CA keys by analogy.
+note: Only controls that concern TLS, keys and logins. A result covers what its title says, which can be less than the requirement. Sections 3.6 and 3.7 are about keys for stored account data, so they apply to CA keys by analogy.
 controls:
   - id: "2.2.7"
-    title: Remote administration is encrypted
+    title: Remote administration through JMX is encrypted
     rules: [node-jmx-protected]
   - id: "3.6.1.2"
-    title: Secret keys are stored in a protected form
+    title: CA keys are in a module, and node keys are private
     rules: [key-in-module, node-keys-private]
   - id: "3.7.1"
-    title: Generated keys are strong
+    title: The keys of certificates are strong
     rules: [certificate-key-strength]
   - id: "3.7.4"
     title: Keys are replaced at the end of their period
@@ -16,9 +16,11 @@ controls:
   - id: "3.7.5"
     title: Weakened or compromised keys are retired
     rules: [certificate-not-revoked, authority-revocation]
+    manual: CSM does not know whether a key was exposed, or whether a person who knew it has left.
   - id: "3.7.6"
-    title: Manual key operations need two people
+    title: Manual key operations in CSM need two people
     rules: [access-dual-control]
+    manual: CSM does not see how exported keys and recovery shares are split and held.
   - id: "3.7.8"
     title: Key custodians acknowledge their duties
     manual: CSM holds no signed acknowledgements.
@@ -43,28 +45,35 @@ controls:
     title: Access rights are reviewed regularly
     manual: CSM does not record reviews.
   - id: "8.2.6"
-    title: Unused accounts are disabled
+    title: Unused local accounts of CSM are disabled
     rules: [access-unused-users]
   - id: "8.2.8"
-    title: Idle sessions end
+    title: Idle sessions of CSM end
     rules: [access-idle-sessions]
+  - id: "8.3.1"
+    title: Access to Cassandra is authenticated
+    rules: [node-authentication, node-internode-authenticated, node-jmx-protected]
   - id: "8.3.2"
-    title: Credentials are unreadable in transit
+    title: Credentials for Cassandra are unreadable
     rules: [node-client-encrypted, node-jmx-protected]
+    manual: CSM checks their transmission, and does not see how they are stored.
   - id: "8.3.4"
-    title: Repeated wrong passwords lock the account
+    title: Repeated wrong passwords lock a local account of CSM
     rules: [access-lockout]
   - id: "8.3.6"
-    title: Passwords are long enough
+    title: Passwords for CSM are long, with letters and digits
     rules: [access-passwords]
+    manual: CSM enforces only the length of local passwords. It does not require both letters and digits.
   - id: "8.4.2"
     title: Access needs more than one factor
     rules: [access-mfa]
+    manual: Client certificates and API keys need no second factor. CSM does not see whether people use them, or how they log in to Cassandra.
   - id: "10.3.4"
-    title: Changes to audit logs are detected
+    title: Changes to CSM's audit log are detected
     rules: [system-audit-log]
+    manual: CSM does not know whether a failed verification of the log alerts a person.
   - id: "10.5.1"
-    title: Audit logs are kept for a year
+    title: CSM's audit log is kept for a year
     rules: [system-audit-retention]
   - id: "12.3.3"
     title: Suites and protocols are listed and reviewed each year
