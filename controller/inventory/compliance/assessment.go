@@ -169,9 +169,15 @@ const (
 	profileKey = "profile/"
 )
 
-// ReadAssessment returns the latest assessment of a tenant, given by its ID. Its Time is zero if there is none.
+// ReadAssessment returns the latest assessment of a tenant, given by its ID, as of now. Its Time is zero if there is none.
 func ReadAssessment(ctx context.Context, q state.Querier, tenant string, now time.Time) (Assessment, error) {
-	return ReadRecorded(ctx, q, tenant)
+	a, err := ReadRecorded(ctx, q, tenant)
+	if err != nil {
+		return a, err
+	}
+	attestations, err := ReadAttestations(ctx, q, tenant)
+	a.AsOf(now, attestations)
+	return a, err
 }
 
 // ReadRecorded returns an assessment as Record stored it.

@@ -14,6 +14,10 @@ var (
 	eventAssign  = events.Type{Name: "finding.assign", Doc: "The owner of a finding changed."}
 	eventAccept  = events.Type{Name: "finding.accept", Severity: events.Medium, Security: true,
 		Doc: "An exception for a finding was granted or withdrawn."}
+	eventClose = events.Type{Name: "finding.close", Severity: events.Medium, Security: true,
+		Doc: "A person closed a finding whose subject is no longer observed."}
+	eventAttest = events.Type{Name: "control.attest", Severity: events.Medium, Security: true,
+		Doc: "The manual part of a compliance control was attested, or its attestation was withdrawn."}
 	eventReopen   = events.Type{Name: "finding.reopen", Severity: events.Medium, Doc: "The exception of a finding expired."}
 	eventStart    = events.Type{Name: "remediation.start", Severity: events.Low, Doc: "The remedy of a finding started."}
 	eventComplete = events.Type{Name: "remediation.complete", Doc: "A remedy succeeded."}
@@ -23,4 +27,4 @@ var (
 
 // Events lists the types of events that this package records.
 var Events = []events.Type{eventProfileSet, eventProfileDelete, eventSettings, eventOpen, eventResolve, eventAssign, eventAccept,
-	eventReopen, eventStart, eventComplete, eventFail, eventResume}
+	eventClose, eventAttest, eventReopen, eventStart, eventComplete, eventFail, eventResume}

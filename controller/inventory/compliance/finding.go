@@ -48,8 +48,11 @@ type Violation struct {
 	Advice   string        `json:"advice,omitempty" doc:"what a person can do"`
 	Remedy   *ProposedStep `json:"remedy,omitempty" doc:"what CSM can do"`
 
-	Source      string    `json:"source,omitempty" doc:"the origin of the evidence" example:"scan dmz"`
-	ObserveTime time.Time `json:"observeTime,omitzero" doc:"when the source last confirmed it, within an hour"`
+	Source       string    `json:"source,omitempty" doc:"the origin of the evidence" example:"scan dmz"`
+	ObserveTime  time.Time `json:"observeTime,omitzero" doc:"when the source last confirmed it, within an hour"`
+	Unconfirmed  string    `json:"unconfirmed,omitempty" doc:"why the latest assessment could not confirm the evidence"`
+	MissingSince time.Time `json:"missingSince,omitzero" doc:"since when no source reports the subject; the finding can then be closed"`
+	Places       []string  `json:"places,omitempty" doc:"some places of the certificate; its successor there inherits the finding"`
 }
 
 // DefaultProblem words the failure of a rule that has only a title.
@@ -90,7 +93,7 @@ var Levels = []string{"low", "medium", "high", "critical"}
 // LevelOf returns the level of a risk score.
 func LevelOf(risk int) string { return Levels[min(risk/25, len(Levels)-1)] }
 
-// FindingName returns the name of the finding of a rule about a subject. It is the same in every assessment.
+// FindingName returns the name of a new finding of a rule about a subject.
 func FindingName(tenant, rule, subject string) string {
 	sum := sha256.Sum256([]byte(rule + "\x00" + subject))
 	return resource.Tenant(tenant) + "/findings/" + hex.EncodeToString(sum[:8])
@@ -137,7 +140,7 @@ func scanFinding(r state.Scanner, now time.Time) (RiskFinding, error) {
 	return f, err
 }
 
-// CountOpen counts the findings without a valid exception, by tenant and level.
+// CountOpen counts the findings without a valid exception, by tenant and level. It includes those beyond MaxFindings.
 func CountOpen(ctx context.Context, q state.Querier, now time.Time) (map[[2]string]int, error) {
 	counts := map[[2]string]int{}
 	_, err := state.Collect(ctx, q, func(r state.Scanner) (tenant string, err error) {
@@ -146,5 +149,16 @@ func CountOpen(ctx context.Context, q state.Querier, now time.Time) (map[[2]stri
 		counts[[2]string{tenant, LevelOf(risk)}] += n
 		return tenant, err
 	}, `SELECT tenant, risk, count(*) FROM compliance_findings WHERE accepted_until_ms <= ? GROUP BY tenant, risk`, now.UnixMilli())
+	if err != nil {
+		return nil, err
+	}
+	_, err = state.Collect(ctx, q, func(r state.Scanner) (tenant string, err error) {
+		var rule RuleResult
+		err = r.Scan(&tenant, state.JSON(&rule))
+		for level, n := range (Assessment{Rules: []RuleResult{rule}}).CountOpen(nil) {
+			counts[[2]string{tenant, level}] += n
+		}
+		return tenant, err
+	}, `SELECT tenant, body FROM compliance_results WHERE CAST(body AS TEXT) ->> 'unlisted' > 0`)
 	return counts, err
 }

@@ -10,6 +10,9 @@ import (
 // Schema is the migration from which on tenants are assessed.
 const Schema = 1010
 
+// SchemaAttestations is the migration that adds attestations, closing findings, and the wording of rules as problems.
+const SchemaAttestations = 9640
+
 // In compliance_runs, started_ms belongs to the newest assessment that stored a part, and finished_ms is the start of the
 // newest one that stored all parts. In compliance_settings, stopped_by names the remediation that failed.
 const schema = `
@@ -61,7 +64,9 @@ func Module() state.Module {
 	return Profiles.AddTo(state.Module{
 		Name: "compliance",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema,
-			Opens: "compliance assessments, findings and remediation (csm compliance, csm finding)"}},
+			Opens: "compliance assessments, findings and remediation (csm compliance, csm finding)"},
+			{Number: SchemaAttestations, SQL: attestationTable,
+				Opens: "attesting controls, closing findings, and the key problem in compliance rules"}},
 		Commands: func(r *state.Registry) {
 			stored.Handle(r, Schema, events.Type{}, setProfile)
 			stored.Handle(r, Schema, events.Type{}, stored.Deleter[*clusterv1.DeleteComplianceProfile](Profiles))
@@ -72,9 +77,12 @@ func Module() state.Module {
 			state.HandleSince(r, Schema, startRemediation)
 			state.HandleSince(r, Schema, updateRemediation)
 			state.HandleSince(r, Schema, resumeRemediation)
+			stored.Handle(r, SchemaAttestations, eventAttest, attestControl)
+			stored.Handle(r, SchemaAttestations, eventClose, closeFinding)
 		},
 		TenantData: []state.TenantData{{Readable: "Compliance settings, results, findings and remediations",
 			Tables: `compliance_settings.tenant compliance_runs.tenant compliance_results.tenant compliance_findings.tenant
-				compliance_remediations.tenant`}},
+				compliance_remediations.tenant`},
+			{Readable: "Attestations of controls, with their evidence", Tables: "compliance_attestations.tenant"}},
 	})
 }

@@ -90,7 +90,7 @@ func encode(v any) []byte {
 	var out bytes.Buffer
 	e := json.NewEncoder(&out)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // the types hold only strings, integers and booleans
+	_ = e.Encode(v) // the types hold only strings, integers, booleans and times
 	return out.Bytes()
 }
 
@@ -222,6 +222,11 @@ func announce(a *state.Apply, t events.Type, tenant, rule, what string, all []Ri
 	for _, f := range all {
 		e := f.event(t)
 		e.Message = fmt.Sprintf("%s: %s (%s)", what, f.Title, f.Label)
+		if a.InForce(SchemaAttestations) {
+			if e.Message = fmt.Sprintf("%s (%s)", f.Problem, f.Label); t != eventOpen {
+				e.Message = what + ": " + e.Message
+			}
+		}
 		record(e, f.Risk)
 	}
 }

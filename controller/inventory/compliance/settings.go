@@ -82,7 +82,8 @@ var Profiles = &stored.Kind[Profile]{
 	Columns: func(p *Profile) stored.Columns {
 		return stored.Columns{"name": &p.Name, "tenant": new(string), "document": &p.Document}
 	},
-	Created: eventProfileSet, Updated: eventProfileSet, Deleted: eventProfileDelete,
+	OnDelete: deleteAttestations,
+	Created:  eventProfileSet, Updated: eventProfileSet, Deleted: eventProfileDelete,
 	Reasons: stored.Reasons{Missing: "no-profile", TooMany: "too-many-profiles"},
 }
 

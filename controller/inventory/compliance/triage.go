@@ -65,6 +65,24 @@ func acceptFinding(a *state.Apply, c *clusterv1.AcceptFinding) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
+// closeFinding refuses a finding whose subject is still observed, because the next assessment would open it again.
+func closeFinding(a *state.Apply, c *clusterv1.CloseFinding) error {
+	f, err := ReadFinding(a.Context(), a.Querier(), c.Name, a.Now)
+	if err != nil {
+		return err
+	}
+	if f.MissingSince.IsZero() {
+		return fault.New(fault.Refused, "finding-observed", "the subject of this finding is still assessed").
+			Do("repair it; if it is retired, remove it from its scan or cluster and run `csm compliance assess`")
+	}
+	e := f.event(eventClose)
+	e.Reason = c.Reason
+	a.Record(e)
+	a.Touch(state.Deleted, c.Name)
+	_, err = a.Exec(`DELETE FROM compliance_findings WHERE name = ?`, c.Name)
+	return err
+}
+
 // event returns an event that also appears in the history of the finding's subject.
 func (f RiskFinding) event(t events.Type) events.Event {
 	e := t.On(f.Name).With("rule", f.Rule).With("subject", f.Label).With("owner", f.Owner)

@@ -95,7 +95,14 @@ func (j *job) openFindings(s *cli.Session) (all []failure, err error) {
 	findings, _, _, err := cli.List(s, op.ListFindings(s.TenantName()).Filter("state=open"), 0)
 	for _, f := range findings {
 		if !slices.Contains(levels[:slices.Index(levels, j.findings)], f.Level) {
-			all = append(all, failure{f.Name, f.Label, f.Level + ": " + f.Rule})
+			all = append(all, failure{f.Name, f.Label, f.Level + ": " + f.Rule + ": " + f.Problem})
+		}
+	}
+	for _, r := range assessment.Rules {
+		for _, level := range levels[slices.Index(levels, j.findings):] {
+			if n := r.UnlistedByLevel[level]; n > 0 {
+				all = append(all, failure{assessment.Name, fmt.Sprintf("%d more subjects", n), level + ": " + r.ID + ": " + r.Problem})
+			}
 		}
 	}
 	return all, err

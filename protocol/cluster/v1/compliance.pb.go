@@ -9,6 +9,7 @@
 package clusterv1
 
 import (
+	_ "github.com/cassandra-security-manager/csm/protocol/options/v1"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -774,11 +775,150 @@ func (x *ResumeRemediation) GetTenant() string {
 	return ""
 }
 
+// CloseFinding deletes a finding whose subject is no longer observed.
+type CloseFinding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CloseFinding) Reset() {
+	*x = CloseFinding{}
+	mi := &file_cluster_v1_compliance_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CloseFinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CloseFinding) ProtoMessage() {}
+
+func (x *CloseFinding) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_compliance_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CloseFinding.ProtoReflect.Descriptor instead.
+func (*CloseFinding) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_compliance_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CloseFinding) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CloseFinding) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// AttestControl records that the caller vouches for the manual part of a control until a time. 0 withdraws the attestation.
+type AttestControl struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Tenant  string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Profile string                 `protobuf:"bytes,2,opt,name=profile,proto3" json:"profile,omitempty"`
+	Control string                 `protobuf:"bytes,3,opt,name=control,proto3" json:"control,omitempty"`
+	// The control's wording. The attestation does not count for another wording.
+	Statement     string `protobuf:"bytes,4,opt,name=statement,proto3" json:"statement,omitempty"`
+	Evidence      string `protobuf:"bytes,5,opt,name=evidence,proto3" json:"evidence,omitempty"`
+	UntilMs       int64  `protobuf:"varint,6,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AttestControl) Reset() {
+	*x = AttestControl{}
+	mi := &file_cluster_v1_compliance_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AttestControl) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AttestControl) ProtoMessage() {}
+
+func (x *AttestControl) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_compliance_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AttestControl.ProtoReflect.Descriptor instead.
+func (*AttestControl) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_compliance_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *AttestControl) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *AttestControl) GetProfile() string {
+	if x != nil {
+		return x.Profile
+	}
+	return ""
+}
+
+func (x *AttestControl) GetControl() string {
+	if x != nil {
+		return x.Control
+	}
+	return ""
+}
+
+func (x *AttestControl) GetStatement() string {
+	if x != nil {
+		return x.Statement
+	}
+	return ""
+}
+
+func (x *AttestControl) GetEvidence() string {
+	if x != nil {
+		return x.Evidence
+	}
+	return ""
+}
+
+func (x *AttestControl) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 var File_cluster_v1_compliance_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_compliance_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcluster/v1/compliance.proto\x12\x0ecsm.cluster.v1\"F\n" +
+	"\x1bcluster/v1/compliance.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"F\n" +
 	"\x14SetComplianceProfile\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\"-\n" +
@@ -827,7 +967,17 @@ const file_cluster_v1_compliance_proto_rawDesc = "" +
 	"\treference\x18\x03 \x01(\tR\treference\x12\x16\n" +
 	"\x06detail\x18\x04 \x01(\tR\x06detail\"+\n" +
 	"\x11ResumeRemediation\x12\x16\n" +
-	"\x06tenant\x18\x01 \x01(\tR\x06tenantBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\"L\n" +
+	"\fCloseFinding\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1f\n" +
+	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80 R\x06reason\"\xdd\x01\n" +
+	"\rAttestControl\x12\x1f\n" +
+	"\x06tenant\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x06tenant\x12!\n" +
+	"\aprofile\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\aprofile\x12!\n" +
+	"\acontrol\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acontrol\x12%\n" +
+	"\tstatement\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\tstatement\x12#\n" +
+	"\bevidence\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80 R\bevidence\x12\x19\n" +
+	"\buntil_ms\x18\x06 \x01(\x03R\auntilMsBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_compliance_proto_rawDescOnce sync.Once
@@ -841,7 +991,7 @@ func file_cluster_v1_compliance_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_compliance_proto_rawDescData
 }
 
-var file_cluster_v1_compliance_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_cluster_v1_compliance_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_cluster_v1_compliance_proto_goTypes = []any{
 	(*SetComplianceProfile)(nil),    // 0: csm.cluster.v1.SetComplianceProfile
 	(*DeleteComplianceProfile)(nil), // 1: csm.cluster.v1.DeleteComplianceProfile
@@ -855,6 +1005,8 @@ var file_cluster_v1_compliance_proto_goTypes = []any{
 	(*StartedRemediation)(nil),      // 9: csm.cluster.v1.StartedRemediation
 	(*UpdateRemediation)(nil),       // 10: csm.cluster.v1.UpdateRemediation
 	(*ResumeRemediation)(nil),       // 11: csm.cluster.v1.ResumeRemediation
+	(*CloseFinding)(nil),            // 12: csm.cluster.v1.CloseFinding
+	(*AttestControl)(nil),           // 13: csm.cluster.v1.AttestControl
 }
 var file_cluster_v1_compliance_proto_depIdxs = []int32{
 	4, // 0: csm.cluster.v1.RecordAssessment.rows:type_name -> csm.cluster.v1.AssessmentRow
@@ -877,7 +1029,7 @@ func file_cluster_v1_compliance_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_compliance_proto_rawDesc), len(file_cluster_v1_compliance_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

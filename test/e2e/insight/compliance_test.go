@@ -67,8 +67,10 @@ func TestTheComplianceGuide(t *testing.T) {
 		}
 	}
 	t.Log(shell.Follow(t, page.Blocks("sh")[0]))
-	prints("csm compliance status cnsa-2 verification", "node.verifies_post_quantum = false")
+	prints("csm compliance status cnsa-2 verification", "verifies post-quantum signatures: no")
 	prints("csm compliance status cnsa-2 ca-signatures", "1 met")
+
+	t.Log(shell.Follow(t, page.Section(t, "Attestations").Blocks("sh")[0]))
 
 	// The test cannot wait for 30 days, so its rule objects to every node certificate.
 	own := page.Section(t, "Your own rules")
@@ -84,6 +86,11 @@ func TestTheComplianceGuide(t *testing.T) {
 	}
 	shell.Words = map[string]string{"5f0c9a7e41d2b386": path.Base(findings[0])}
 	t.Log(shell.Follow(t, page.Section(t, "Findings").Blocks("sh")[0]))
+	prints("csm finding remediate 5f0c9a7e41d2b386 --yes --wait --timeout 1m || true", "the rule is still not met")
+	prints("csm compliance assess && csm finding get 5f0c9a7e41d2b386", "payments-team")
+
+	shell.Run(t, `sed -i 's/"1s"/"720h"/' internal.yaml`)
+	shell.Follow(t, own.Blocks("sh")[0])
 	prints("csm finding remediate 5f0c9a7e41d2b386 --yes --wait --timeout 1m || { csm node list -c prod; exit 1; }", "succeeded")
 	shell.Run(t, "csm compliance assess")
 	if out, code := shell.Try(t, "csm finding get 5f0c9a7e41d2b386"); code != 4 {

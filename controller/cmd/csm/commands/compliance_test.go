@@ -48,9 +48,9 @@ func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
 	a.Instance.Internode = &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}
 	a.Report()
 	u.says(0, u.run("compliance", "assess"), "pci-dss", "does not certify")
-	u.says(0, u.run("compliance", "status", "cnsa-2", "verification"), "not-met", "prod/n1: node.verifies_post_quantum = false")
-	u.says(0, u.run("compliance", "status", "cis-cassandra", "5.1"), "1 met, 0 not met", "node.internode_encryption is not known")
-	u.says(0, u.run("compliance", "status", "fips-140", "800-52"), "endpoint.protocols is not known")
+	u.says(0, u.run("compliance", "status", "cnsa-2", "verification"), "not-met", "prod/n1: verifies post-quantum signatures: no")
+	u.says(0, u.run("compliance", "status", "cis-cassandra", "5.1"), "1 met, 0 not met", "1 unknown")
+	u.says(0, u.run("compliance", "status", "fips-140", "800-52"), "0 met, 0 not met")
 	u.says(4, u.run("compliance", "status", "pci"), "pci-dss")
 	u.says(2, u.run("compliance", "profile", "set", "ours", "--yes", "-f",
 		u.file("bad.yaml", "title: Ours\nrules:\n  - {id: a, title: A, subject: node, require: node.verison == 1}\n")), "bad.yaml:3")

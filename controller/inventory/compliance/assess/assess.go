@@ -58,7 +58,11 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 	now := a.Clock.Now()
 	runs := map[string]*run{}
 	for _, tenant := range tenants {
-		if r, err := a.begin(ctx, tenant, now, nil); err != nil {
+		r, err := a.begin(ctx, tenant, now, nil)
+		if err == nil {
+			err = a.readSources(ctx, tenant, now, func(s *Subject) { r.take(ctx, s) })
+		}
+		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("assess tenant %s: %w", tenant, err))
 		} else {
 			runs[tenant] = r
@@ -93,34 +97,27 @@ func (a *Assessor) Assess(ctx context.Context, tenants ...string) (failures erro
 	return failures
 }
 
-// Survey assesses one tenant now and records nothing. It passes the result of each subject of each rule to each, in no order.
-func (a *Assessor) Survey(ctx context.Context, tenant string, each compliance.EachSubject) (compliance.Assessment, error) {
-	now := a.Clock.Now()
-	r, err := a.begin(ctx, tenant, now, each)
-	if err != nil {
-		return compliance.Assessment{}, err
-	}
-	err = a.Certificates(ctx, tenant, now, func(s *Subject) { r.take(ctx, s) })
-	return r.assessment(now), cmp.Or(err, ctx.Err())
-}
-
 // run is one assessment of one tenant.
 type run struct {
+	now      time.Time
 	before   stored
 	profiles []*catalog.Profile
 	enforced []string
 	trackers []*tracker
 	byKind   map[string][]*tracker
+	// current is a copy of the subject, because sources reuse theirs.
+	current Subject
+	nodes   map[string]nodeOrigin
 }
 
-// begin compiles a tenant's rules and assesses the subjects of Sources.
+// begin compiles a tenant's rules.
 func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time, each compliance.EachSubject) (*run, error) {
 	before, err := a.read(ctx, tenant, now)
 	if err != nil {
 		return nil, err
 	}
-	r := &run{before: before, profiles: slices.Clone(catalog.BuiltIn()), enforced: before.settings.Enforced,
-		byKind: map[string][]*tracker{}}
+	r := &run{now: now, before: before, profiles: slices.Clone(catalog.BuiltIn()), enforced: before.settings.Enforced,
+		byKind: map[string][]*tracker{}, nodes: map[string]nodeOrigin{}}
 	for _, own := range before.profiles {
 		id := resource.Last(own.Name)
 		p, err := catalog.Parse(id, id, own.Document)
@@ -131,20 +128,28 @@ func (a *Assessor) begin(ctx context.Context, tenant string, now time.Time, each
 	}
 	r.trackers = newTrackers(tenant, r.profiles, r.enforced, before.findings)
 	for _, t := range r.trackers {
-		t.each = each
+		t.now, t.each = now, each
 		r.byKind[t.rule.Subject] = append(r.byKind[t.rule.Subject], t)
-	}
-	for _, source := range a.Sources {
-		if err := source(ctx, tenant, now, func(s *Subject) { r.take(ctx, s) }); err != nil {
-			return nil, err
-		}
 	}
 	return r, nil
 }
 
+// readSources passes the subjects of Sources to take.
+func (a *Assessor) readSources(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
+	for _, source := range a.Sources {
+		if err := source(ctx, tenant, now, take); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (r *run) take(ctx context.Context, s *Subject) {
+	r.current = *s
+	r.dateByNode(&r.current)
+	r.current.Unknown = r.current.doubt(r.now)
 	for _, t := range r.byKind[s.Kind] {
-		t.assess(ctx, s)
+		t.assess(ctx, &r.current)
 	}
 }
 
@@ -175,7 +180,7 @@ func newTrackers(tenant string, profiles []*catalog.Profile, enforced []string, 
 	}
 	for i, f := range findings {
 		if t := byID[f.Rule]; t != nil {
-			t.stored[f.Name] = &findings[i]
+			t.history.add(&findings[i])
 		}
 	}
 	return all
@@ -199,24 +204,16 @@ func findingChanges(trackers []*tracker, before []compliance.RiskFinding) (all [
 	return slices.DeleteFunc(all, func(c compliance.FindingChanges) bool { return len(c.Put)+len(c.Resolved)+len(c.Dropped) == 0 })
 }
 
-// profileResult gives each control the worst result among the subjects of its rules. A control is unknown if it has a
-// manual part, or if none of its rules had a subject.
+// profileResult leaves attestations and reasons to readers, so that a profile's result fits into one command.
 func profileResult(p *catalog.Profile, enforced bool, a *compliance.Assessment) compliance.ProfileResult {
 	out := compliance.ProfileResult{ID: p.ID(), Title: p.Title, Note: p.Note, Enforced: enforced}
 	for _, c := range p.Controls {
-		var rules compliance.Tally
-		for _, id := range c.Rules {
-			if r := a.Rule(id); r.Tally != (compliance.Tally{}) {
-				rules.Add(r.Result)
-			}
-		}
-		if c.Manual != "" {
-			rules.Add(compliance.Unknown)
-		}
-		out.Tally.Add(rules.Result())
-		out.Controls = append(out.Controls, compliance.ControlResult{ID: c.ID, Title: c.Title, Result: rules.Result(),
-			Rules: append([]string{}, c.Rules...), Manual: c.Manual})
+		out.Controls = append(out.Controls,
+			compliance.ControlResult{ID: c.ID, Title: c.Title, Rules: append([]string{}, c.Rules...), Manual: c.Manual})
 	}
-	out.Result = out.Tally.Result()
+	out.Decide(a, nil, a.Time)
+	for i := range out.Controls {
+		out.Controls[i].Reason = ""
+	}
 	return out
 }

@@ -26,6 +26,7 @@ type fixture struct {
 	bits     []int
 	served   int
 	failure  error
+	subjects []Subject
 	commands []*clusterv1.RecordAssessment
 }
 
@@ -41,7 +42,8 @@ func (f *fixture) Propose(ctx context.Context, p state.Proposal) (state.Result, 
 func (f *fixture) source(_ context.Context, _ string, _ time.Time, take func(*Subject)) error {
 	for i, bits := range f.bits {
 		s := &Subject{Kind: catalog.Certificate, Resource: fmt.Sprint("tenants/default/inventory/", i), Label: "CN=<b>名",
-			Facts: catalog.Facts{"key_type": "RSA", "key_bits": bits, "dns": slices.Repeat([]string{"a.example"}, 100)}}
+			Source: compliance.FromRecords,
+			Facts:  catalog.Facts{"key_type": "RSA", "key_bits": bits, "dns": slices.Repeat([]string{"a.example"}, 100)}}
 		if bits == 0 {
 			delete(s.Facts, "key_bits")
 		}
@@ -50,13 +52,20 @@ func (f *fixture) source(_ context.Context, _ string, _ time.Time, take func(*Su
 		}
 		take(s)
 	}
+	for _, s := range f.subjects {
+		take(&s)
+	}
 	return f.failure
+}
+
+func (f *fixture) assessor() *Assessor {
+	return &Assessor{Store: f.log.Store, Log: f, Clock: f.log.Clock, Certificates: f.source}
 }
 
 func (f *fixture) assess() stored {
 	f.t.Helper()
 	f.commands = nil
-	a := &Assessor{Store: f.log.Store, Log: f, Clock: f.log.Clock, Certificates: f.source}
+	a := f.assessor()
 	if err := a.Assess(f.t.Context(), "default"); !errors.Is(err, f.failure) {
 		f.t.Fatal(err)
 	}
@@ -95,6 +104,21 @@ func TestOnlyTheHighestRisksAreStored(t *testing.T) {
 	s = f.assess()
 	if c := f.commands[0]; s.findings[0].Risk != 65 || len(c.Findings) != 1 || len(c.Dropped) != 1 || len(c.Resolved) != 0 {
 		t.Errorf("a higher risk must displace one finding without resolving it: %v", c)
+	}
+	counts, err := state.Read(t.Context(), f.log.Store, func(ctx context.Context, q state.Querier) (map[[2]string]int, error) {
+		return compliance.CountOpen(ctx, q, f.log.Clock.Now())
+	})
+	if err != nil || counts[[2]string{"default", "high"}] != 1001 || s.assessment.CountOpen(s.findings)["high"] != 1001 {
+		t.Errorf("the counts are not totals: %v, %v", counts, err)
+	}
+	rows := 0
+	_, err = f.assessor().Survey(t.Context(), "default", func(rule string, e compliance.RuleEvidence) {
+		if rule == weakRule && e.ObserveTime.Equal(f.log.Clock.Now()) {
+			rows++
+		}
+	})
+	if err != nil || rows != 1001 {
+		t.Errorf("a survey gave %d dated subjects, %v", rows, err)
 	}
 }
 

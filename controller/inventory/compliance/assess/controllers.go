@@ -25,7 +25,7 @@ var (
 	guardsTenant = []compliance.RiskReason{{Points: 5, Reason: "it applies to the whole tenant"}}
 )
 
-// Authorities is the source of a tenant's active CAs, and of their keys where CSM holds them.
+// Authorities is the source of a tenant's active CAs, and of their keys, except those of roots that CSM does not hold.
 func Authorities(authorities *authority.Authorities) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		all, err := authorities.List(ctx, tenant)
@@ -58,8 +58,14 @@ func takeIssuer(i *authority.Issuer, now time.Time, keyAge time.Duration, take f
 	if len(i.Places) > 0 {
 		f["publishes_revocations"] = len(i.BaseURLs) > 0
 	}
-	take(&Subject{Kind: catalog.Authority, Resource: i.Name, Label: label, Exposure: signsOthers, Facts: f})
+	take(&Subject{Kind: catalog.Authority, Resource: i.Name, Label: label, Exposure: signsOthers,
+		Source: compliance.FromRecords, Facts: f})
 	if len(i.Places) == 0 {
+		if i.Kind != authority.Root { // it signs for the tenant, so its key is in scope
+			take(&Subject{Kind: catalog.Key, Resource: i.Name, Label: "key of " + label, Exposure: signsOthers,
+				Source: compliance.FromRecords, Missing: map[string]string{"protection": "CSM does not hold the key"},
+				Facts: catalog.Facts{"purpose": "issuing", "algorithm": alg, "age": keyAge}})
+		}
 		return
 	}
 	purpose, protection := "issuing", cmp.Or(string(i.Places[0].Holder), "software")
@@ -70,7 +76,8 @@ func takeIssuer(i *authority.Issuer, now time.Time, keyAge time.Duration, take f
 		protection = "sealed-by-" + protection
 	}
 	take(&Subject{Kind: catalog.Key, Resource: i.Name, Label: "key of " + label, Exposure: signsOthers,
-		Facts: catalog.Facts{"purpose": purpose, "algorithm": alg, "protection": protection, "age": keyAge}})
+		Source: compliance.FromRecords,
+		Facts:  catalog.Facts{"purpose": purpose, "algorithm": alg, "protection": protection, "age": keyAge}})
 }
 
 // DataKeys is the source of the active keys that encrypt a tenant's secrets.
@@ -80,6 +87,7 @@ func DataKeys(k *keyring.Keyring) Source {
 		for _, d := range all {
 			if d.Scope == resource.Tenant(tenant) {
 				take(&Subject{Kind: catalog.Key, Resource: d.Scope, Label: "data key " + d.ID, Exposure: guardsTenant,
+					Source: compliance.FromRecords,
 					Facts: catalog.Facts{"purpose": "data", "algorithm": "AES-256", "protection": "software",
 						"age": now.Sub(d.CreateTime)}})
 			}
@@ -97,6 +105,7 @@ func Settings(store *state.Store, c login.Config, approvals *approval.Approvals)
 		}
 		name := resource.Tenant(tenant)
 		take(&Subject{Kind: catalog.Access, Resource: name, Label: "access to CSM", Exposure: guardsTenant,
+			Source: compliance.FromRecords,
 			Facts: catalog.Facts{"require_mfa": c.RequireMFA, "min_password_length": c.MinPasswordLength, "max_failures": c.MaxFailures,
 				"lockout": c.Lockout, "session_idle": c.SessionIdle, "disable_unused_after": c.DisableUnusedAfter,
 				"approval_actions": rules.Actions}})
@@ -104,6 +113,7 @@ func Settings(store *state.Store, c login.Config, approvals *approval.Approvals)
 			return archive.ReadRetention(ctx, q, tenant)
 		})
 		take(&Subject{Kind: catalog.System, Resource: name, Label: "the controllers", Exposure: guardsTenant,
+			Source: compliance.FromRecords,
 			Facts: catalog.Facts{"fips_mode": fips140.Enabled(), "audit_log": store.InForce(audit.Tree),
 				"audit_retention": retention.Audit}})
 		return err

@@ -1,8 +1,10 @@
 package assess
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
@@ -46,6 +48,27 @@ type Subject struct {
 	Gone bool
 }
 
+// doubt returns why the subject's facts cannot show that a rule is met now, or "".
+func (s *Subject) doubt(now time.Time) string {
+	switch limit := cmp.Or(s.MaxAge, MaxAgentAge); {
+	case s.Unknown != "" || s.Source == compliance.FromRecords:
+		return s.Unknown
+	case s.Observed.IsZero():
+		return "it has not been observed"
+	case now.Sub(s.Observed) > limit:
+		return "the last observation is more than " + catalog.Span(limit) + " old"
+	}
+	return ""
+}
+
+// observeTime returns the time to store. Readers date the facts from CSM's records.
+func (s *Subject) observeTime() time.Time {
+	if s.Source == compliance.FromRecords {
+		return time.Time{}
+	}
+	return s.Observed.UTC().Truncate(time.Second)
+}
+
 // shownFacts returns the facts for evidence.
 func (s *Subject) shownFacts() catalog.Facts {
 	if len(s.Hidden) == 0 {
@@ -60,6 +83,29 @@ func (s *Subject) shownFacts() catalog.Facts {
 
 // Source passes each of a tenant's subjects once to take, which does not keep it.
 type Source func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error
+
+// nodeOrigin is the origin of a node's facts.
+type nodeOrigin struct {
+	source string
+	time   time.Time
+}
+
+// dateByNode gives a certificate on a node the time of that node's observation, because CSM's records cannot show that it
+// is still installed. Nodes are assessed before certificates.
+func (r *run) dateByNode(s *Subject) {
+	if s.Kind == catalog.Node {
+		r.nodes[s.Resource] = nodeOrigin{s.Source, s.Observed}
+	}
+	if s.Source != compliance.FromRecords {
+		return
+	}
+	for _, place := range s.Places {
+		node, _, _ := strings.Cut(place, " ")
+		if o := r.nodes[node]; o.time.After(s.Observed) {
+			s.Source, s.Observed = o.source, o.time
+		}
+	}
+}
 
 // portPrefix marks the places that only a scan can observe.
 const portPrefix = "port "

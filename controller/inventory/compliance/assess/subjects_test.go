@@ -296,6 +296,7 @@ func TestAControlHasTheWorstResultOfItsRules(t *testing.T) {
 		{"met unknown", "", compliance.Unknown},
 		{"unknown not-met met", "", compliance.NotMet},
 		{"none", "", compliance.Unknown},
+		{"none met", "", compliance.Unknown},
 		{"none not-met", "", compliance.NotMet},
 		{"met", "training records", compliance.Unknown},
 		{"not-met", "training records", compliance.NotMet},

@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
@@ -22,167 +23,126 @@ const (
 
 var errTooExpensive = errors.New("it costs too much for this many subjects; simplify it")
 
-// severityPoints is the part of a risk score that comes from the rule.
-var severityPoints = map[string]int{"low": 10, "medium": 25, "high": 50, "critical": 75}
-
 var worstFirst = map[compliance.Result]int{compliance.NotMet: 0, compliance.Unknown: 1, compliance.Met: 2}
 
 // tracker collects the results of one rule.
 type tracker struct {
 	tenant   string
 	rule     *catalog.Rule
+	now      time.Time
 	enforced bool
 	credit   int64
 	each     compliance.EachSubject
 
 	tally    compliance.Tally
-	excepted int
 	evidence []compliance.RuleEvidence
+	// skipped says that a current observation showed a subject to which the rule does not apply.
+	skipped bool
 
-	// stored holds the rule's findings before this assessment. seen holds the results of their subjects.
-	stored map[string]*compliance.RiskFinding
-	seen   map[string]compliance.Result
-	// top holds the findings with the highest risk, sorted. pinned holds those that stay regardless of their risk.
-	top, pinned []compliance.RiskFinding
+	history history
+	list    findingList
+	// settled is nil until all subjects have been assessed.
+	settled *compliance.FindingChanges
 }
 
 func newTracker(tenant string, r *catalog.Rule) *tracker {
-	return &tracker{tenant: tenant, rule: r, credit: initialCredit, evidence: []compliance.RuleEvidence{},
-		stored: map[string]*compliance.RiskFinding{}, seen: map[string]compliance.Result{}}
+	return &tracker{tenant: tenant, rule: r, credit: initialCredit, evidence: []compliance.RuleEvidence{}, history: newHistory(),
+		list: findingList{unlisted: map[string]int{}}}
+}
+
+// evaluate lets a failure stand without a current observation, but not a success. cause explains a rule that has no result.
+func (t *tracker) evaluate(ctx context.Context, s *Subject) (result compliance.Result, cause error) {
+	if s.Gone {
+		return compliance.NotApplicable, nil
+	}
+	if t.credit += creditPerSubject; t.credit <= 0 {
+		return compliance.Unknown, errTooExpensive
+	}
+	result, cost, cause := t.rule.Evaluate(ctx, s.Facts)
+	t.credit -= int64(cost)
+	if result == compliance.Met && s.Unknown != "" {
+		return compliance.Unknown, nil
+	}
+	if cause != nil && len(s.Hidden) > 0 {
+		cause = errors.New("the error may quote sealed names")
+	}
+	return result, cause
 }
 
 func (t *tracker) assess(ctx context.Context, s *Subject) {
-	result, cost, cause := compliance.Unknown, uint64(0), errTooExpensive
-	if t.credit += creditPerSubject; t.credit > 0 {
-		result, cost, cause = t.rule.Evaluate(ctx, s.Facts)
-		t.credit -= int64(cost)
+	result, cause := t.evaluate(ctx, s)
+	if result == compliance.NotApplicable {
+		t.skipped = t.skipped || s.Unknown == "" && !s.Gone
+	} else {
+		t.count(result, func() compliance.RuleEvidence {
+			return compliance.RuleEvidence{Resource: s.Resource, Label: clip.Runes(s.Label, 200), Result: result,
+				Detail: t.detail(s, result, cause), Source: clip.Runes(s.Source, 200), ObserveTime: s.observeTime()}
+		})
 	}
-	if result == catalog.NotApplicable {
+	if !t.enforced {
 		return
 	}
-	t.tally.Add(result)
-	t.keepEvidence(s, result, cause)
-	if !t.enforced || result == compliance.Met {
-		return
-	}
-	name := compliance.FindingName(t.tenant, t.rule.ID, s.Resource)
-	old := t.stored[name]
-	if old != nil {
-		t.seen[name] = result
-	}
-	if result == compliance.NotMet {
-		t.keepFinding(name, old, s)
+	violation := func() compliance.Violation { return violationOf(t.rule, s) }
+	switch {
+	case result == compliance.NotMet:
+		if !t.history.noteFailure(s, violation) {
+			t.list.offer(t.newName(s.Resource), riskOf(t.rule, s), nil, violation)
+		}
+	case result == compliance.Unknown || s.Unknown != "":
+		t.history.noteDoubt(s, func() string { return cmp.Or(clip.Runes(s.Unknown, 200), t.detail(s, result, cause)) })
+	default:
+		t.history.notePass(s, result)
 	}
 }
 
-func (t *tracker) keepEvidence(s *Subject, result compliance.Result, cause error) {
+func (t *tracker) detail(s *Subject, result compliance.Result, cause error) string {
+	doubt := clip.Runes(s.Unknown, 200)
+	if result == compliance.Unknown && doubt != "" {
+		return doubt
+	}
+	detail := t.rule.Evidence(s.shownFacts(), cause)
+	if result == compliance.Unknown {
+		doubt = clip.Runes(t.rule.WhyMissing(s.Facts, s.Missing), 200)
+	}
+	if doubt != "" {
+		detail += " (" + doubt + ")"
+	}
+	return detail
+}
+
+// count calls describe only if the evidence is needed, because wording it costs more than the rule.
+func (t *tracker) count(result compliance.Result, describe func() compliance.RuleEvidence) {
+	t.tally.Add(result)
+	if t.each != nil {
+		t.each(t.rule.ID, describe().Dated(t.now))
+	}
 	at := len(t.evidence)
 	for at > 0 && worstFirst[t.evidence[at-1].Result] > worstFirst[result] {
 		at--
 	}
-	if at < maxEvidence || t.each != nil {
-		if cause != nil && cause != errTooExpensive && len(s.Hidden) > 0 {
-			cause = errors.New("the error may quote sealed names")
-		}
-		e := compliance.RuleEvidence{Resource: s.Resource, Label: clip.Runes(s.Label, 200), Result: result,
-			Detail: t.rule.Evidence(s.shownFacts(), cause), Source: s.Source, ObserveTime: s.Observed}
-		if t.each != nil {
-			t.each(t.rule.ID, e)
-			return
-		}
-		t.evidence = slices.Insert(t.evidence[:min(len(t.evidence), maxEvidence-1)], at, e)
+	if at < maxEvidence {
+		t.evidence = slices.Insert(t.evidence[:min(len(t.evidence), maxEvidence-1)], at, describe())
 	}
-}
-
-func (t *tracker) keepFinding(name string, old *compliance.RiskFinding, s *Subject) {
-	if old != nil && old.Pinned() {
-		if old.State == compliance.Accepted {
-			t.excepted++
-		}
-		t.pinned = append(t.pinned, compliance.RiskFinding{Name: name, Violation: t.violation(s)})
-		return
-	}
-	f := compliance.RiskFinding{Name: name, Violation: compliance.Violation{Risk: t.risk(s)}}
-	at, listed := slices.BinarySearchFunc(t.top, f, t.compare)
-	if !listed && at < compliance.MaxFindings {
-		f.Violation = t.violation(s)
-		t.top = slices.Insert(t.top[:min(len(t.top), compliance.MaxFindings-1)], at, f)
-	}
-}
-
-// compare prefers a stored finding at equal risk, so that the list does not change with each new certificate.
-func (t *tracker) compare(a, b compliance.RiskFinding) int {
-	if a.Risk != b.Risk {
-		return b.Risk - a.Risk
-	}
-	if stored := t.stored[a.Name] != nil; stored != (t.stored[b.Name] != nil) {
-		if stored {
-			return -1
-		}
-		return 1
-	}
-	return cmp.Compare(a.Name, b.Name)
-}
-
-func (t *tracker) risk(s *Subject) int {
-	risk := severityPoints[t.rule.Severity]
-	for _, r := range s.Exposure {
-		risk += r.Points
-	}
-	return risk
-}
-
-func (t *tracker) violation(s *Subject) compliance.Violation {
-	r := t.rule
-	v := compliance.Violation{Rule: r.ID, Title: r.Title, Problem: r.Problem, Resource: s.Resource, Label: clip.Runes(s.Label, 200),
-		Owner: clip.Runes(s.Owner, 200), Evidence: r.Evidence(s.shownFacts(), nil), Advice: r.Advice,
-		Risk: t.risk(s), Level: compliance.LevelOf(t.risk(s))}
-	v.Reasons = append([]compliance.RiskReason{{Points: severityPoints[r.Severity], Reason: "the rule's severity is " + r.Severity}},
-		s.Exposure...)
-	if i := slices.IndexFunc(r.Actions, func(action string) bool { return s.Targets[action] != "" }); i >= 0 {
-		v.Remedy = &compliance.ProposedStep{Action: r.Actions[i], Target: s.Targets[r.Actions[i]]}
-	}
-	return v
 }
 
 func (t *tracker) result() compliance.RuleResult {
+	t.changes() // counts the subjects that have gone missing
 	r := compliance.RuleResult{ID: t.rule.ID, Title: t.rule.Title, Subject: t.rule.Subject, Severity: t.rule.Severity,
-		Problem: t.rule.Problem, Advice: t.rule.Advice, Result: t.tally.Result(), Tally: t.tally, Excepted: t.excepted, Evidence: t.evidence}
-	if t.enforced {
-		r.Unlisted = t.tally.NotMet - len(t.top) - len(t.pinned)
+		Problem: t.rule.Problem, Advice: t.rule.Advice, Result: t.tally.Result(), Tally: t.tally, Excepted: t.list.excepted,
+		Evidence: t.evidence, UnlistedByLevel: t.list.unlisted}
+	for _, n := range r.UnlistedByLevel {
+		r.Unlisted += n
+	}
+	switch {
+	case r.Result != compliance.Unknown:
+	case t.tally.Unknown == 1:
+		r.Reason = t.evidence[0].Label + ": " + t.evidence[0].Detail
+	case t.tally.Unknown > 1:
+		r.Reason = fmt.Sprintf("%d subjects are unknown, such as %s: %s", t.tally.Unknown, t.evidence[0].Label, t.evidence[0].Detail)
+	case t.skipped:
+		r.Result, r.Reason = compliance.NotApplicable, "it applies to no "+catalog.Noun(r.Subject)+" that CSM has observed"
+	default:
+		r.Reason = "CSM has no recent observation of any " + catalog.Noun(r.Subject)
 	}
 	return r
-}
-
-// changes compares the findings with the stored ones. A finding whose subject has become unknown is not resolved: it
-// stays while there is room.
-func (t *tracker) changes() compliance.FindingChanges {
-	c := compliance.FindingChanges{Rule: t.rule.ID}
-	listed := map[string]bool{}
-	for _, f := range slices.Concat(t.pinned, t.top) {
-		listed[f.Name] = true
-		if old := t.stored[f.Name]; old == nil || !unchanged(old, f.Violation) {
-			c.Put = append(c.Put, f)
-		}
-	}
-	room := compliance.MaxFindings - len(t.top)
-	for _, name := range slices.Sorted(maps.Keys(t.stored)) {
-		switch result, seen := t.seen[name]; {
-		case listed[name], result == compliance.Unknown && t.stored[name].Pinned():
-		case result == compliance.Unknown && room > 0:
-			room--
-		case seen || !t.enforced:
-			c.Dropped = append(c.Dropped, name)
-		default:
-			c.Resolved = append(c.Resolved, name)
-		}
-	}
-	return c
-}
-
-func unchanged(old *compliance.RiskFinding, v compliance.Violation) bool {
-	if old.Assigned {
-		v.Owner = old.Owner
-	}
-	return v.Equal(old.Violation)
 }

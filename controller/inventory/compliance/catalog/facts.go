@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"cel.dev/cel-go/cel"
 
@@ -86,24 +85,6 @@ func (f Facts) ResolveName(name string) (any, bool) {
 
 // Parent implements cel.Activation.
 func (Facts) Parent() cel.Activation { return nil }
-
-// describe shows a fact. Long durations are in whole days, so that the evidence changes at most once a day.
-func (f Facts) describe(name string) string {
-	v, known := f.ResolveName(name)
-	if !known {
-		return name + " is not known"
-	}
-	switch value := v.(type) {
-	case time.Duration:
-		if value.Abs() >= 24*time.Hour {
-			return fmt.Sprintf("%s = %dd", name, value/(24*time.Hour))
-		}
-		return fmt.Sprintf("%s = %s", name, value.Truncate(time.Minute))
-	case string, []string:
-		return fmt.Sprintf("%s = %.100q", name, value)
-	}
-	return fmt.Sprintf("%s = %v", name, v)
-}
 
 var (
 	quoted = regexp.MustCompile(`"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|//.*`)

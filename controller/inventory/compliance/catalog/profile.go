@@ -41,7 +41,7 @@ type Control struct {
 	ID    string   `yaml:"id"`
 	Title string   `yaml:"title"`
 	Rules []string `yaml:"rules"`
-	// Manual says what CSM cannot know. The control is then unknown at best.
+	// Manual says what CSM cannot know. The control is then met only with an attestation.
 	Manual string `yaml:"manual"`
 }
 
@@ -87,6 +87,12 @@ func CheckOwnID(id string) error {
 func TitleOf(document string) string {
 	p, _ := config.Text[Profile]("", []byte(document))
 	return p.Title
+}
+
+// UsesProblem reports whether a document that Parse has accepted has the key problem, which earlier releases refuse.
+func UsesProblem(document string) bool {
+	p, _ := config.Text[Profile]("", []byte(document))
+	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.Problem != "" })
 }
 
 // Parse compiles a tenant's own profile. Its errors name lines of file.

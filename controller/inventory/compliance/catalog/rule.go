@@ -34,7 +34,7 @@ type Rule struct {
 }
 
 // NotApplicable is the result for a subject that a rule's When does not select.
-const NotApplicable compliance.Result = ""
+const NotApplicable = compliance.NotApplicable
 
 // Evaluate returns the result for one subject and its cost. err explains an unknown result.
 func (r *Rule) Evaluate(ctx context.Context, f Facts) (result compliance.Result, cost uint64, err error) {
@@ -73,7 +73,21 @@ func (r *Rule) Evidence(f Facts, cause error) string {
 	if cause != nil && !lacking {
 		parts = []string{"the rule could not be evaluated: " + cause.Error()}
 	}
-	return fmt.Sprintf("%.400s", strings.Join(parts, ", "))
+	return fmt.Sprintf("%.400s", strings.Join(parts, "; "))
+}
+
+// WhyMissing returns the first of the reasons, which are keyed like Facts, that explains a fact that the rule lacks.
+func (r *Rule) WhyMissing(f Facts, reasons map[string]string) string {
+	names := r.require.Variables
+	if r.when != nil {
+		names = slices.Concat(r.when.Variables, names)
+	}
+	for _, name := range names {
+		if _, fact, _ := strings.Cut(name, "."); f[fact] == nil && reasons[fact] != "" {
+			return reasons[fact]
+		}
+	}
+	return ""
 }
 
 // compile checks the rule at key and prepares it for Evaluate.

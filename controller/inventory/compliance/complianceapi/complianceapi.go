@@ -49,6 +49,7 @@ var permissions = rest.Permissions{
 	"complianceProfile:list complianceProfile:get complianceSettings:get":                  rest.Readers,
 	"assessment:run finding:assign finding:remediate remediation:resume":                   rest.SecurityOfficer | rest.Operator,
 	"finding:accept complianceProfile:set complianceProfile:delete complianceSettings:set": rest.SecurityOfficer,
+	"assessment:attest": rest.SecurityOfficer,
 }
 
 // Deps are what assessments read and what remedies use.
@@ -87,11 +88,13 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		assessor: NewAssessor(env, d),
 		remedies: &remedy.Remedies{Env: env, Fleet: d.Fleet, Rollouts: d.Rollouts, Issuance: d.Issuance, Ledger: d.Ledger,
 			Approvals: approvals}}
+	s.remedies.Assessor = s.assessor
 	return feature.Feature{
 		Permissions: permissions,
 		Events:      compliance.Events,
 		Routes: func(a *rest.API) {
 			s.assessmentRoutes(a)
+			s.attestationRoutes(a)
 			s.settingsRoutes(a)
 			s.profileRoutes(a)
 			s.findingRoutes(a)
@@ -99,7 +102,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		},
 		Loops: []feature.Loop{
 			{Name: "assess compliance", Leader: true, ByTenant: true, Every: time.Minute, Run: s.assessDue},
-			{Name: "follow remediations", Leader: true, Every: 2 * time.Second, Run: s.remedies.Follow},
+			{Name: "follow remediations", Leader: true, ByTenant: true, Every: 2 * time.Second, Run: s.remedies.Follow},
 			{Name: "start remediations", Leader: true, Every: time.Minute, Run: s.remedies.Automate},
 		},
 		Jobs: []jobs.Kind{{Name: assessJob, Permission: "assessment:run", Run: func(ctx context.Context, run *jobs.Run) (any, error) {

@@ -31,6 +31,11 @@ type FindingAcceptance struct {
 	Duration string `json:"duration" minLength:"1" maxLength:"32" example:"30d" doc:"from now; at most 366d"`
 }
 
+// FindingClosure closes a finding.
+type FindingClosure struct {
+	Reason string `json:"reason" minLength:"1" maxLength:"1024" example:"the host was retired"`
+}
+
 // FindingOwner assigns a finding.
 type FindingOwner struct {
 	Owner string `json:"owner" maxLength:"200" example:"payments-team" doc:"a person or a team; empty restores the default"`
@@ -89,6 +94,18 @@ func (s *service) findingRoutes(a *rest.API) {
 		}
 		return s.changeFinding(ctx, in.FindingPath,
 			&clusterv1.AcceptFinding{Name: in.name(), Reason: in.Body.Reason, UntilMs: s.env.Clock.Now().Add(d).UnixMilli()})
+	})
+	op = operation("closeFinding", http.MethodPost, one+":close", "Close a finding whose subject is no longer observed, and return it")
+	rest.Handle(a, op, "finding:accept", func(ctx context.Context, in *struct {
+		FindingPath
+		rest.Created
+		Body FindingClosure
+	}) (*findingResponse, error) {
+		f, err := s.finding(ctx, in.name())
+		if err != nil {
+			return nil, err
+		}
+		return f, s.propose(ctx, in.Tenant, &clusterv1.CloseFinding{Name: in.name(), Reason: in.Body.Reason})
 	})
 	op = operation("reopenFinding", http.MethodPost, one+":reopen", "Withdraw the exception of a finding")
 	rest.Handle(a, op, "finding:accept", func(ctx context.Context, in *findingWrite) (*findingResponse, error) {

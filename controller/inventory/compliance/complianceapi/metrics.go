@@ -13,7 +13,7 @@ import (
 var (
 	assessedAt = feature.Desc("csm_compliance_assessed_timestamp_seconds", "When a tenant's latest assessment began.", "tenant")
 	stopped    = feature.Desc("csm_remediation_stopped", "1 while a failure has stopped a tenant's automatic remediation.", "tenant")
-	findings   = feature.Desc("csm_findings", "Listed findings without an exception, by the level of their risk.", "tenant", "level")
+	findings   = feature.Desc("csm_findings", "Findings without an exception, by the level of their risk.", "tenant", "level")
 )
 
 func (s *service) metrics() feature.Metrics {

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -69,10 +70,14 @@ func (s *service) profileRoutes(a *rest.API) {
 			if _, err := catalog.Parse(resource.Last(name), cmp.Or(b.File, resource.Last(name)), b.Document); err != nil {
 				return err
 			}
+			if catalog.UsesProblem(b.Document) && !s.env.Store.InForce(compliance.SchemaAttestations) {
+				return state.NotUpgraded("controllers of the previous release cannot read the key problem of a rule")
+			}
 			return s.propose(ctx, resource.Segment(name, "tenants"), &clusterv1.SetComplianceProfile{Name: name, Document: b.Document})
 		})
 	storedapi.Delete(c, storedapi.Op{Summary: "Delete a profile of the tenant", Danger: &rest.Danger{Action: plan.ChangePolicy,
-		Effects: []string{"the next assessment removes its results and findings, with their exceptions"}}},
+		Effects: []string{"the next assessment removes its results and findings, with their exceptions",
+			"the attestations of its controls are deleted"}}},
 		func(ctx context.Context, name string) error {
 			if err := catalog.CheckOwnID(resource.Last(name)); err != nil {
 				return err

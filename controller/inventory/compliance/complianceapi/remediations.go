@@ -72,7 +72,7 @@ func (s *service) describeRemedy(ctx context.Context, c *rest.Call, p *plan.Plan
 		p.Also = nil
 	}
 	p.Version = step.Action + " " + step.Target
-	p.Add("not met: %s (%s)", f.Body.Title, f.Body.Label)
+	p.Add("%s (%s)", f.Body.Problem, f.Body.Label)
 	switch step.Action {
 	case compliance.Renew:
 		p.Add("%s gets a new key and certificate when its turn comes", resource.Short(resource.Parent(step.Target)))

@@ -22,7 +22,7 @@ import (
 // Command returns the `csm compliance` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("compliance", "Assess a tenant against PCI DSS, SOC 2, NIST, FIPS, CNSA, CIS and its own rules",
-		assess(a), status(a), configure(a), resume(a), profile(a))
+		assess(a), status(a), attest(a), configure(a), resume(a), profile(a))
 }
 
 func assess(a *cli.App) *cobra.Command {
@@ -69,7 +69,7 @@ func showStatus(s *cli.Session, args []string) error {
 		if err != nil {
 			return err
 		}
-		view.Table, view.Pairs = nil, evidence(c, v.Rules)
+		view.Table, view.Pairs = nil, evidence(s, c, v.Rules)
 	}
 	return s.Print(view)
 }
@@ -97,35 +97,11 @@ func profileTable(all []api.ProfileResult) *ui.Table {
 }
 
 func controlTable(all []api.ControlResult) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CONTROL"}, {Name: "RESULT"}, {Name: "TITLE"}, {Name: "REASON"}}}
 	for _, c := range all {
-		t.Add(c.ID, c.Result, c.Title)
+		t.Add(c.ID, c.Result, c.Title, shortReason(c))
 	}
 	return t
-}
-
-func evidence(c api.ControlResult, rules []api.RuleResult) (p ui.Pairs) {
-	p.Add("control", "%s: %s", c.ID, c.Title)
-	p.Add("result", "%s", c.Result)
-	if c.Manual != "" {
-		p.Add("not known", "%s", c.Manual)
-	}
-	for _, r := range rules {
-		if !slices.Contains(c.Rules, r.ID) {
-			continue
-		}
-		p.Add("rule", "%s: %s", r.ID, r.Title)
-		if r.Tally == (api.Tally{}) {
-			p.Add("  subjects", "none to assess")
-			continue
-		}
-		p.Add("  subjects", "%d met, %d not met (%d with an exception), %d unknown", r.Tally.Met, r.Tally.NotMet, r.Excepted,
-			r.Tally.Unknown)
-		for _, e := range r.Evidence {
-			p.Add("  "+e.Result, "%s: %s", e.Label, e.Detail)
-		}
-	}
-	return p
 }
 
 func configure(a *cli.App) *cobra.Command {

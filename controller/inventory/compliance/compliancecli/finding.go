@@ -33,7 +33,7 @@ func FindingCommand(a *cli.App) *cobra.Command {
 			return cli.PrintSend(s, op.ReopenFinding(findingName(s, args[0])), findingView)
 		})
 	return cli.Group("finding", "List, assign, accept and remedy what does not meet the enforced rules",
-		listFindings(a), get, assign, accept(a), reopen, remediate(a), listRemediations(a))
+		listFindings(a), get, assign, accept(a), reopen, closeFinding(a), remediate(a), listRemediations(a))
 }
 
 func findingName(s *cli.Session, arg string) string { return s.NameIn("findings", arg) }
@@ -59,10 +59,13 @@ func listFindings(a *cli.App) *cobra.Command {
 
 func findingsView(s *cli.Session, all []api.RiskFinding) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "FINDING"}, {Name: "RISK", Right: true}, {Name: "RULE"}, {Name: "SUBJECT"},
-		{Name: "OWNER"}, {Name: "STATE"}, {Name: "REMEDY"}}}
+		{Name: "OWNER"}, {Name: "STATE"}, {Name: "REMEDY"}, {Name: "PROBLEM"}}}
 	for _, f := range all {
 		remedy := cmp.Or(f.Remedy, &api.ProposedStep{Action: "-"})
-		t.Add(resource.Last(f.Name), strconv.Itoa(f.Risk), f.Rule, f.Label, cmp.Or(f.Owner, "-"), f.State, remedy.Action)
+		if f.Unconfirmed != "" {
+			f.Problem += " (unconfirmed)"
+		}
+		t.Add(resource.Last(f.Name), strconv.Itoa(f.Risk), f.Rule, f.Label, cmp.Or(f.Owner, "-"), f.State, remedy.Action, f.Problem)
 	}
 	return ui.View{Table: t, Note: listNote(s)}
 }
@@ -101,13 +104,37 @@ func accept(a *cli.App) *cobra.Command {
 	})
 }
 
+func closeFinding(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "close FINDING", Short: "Close a finding whose subject is no longer observed", Args: cobra.ExactArgs(1),
+		Long:    "It deletes the finding with its owner and exception. If the subject returns, it gets a new finding.",
+		Example: "  csm finding close 5f0c9a7e41d2b386 --reason 'the host was retired'"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		return cli.PrintSend(s, op.CloseFinding(findingName(s, args[0]), api.FindingClosure{Reason: s.Reason}),
+			func(_ *cli.Session, f api.RiskFinding) (v ui.View) {
+				v.Pairs.Add("closed", "%s (%s)", f.Problem, f.Label)
+				return v
+			})
+	})
+}
+
 func findingView(s *cli.Session, f api.RiskFinding) ui.View {
 	var p ui.Pairs
 	p.Add("finding", "%s, %s, since %s", resource.Last(f.Name), f.State, s.At(f.CreateTime))
-	p.Add("rule", "%s: %s", f.Rule, f.Title)
+	if f.Problem != "" { // absent in earlier releases
+		p.Add("problem", "%s", f.Problem)
+	}
+	p.Add("rule", "%s, which requires: %s", f.Rule, f.Title)
 	p.Add("subject", "%s", f.Label)
 	p.Add("resource", "%s", f.Resource)
-	p.Add("evidence", "%s", f.Evidence)
+	p.Add("evidence", "%s%s", f.Evidence, origin(s, f.Source, f.ObserveTime))
+	if !f.MissingSince.IsZero() {
+		p.Add("unconfirmed", "%s; if it is retired, run `csm finding close %s --reason retired`", f.Unconfirmed, resource.Last(f.Name))
+	} else if f.Unconfirmed != "" {
+		p.Add("unconfirmed", "%s", f.Unconfirmed)
+	}
 	p.Add("risk", "%d (%s)", f.Risk, f.Level)
 	for _, r := range f.Reasons {
 		p.Add("  +"+strconv.Itoa(r.Points), "%s", r.Reason)

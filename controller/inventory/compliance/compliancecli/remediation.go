@@ -16,7 +16,7 @@ import (
 
 func remediate(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "remediate FINDING", Short: "Start the remedy that a finding proposes", Args: cobra.ExactArgs(1),
-		Long:    "The remedy is a renewal, a rollout or a revocation. The next assessment resolves the finding if it helped.",
+		Long:    "The remedy is a renewal, a rollout or a revocation. It succeeds only if its target then meets the rule.",
 		Example: "  csm finding remediate 5f0c9a7e41d2b386 --yes --wait"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		r, raw, err := cli.SendConfirmed(s, op.RemediateFinding(findingName(s, args[0])))

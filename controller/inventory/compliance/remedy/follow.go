@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -21,15 +22,24 @@ const (
 	startTimeout = time.Minute
 	// renewalTimeout is how long a node that is not frozen may take to prove its new certificate.
 	renewalTimeout = 6 * time.Hour
+	// confirmTimeout bounds one pass over the subjects of a tenant.
+	confirmTimeout = 10 * time.Minute
 )
 
 // Follow ends the remediations whose actions have ended.
 func (r *Remedies) Follow(ctx context.Context) error {
 	running, err := state.Read(ctx, r.Env.Store, compliance.ReadRunning)
 	for _, m := range running {
+		if !duty.Covers(ctx, resource.Parent(m.Name)) {
+			continue
+		}
 		result, detail, readErr := r.progress(ctx, m)
 		if fault.Is(readErr, fault.NotFound) {
 			result, detail, readErr = compliance.Failed, fault.From(readErr).Message, nil
+		}
+		if readErr == nil && result == compliance.Succeeded {
+			result, detail = r.confirm(ctx, m.Rule, m.ProposedStep)
+			readErr = ctx.Err()
 		}
 		if readErr == nil && result != compliance.Running {
 			readErr = r.update(ctx, &clusterv1.UpdateRemediation{Name: m.Name, State: result, Reference: m.Reference, Detail: detail},
@@ -38,6 +48,20 @@ func (r *Remedies) Follow(ctx context.Context) error {
 		err = errors.Join(err, readErr)
 	}
 	return err
+}
+
+// confirm lets a finished action succeed only if its target now meets the rule.
+func (r *Remedies) confirm(ctx context.Context, rule string, step compliance.ProposedStep) (result, detail string) {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	objection, err := r.Assessor.CheckRemedy(ctx, rule, step)
+	if err != nil {
+		objection = "the rule could not be checked: " + fault.From(err).Message
+	}
+	if objection != "" {
+		return compliance.Failed, "the action finished, but " + objection
+	}
+	return compliance.Succeeded, ""
 }
 
 func (r *Remedies) progress(ctx context.Context, m compliance.Remediation) (result, detail string, err error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -41,6 +42,7 @@ type Remedies struct {
 	Issuance  *issuance.Issuance
 	Ledger    ledger.Ledger
 	Approvals *approval.Approvals
+	Assessor  *assess.Assessor
 }
 
 // Start carries out a finding's remedy for a person, and returns the name of the remediation.
@@ -49,7 +51,7 @@ func (r *Remedies) Start(ctx context.Context, f compliance.RiskFinding, actor st
 	if err != nil {
 		return "", err
 	}
-	return r.start(ctx, c, f.Rule, actor)
+	return r.start(ctx, c, f, actor)
 }
 
 // command returns the command that starts a finding's remedy.
@@ -75,18 +77,21 @@ func (r *Remedies) command(ctx context.Context, f compliance.RiskFinding) (*clus
 }
 
 // start records the remediation before it acts, so that the budget counts an action even if the controller dies.
-func (r *Remedies) start(ctx context.Context, c *clusterv1.StartRemediation, rule, actor string) (string, error) {
+func (r *Remedies) start(ctx context.Context, c *clusterv1.StartRemediation, f compliance.RiskFinding, actor string) (string, error) {
 	started, err := state.Reply[*clusterv1.StartedRemediation](ctx, r.Env.Log,
 		state.Proposal{Actor: actor, Tenant: events.TenantOf(c.Finding), Command: c})
 	if err != nil {
 		return "", err
 	}
 	update := &clusterv1.UpdateRemediation{Name: started.Name, State: compliance.Running}
-	update.Reference, err = r.act(ctx, c, fmt.Sprintf("remediation %s of rule %s", resource.Last(started.Name), rule), actor)
+	update.Reference, err = r.act(ctx, c, fmt.Sprintf("remediation %s of rule %s", resource.Last(started.Name), f.Rule), actor)
 	if err != nil {
 		update.State, update.Detail = compliance.Failed, fault.From(err).Message
 	} else if c.Action == compliance.Revoke {
 		update.State = compliance.Succeeded
+		if len(f.Places) > 0 { // a revoked certificate is assessed for as long as it is in use
+			update.State, update.Detail = r.confirm(ctx, f.Rule, *f.Remedy)
+		}
 	}
 	if recordErr := r.update(context.WithoutCancel(ctx), update, actor); err == nil {
 		err = recordErr
@@ -162,7 +167,7 @@ func (r *Remedies) automate(ctx context.Context, tenant string) error {
 		case fault.Is(err, fault.Conflict), fault.Is(err, fault.Exhausted):
 			return nil
 		case err == nil:
-			_, err = r.start(ctx, c, f.Rule, systemActor)
+			_, err = r.start(ctx, c, f, systemActor)
 		}
 		return err
 	}

@@ -41,19 +41,21 @@ func applyDigest(a *state.Apply, c *clusterv1.RecordFindingDigest) error {
 func RecordDigests(ctx context.Context, store state.Viewer, log state.Log, now time.Time) error {
 	until := now.Add(-time.Minute) // findings that are being written belong to the next digest
 	type rule struct {
-		tenant, worst string
-		risk, count   int
+		tenant, worst         string
+		risk, count, unlisted int
 	}
 	rules, err := state.Select(ctx, store, func(row state.Scanner) (r rule, err error) {
-		err = row.Scan(&r.tenant, &r.worst, &r.risk, &r.count)
+		err = row.Scan(&r.tenant, &r.worst, &r.risk, &r.count, &r.unlisted)
 		return r, err
-	}, `SELECT tenant, name, max(risk), count(*) FROM compliance_findings LEFT JOIN finding_digests d USING (tenant)
+	}, `SELECT tenant, name, max(risk), count(*), coalesce((SELECT CAST(r.body AS TEXT) ->> 'unlisted' FROM compliance_results r
+			WHERE r.tenant = f.tenant AND r.key = 'rule/' || f.rule), 0)
+		FROM compliance_findings f LEFT JOIN finding_digests d USING (tenant)
 		WHERE coalesce(d.until_ms, 0) <= ?1 - ?2 AND max(create_ms, accepted_until_ms) BETWEEN coalesce(d.until_ms, 0) + 1 AND ?1
 		GROUP BY tenant, rule ORDER BY 3 DESC, rule`, until.UnixMilli(), day.Milliseconds())
 	if err != nil {
 		return err
 	}
-	lines, totals := map[string][]member{}, map[string]int{}
+	lines, totals, unlisted := map[string][]member{}, map[string]int{}, map[string]int{}
 	for _, r := range rules {
 		f, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) (compliance.RiskFinding, error) {
 			return compliance.ReadFinding(ctx, q, r.worst, now)
@@ -61,15 +63,21 @@ func RecordDigests(ctx context.Context, store state.Viewer, log state.Log, now t
 		if err != nil {
 			return err
 		}
-		line := fit(fmt.Sprintf("%s risk, not met: %s: %s", compliance.LevelOf(r.risk), f.Title, f.Label), 280)
+		line := fit(fmt.Sprintf("%s risk: %s: %s", compliance.LevelOf(r.risk), f.Problem, f.Label), 280)
 		if r.count > 1 {
 			line += fmt.Sprintf(" and %d more", r.count-1)
+		}
+		if unlisted[r.tenant] += r.unlisted; r.unlisted > 0 {
+			line += fmt.Sprintf(", besides %d that are not listed", r.unlisted)
 		}
 		lines[r.tenant], totals[r.tenant] = append(lines[r.tenant], member{item: line}), totals[r.tenant]+r.count
 	}
 	for _, tenant := range slices.Sorted(maps.Keys(lines)) {
 		c := &clusterv1.RecordFindingDigest{Tenant: tenant, UntilMs: until.UnixMilli(), Items: items(lines[tenant]),
 			Summary: fmt.Sprintf("tenant %s: new compliance findings: %d", tenant, totals[tenant])}
+		if n := unlisted[tenant]; n > 0 { // their age is not known
+			c.Summary += fmt.Sprintf(", besides %d that are not listed", n)
+		}
 		_, failed := log.Propose(ctx, state.Proposal{Command: c, Actor: "system"})
 		err = cmp.Or(err, failed)
 	}
