@@ -2106,6 +2106,26 @@ components:
         - profiles
         - rules
       type: object
+    Attestation:
+      additionalProperties: false
+      properties:
+        actor:
+          type: string
+        attestTime:
+          format: date-time
+          type: string
+        evidence:
+          description: what the person checked, and where the records are
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+      required:
+        - actor
+        - evidence
+        - attestTime
+        - expireTime
+      type: object
     AuditAction:
       additionalProperties: false
       properties:
@@ -4071,15 +4091,75 @@ components:
         - token
         - credential
       type: object
+    ControlAttestation:
+      additionalProperties: false
+      properties:
+        control:
+          examples:
+            - 7.2.4
+          maxLength: 63
+          minLength: 1
+          type: string
+        duration:
+          description: from now; at most 366d
+          examples:
+            - 180d
+          maxLength: 32
+          minLength: 1
+          type: string
+        evidence:
+          description: what you checked, and its records
+          examples:
+            - ticket SEC-412
+          maxLength: 1000
+          minLength: 1
+          type: string
+        profile:
+          examples:
+            - pci-dss
+          maxLength: 63
+          minLength: 1
+          type: string
+      required:
+        - evidence
+        - duration
+        - profile
+        - control
+      type: object
+    ControlReference:
+      additionalProperties: false
+      properties:
+        control:
+          examples:
+            - 7.2.4
+          maxLength: 63
+          minLength: 1
+          type: string
+        profile:
+          examples:
+            - pci-dss
+          maxLength: 63
+          minLength: 1
+          type: string
+      required:
+        - profile
+        - control
+      type: object
     ControlResult:
       additionalProperties: false
       properties:
+        attestation:
+          $ref: '#/components/schemas/Attestation'
+          description: of the manual part, also after it has expired
         id:
           examples:
             - 4.2.1
           type: string
         manual:
-          description: what CSM cannot know; such a control is never met
+          description: what CSM cannot know; a person must attest it
+          type: string
+        reason:
+          description: why the control is not met or unknown
           type: string
         result:
           enum:
@@ -5852,6 +5932,18 @@ components:
       required:
         - reason
         - duration
+      type: object
+    FindingClosure:
+      additionalProperties: false
+      properties:
+        reason:
+          examples:
+            - the host was retired
+          maxLength: 1024
+          minLength: 1
+          type: string
+      required:
+        - reason
       type: object
     FindingException:
       additionalProperties: false
@@ -14217,7 +14309,7 @@ components:
         evidence:
           description: the values that the rule read
           examples:
-            - certificate.key_bits = 1024
+            - 'key size: 1024 bits'
           type: string
         exception:
           $ref: '#/components/schemas/FindingException'
@@ -14235,11 +14327,31 @@ components:
             - high
             - critical
           type: string
+        missingSince:
+          description: since when no source reports the subject; the finding can then be closed
+          format: date-time
+          type: string
         name:
           examples:
             - tenants/default/findings/5f0c9a7e41d2b386
           type: string
+        observeTime:
+          description: when the source last confirmed it, within an hour
+          format: date-time
+          type: string
         owner:
+          type: string
+        places:
+          description: some places of the certificate; its successor there inherits the finding
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        problem:
+          description: what is wrong
+          examples:
+            - A certificate has a weak key
           type: string
         reasons:
           items:
@@ -14265,6 +14377,11 @@ components:
           examples:
             - certificate-key-strength
           type: string
+        source:
+          description: the origin of the evidence
+          examples:
+            - scan dmz
+          type: string
         state:
           enum:
             - open
@@ -14273,6 +14390,9 @@ components:
         title:
           description: what the rule requires
           type: string
+        unconfirmed:
+          description: why the latest assessment could not confirm the evidence
+          type: string
       required:
         - name
         - state
@@ -14280,6 +14400,7 @@ components:
         - revision
         - rule
         - title
+        - problem
         - resource
         - label
         - evidence
@@ -15272,12 +15393,16 @@ components:
         detail:
           description: the values that the rule read
           examples:
-            - certificate.key_bits = 1024
+            - 'key size: 1024 bits'
           type: string
         label:
           description: the subject's name for people
           examples:
             - CN=db1.example.net
+          type: string
+        observeTime:
+          description: when the source last confirmed them; absent if it never did
+          format: date-time
           type: string
         resource:
           type: string
@@ -15286,6 +15411,11 @@ components:
             - met
             - not-met
             - unknown
+          type: string
+        source:
+          description: the origin of the values
+          examples:
+            - scan dmz
           type: string
       required:
         - resource
@@ -15296,6 +15426,9 @@ components:
     RuleResult:
       additionalProperties: false
       properties:
+        advice:
+          description: what a person can do about a failure
+          type: string
         evidence:
           description: a few subjects, the worst results first
           items:
@@ -15311,11 +15444,20 @@ components:
           examples:
             - certificate-key-strength
           type: string
+        problem:
+          description: the wording of a failure
+          examples:
+            - A certificate has a weak key
+          type: string
+        reason:
+          description: why the rule is unknown or not applicable
+          type: string
         result:
           enum:
             - met
             - not-met
             - unknown
+            - not-applicable
           type: string
         severity:
           enum:
@@ -15338,6 +15480,12 @@ components:
           description: subjects that do not meet an enforced rule, beyond the limit of findings
           format: int64
           type: integer
+        unlistedByLevel:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: unlisted, by the level of risk
+          type: object
       required:
         - id
         - title
@@ -27031,6 +27179,60 @@ paths:
       tags:
         - compliance
       x-csm-permission: assessment:get
+  /v1/tenants/{tenant}/assessment:attest:
+    post:
+      operationId: attestControl
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              control: 7.2.4
+              duration: 180d
+              evidence: ticket SEC-412
+              profile: pci-dss
+            schema:
+              $ref: '#/components/schemas/ControlAttestation'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ControlResult'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Attest the manual part of a control for a limited time
+      tags:
+        - compliance
+      x-csm-permission: assessment:attest
   /v1/tenants/{tenant}/assessment:run:
     post:
       operationId: runAssessment
@@ -27078,6 +27280,58 @@ paths:
       tags:
         - compliance
       x-csm-permission: assessment:run
+  /v1/tenants/{tenant}/assessment:withdraw:
+    post:
+      operationId: withdrawAttestation
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              control: 7.2.4
+              profile: pci-dss
+            schema:
+              $ref: '#/components/schemas/ControlReference'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ControlResult'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Withdraw the attestation of a control
+      tags:
+        - compliance
+      x-csm-permission: assessment:attest
   /v1/tenants/{tenant}/auditEntries:
     get:
       description: 'Filter fields: actor, tenant, action, resource, result, severity (this or worse), security=true, refused=true, command, correlationId, time< and time>. A page may be short or empty although more follow.'
@@ -35749,6 +36003,63 @@ paths:
       tags:
         - compliance
       x-csm-permission: finding:assign
+  /v1/tenants/{tenant}/findings/{finding}:close:
+    post:
+      operationId: closeFinding
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/finding'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: the host was retired
+            schema:
+              $ref: '#/components/schemas/FindingClosure'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RiskFinding'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Close a finding whose subject is no longer observed, and return it
+      tags:
+        - compliance
+      x-csm-permission: finding:accept
   /v1/tenants/{tenant}/findings/{finding}:remediate:
     post:
       operationId: remediateFinding

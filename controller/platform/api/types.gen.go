@@ -359,6 +359,13 @@ type Assessment struct {
 	Time       time.Time       `json:"time,omitzero"` // when it began; absent if the tenant has not been assessed yet
 }
 
+type Attestation struct {
+	Actor      string    `json:"actor"`
+	AttestTime time.Time `json:"attestTime"`
+	Evidence   string    `json:"evidence"` // what the person checked, and where the records are
+	ExpireTime time.Time `json:"expireTime"`
+}
+
 type AuditAction struct {
 	Description string `json:"description"`
 	Name        string `json:"name"`
@@ -889,12 +896,26 @@ type ConfirmWebauthnRequest struct {
 	Token      string                     `json:"token"`
 }
 
+type ControlAttestation struct {
+	Control  string `json:"control"`
+	Duration string `json:"duration"` // from now; at most 366d
+	Evidence string `json:"evidence"` // what you checked, and its records
+	Profile  string `json:"profile"`
+}
+
+type ControlReference struct {
+	Control string `json:"control"`
+	Profile string `json:"profile"`
+}
+
 type ControlResult struct {
-	ID     string   `json:"id"`
-	Manual string   `json:"manual,omitzero"` // what CSM cannot know; such a control is never met
-	Result string   `json:"result"`          // (known values: met, not-met, unknown)
-	Rules  []string `json:"rules"`           // IDs of the rules that give evidence
-	Title  string   `json:"title"`
+	Attestation *Attestation `json:"attestation,omitzero"` // of the manual part, also after it has expired
+	ID          string       `json:"id"`
+	Manual      string       `json:"manual,omitzero"` // what CSM cannot know; a person must attest it
+	Reason      string       `json:"reason,omitzero"` // why the control is not met or unknown
+	Result      string       `json:"result"`          // (known values: met, not-met, unknown)
+	Rules       []string     `json:"rules"`           // IDs of the rules that give evidence
+	Title       string       `json:"title"`
 }
 
 type Controller struct {
@@ -1382,6 +1403,10 @@ type Finding struct {
 type FindingAcceptance struct {
 	Duration string `json:"duration"` // from now; at most 366d
 	Reason   string `json:"reason"`
+}
+
+type FindingClosure struct {
+	Reason string `json:"reason"`
 }
 
 type FindingException struct {
@@ -3091,23 +3116,29 @@ type Risk struct {
 }
 
 type RiskFinding struct {
-	Advice     string            `json:"advice,omitzero"`   // what a person can do
-	Assigned   bool              `json:"assigned,omitzero"` // a person has set the owner
-	CreateTime time.Time         `json:"createTime"`
-	Evidence   string            `json:"evidence"`           // the values that the rule read
-	Exception  *FindingException `json:"exception,omitzero"` // the exception, also after it has expired
-	Label      string            `json:"label"`              // the subject's name for people
-	Level      string            `json:"level"`              // medium from 25, high from 50, critical from 75 (known values: low, medium, high, critical)
-	Name       string            `json:"name"`
-	Owner      string            `json:"owner,omitzero"`
-	Reasons    []RiskReason      `json:"reasons"`
-	Remedy     *ProposedStep     `json:"remedy,omitzero"` // what CSM can do
-	Resource   string            `json:"resource"`        // the subject
-	Revision   int               `json:"revision"`
-	Risk       int               `json:"risk"` // from 1 to 100: the sum of the reasons' points
-	Rule       string            `json:"rule"`
-	State      string            `json:"state"` // (known values: open, accepted)
-	Title      string            `json:"title"` // what the rule requires
+	Advice       string            `json:"advice,omitzero"`   // what a person can do
+	Assigned     bool              `json:"assigned,omitzero"` // a person has set the owner
+	CreateTime   time.Time         `json:"createTime"`
+	Evidence     string            `json:"evidence"`              // the values that the rule read
+	Exception    *FindingException `json:"exception,omitzero"`    // the exception, also after it has expired
+	Label        string            `json:"label"`                 // the subject's name for people
+	Level        string            `json:"level"`                 // medium from 25, high from 50, critical from 75 (known values: low, medium, high, critical)
+	MissingSince time.Time         `json:"missingSince,omitzero"` // since when no source reports the subject; the finding can then be closed
+	Name         string            `json:"name"`
+	ObserveTime  time.Time         `json:"observeTime,omitzero"` // when the source last confirmed it, within an hour
+	Owner        string            `json:"owner,omitzero"`
+	Places       []string          `json:"places,omitzero"` // some places of the certificate; its successor there inherits the finding
+	Problem      string            `json:"problem"`         // what is wrong
+	Reasons      []RiskReason      `json:"reasons"`
+	Remedy       *ProposedStep     `json:"remedy,omitzero"` // what CSM can do
+	Resource     string            `json:"resource"`        // the subject
+	Revision     int               `json:"revision"`
+	Risk         int               `json:"risk"` // from 1 to 100: the sum of the reasons' points
+	Rule         string            `json:"rule"`
+	Source       string            `json:"source,omitzero"`      // the origin of the evidence
+	State        string            `json:"state"`                // (known values: open, accepted)
+	Title        string            `json:"title"`                // what the rule requires
+	Unconfirmed  string            `json:"unconfirmed,omitzero"` // why the latest assessment could not confirm the evidence
 }
 
 type RiskReason struct {
@@ -3350,22 +3381,28 @@ type Rule struct {
 }
 
 type RuleEvidence struct {
-	Detail   string `json:"detail"` // the values that the rule read
-	Label    string `json:"label"`  // the subject's name for people
-	Resource string `json:"resource"`
-	Result   string `json:"result"` // (known values: met, not-met, unknown)
+	Detail      string    `json:"detail"`               // the values that the rule read
+	Label       string    `json:"label"`                // the subject's name for people
+	ObserveTime time.Time `json:"observeTime,omitzero"` // when the source last confirmed them; absent if it never did
+	Resource    string    `json:"resource"`
+	Result      string    `json:"result"`          // (known values: met, not-met, unknown)
+	Source      string    `json:"source,omitzero"` // the origin of the values
 }
 
 type RuleResult struct {
-	Evidence []RuleEvidence `json:"evidence"` // a few subjects, the worst results first
-	Excepted int            `json:"excepted"` // subjects that do not meet the rule and have an exception
-	ID       string         `json:"id"`
-	Result   string         `json:"result"`   // (known values: met, not-met, unknown)
-	Severity string         `json:"severity"` // (known values: low, medium, high, critical)
-	Subject  string         `json:"subject"`  // the kind of thing that the rule assesses
-	Tally    Tally          `json:"tally"`    // counts subjects
-	Title    string         `json:"title"`
-	Unlisted int            `json:"unlisted"` // subjects that do not meet an enforced rule, beyond the limit of findings
+	Advice          string         `json:"advice,omitzero"` // what a person can do about a failure
+	Evidence        []RuleEvidence `json:"evidence"`        // a few subjects, the worst results first
+	Excepted        int            `json:"excepted"`        // subjects that do not meet the rule and have an exception
+	ID              string         `json:"id"`
+	Problem         string         `json:"problem,omitzero"` // the wording of a failure
+	Reason          string         `json:"reason,omitzero"`  // why the rule is unknown or not applicable
+	Result          string         `json:"result"`           // (known values: met, not-met, unknown, not-applicable)
+	Severity        string         `json:"severity"`         // (known values: low, medium, high, critical)
+	Subject         string         `json:"subject"`          // the kind of thing that the rule assesses
+	Tally           Tally          `json:"tally"`            // counts subjects
+	Title           string         `json:"title"`
+	Unlisted        int            `json:"unlisted"`                 // subjects that do not meet an enforced rule, beyond the limit of findings
+	UnlistedByLevel map[string]int `json:"unlistedByLevel,omitzero"` // unlisted, by the level of risk
 }
 
 type RuleVersion struct {

@@ -968,9 +968,19 @@ func GetAssessment(name string) Request[api.Assessment] {
 	return request[api.Assessment]("GET", named(name, "/assessment", "tenants/{tenant}"), nil, nil)
 }
 
+// AttestControl: Attest the manual part of a control for a limited time.
+func AttestControl(name string, body api.ControlAttestation) Request[api.ControlResult] {
+	return request[api.ControlResult]("POST", named(name, "/assessment:attest", "tenants/{tenant}"), body, nil)
+}
+
 // RunAssessment: Assess the tenant now, as a job.
 func RunAssessment(name string) Request[api.Job] {
 	return request[api.Job]("POST", named(name, "/assessment:run", "tenants/{tenant}"), nil, nil)
+}
+
+// WithdrawAttestation: Withdraw the attestation of a control.
+func WithdrawAttestation(name string, body api.ControlReference) Request[api.ControlResult] {
+	return request[api.ControlResult]("POST", named(name, "/assessment:withdraw", "tenants/{tenant}"), body, nil)
 }
 
 // ListTenantAuditEntries: List a tenant's audit entries, newest first.
@@ -1855,6 +1865,11 @@ func AcceptFinding(name string, body api.FindingAcceptance) Request[api.RiskFind
 // AssignFinding: Set the owner of a finding.
 func AssignFinding(name string, body api.FindingOwner) Request[api.RiskFinding] {
 	return request[api.RiskFinding]("POST", named(name, ":assign", "tenants/{tenant}/findings/{finding}"), body, nil)
+}
+
+// CloseFinding: Close a finding whose subject is no longer observed, and return it.
+func CloseFinding(name string, body api.FindingClosure) Request[api.RiskFinding] {
+	return request[api.RiskFinding]("POST", named(name, ":close", "tenants/{tenant}/findings/{finding}"), body, nil)
 }
 
 // RemediateFinding: Start the remedy that a finding proposes.

@@ -939,9 +939,19 @@ func (m Methods) GetAssessment(ctx context.Context, tenant string, opts ...optio
 	return callJSON[Assessment](ctx, m, "GET", fillPath("/v1/tenants/%s/assessment", tenant), nil, opts)
 }
 
+// AttestControl: Attest the manual part of a control for a limited time.
+func (m Methods) AttestControl(ctx context.Context, tenant string, body ControlAttestation, opts ...option.Option) (*ControlResult, error) {
+	return callJSON[ControlResult](ctx, m, "POST", fillPath("/v1/tenants/%s/assessment:attest", tenant), body, opts)
+}
+
 // RunAssessment: Assess the tenant now, as a job.
 func (m Methods) RunAssessment(ctx context.Context, tenant string, opts ...option.Option) (*Job, error) {
 	return callJSON[Job](ctx, m, "POST", fillPath("/v1/tenants/%s/assessment:run", tenant), nil, opts)
+}
+
+// WithdrawAttestation: Withdraw the attestation of a control.
+func (m Methods) WithdrawAttestation(ctx context.Context, tenant string, body ControlReference, opts ...option.Option) (*ControlResult, error) {
+	return callJSON[ControlResult](ctx, m, "POST", fillPath("/v1/tenants/%s/assessment:withdraw", tenant), body, opts)
 }
 
 // ListTenantAuditEntries: List a tenant's audit entries, newest first.
@@ -1772,6 +1782,11 @@ func (m Methods) AcceptFinding(ctx context.Context, tenant, finding string, body
 // AssignFinding: Set the owner of a finding.
 func (m Methods) AssignFinding(ctx context.Context, tenant, finding string, body FindingOwner, opts ...option.Option) (*RiskFinding, error) {
 	return callJSON[RiskFinding](ctx, m, "POST", fillPath("/v1/tenants/%s/findings/%s:assign", tenant, finding), body, opts)
+}
+
+// CloseFinding: Close a finding whose subject is no longer observed, and return it.
+func (m Methods) CloseFinding(ctx context.Context, tenant, finding string, body FindingClosure, opts ...option.Option) (*RiskFinding, error) {
+	return callJSON[RiskFinding](ctx, m, "POST", fillPath("/v1/tenants/%s/findings/%s:close", tenant, finding), body, opts)
 }
 
 // RemediateFinding: Start the remedy that a finding proposes.
