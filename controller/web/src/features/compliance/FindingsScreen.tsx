@@ -15,6 +15,7 @@ import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import classes from './compliance.module.css'
+import { Observed } from './Observed'
 
 type Finding = Schemas['RiskFinding']
 
@@ -31,9 +32,9 @@ const columns: Columns<Finding> = {
       ))}
     </div>
   ),
-  'Not met': ({ title, advice }) => (
+  Problem: ({ problem, advice }) => (
     <div>
-      {title}
+      {problem}
       {advice && (
         <Note>
           <Prose text={advice} />
@@ -41,10 +42,12 @@ const columns: Columns<Finding> = {
       )}
     </div>
   ),
-  Subject: ({ resource, label, evidence }) => (
+  Subject: ({ resource, label, evidence, source, observeTime, unconfirmed }) => (
     <div>
       <NameLink name={resource}>{label}</NameLink>
       <Note>{evidence}</Note>
+      <Observed source={source} observeTime={observeTime} />
+      {unconfirmed && <Note>Unconfirmed: {unconfirmed}</Note>}
     </div>
   ),
   Owner: ({ owner, state, exception }) => (
@@ -60,7 +63,7 @@ const columns: Columns<Finding> = {
   '': (finding) => <Actions finding={finding} />,
 }
 
-function Actions({ finding: { name, state, owner, remedy } }: { finding: Finding }) {
+function Actions({ finding: { name, state, owner, remedy, missingSince } }: { finding: Finding }) {
   const id = lastId(name)
   return (
     <Group gap={4} justify="end">
@@ -101,15 +104,28 @@ function Actions({ finding: { name, state, owner, remedy } }: { finding: Finding
         label="Reopen"
         command={() => ['finding', 'reopen', id]}
       />
+      <Action
+        operation={api.closeFinding}
+        name={name}
+        small
+        hidden={!missingSince}
+        label="Close"
+        description="Deletes the finding with its owner and exception. Use it when the subject is retired."
+        fields={[reasonField]}
+        body={({ reason = '' }) => ({ reason })}
+        command={({ reason }) => ['finding', 'close', id, ['--reason', reason]]}
+      />
     </Group>
   )
 }
 
-function RiskChart({ findings }: { findings: Finding[] }) {
+function RiskChart({ findings, rules }: { findings: Finding[]; rules: Schemas['RuleResult'][] }) {
   const counts = Object.entries(tones).map(([level, tone]) => ({
     level,
     tone,
-    count: findings.filter((finding) => finding.level === level).length,
+    count:
+      findings.filter((finding) => finding.level === level).length +
+      rules.reduce((sum, rule) => sum + (rule.unlistedByLevel?.[level] ?? 0), 0),
   }))
   const most = Math.max(1, ...counts.map(({ count }) => count))
   return (
@@ -169,8 +185,8 @@ export default function FindingsScreen() {
   const assessment = useRead(api.getAssessment, tenant).data
   const unlisted = (assessment?.rules ?? []).reduce((sum, rule) => sum + rule.unlisted, 0)
   const notes = [
-    open.hasMore && 'The chart counts the 1,000 highest risks.',
-    unlisted > 0 && `${unlisted} more appear as others of their rule are resolved.`,
+    open.hasMore && 'Of the listed findings, the chart counts only the 1,000 highest risks.',
+    unlisted > 0 && `${unlisted} of these are listed only as others of their rule are resolved.`,
   ]
   const filters = (
     <>
@@ -185,7 +201,7 @@ export default function FindingsScreen() {
   return (
     <Page title="Findings" description="What does not meet the rules of the enforced profiles.">
       <Section title="Open findings by risk" description={notes.filter(Boolean).join(' ')}>
-        <RiskChart findings={open.data ?? []} />
+        <RiskChart findings={open.data ?? []} rules={assessment?.rules ?? []} />
       </Section>
       <Section title="All findings" actions={filters}>
         <ListTable

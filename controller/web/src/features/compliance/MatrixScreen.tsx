@@ -11,8 +11,10 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import classes from './compliance.module.css'
+import { ManualPart } from './ManualPart'
+import { Observed } from './Observed'
 
-const tones = { met: 'ok', 'not-met': 'bad', unknown: 'idle' } as const
+const tones = { met: 'ok', 'not-met': 'bad', unknown: 'idle', 'not-applicable': 'idle' } as const
 const marks = { met: '✓', 'not-met': '✗', unknown: '?' }
 
 const Result = ({ result }: { result: keyof typeof tones }) => <Status tone={tones[result]}>{label(result)}</Status>
@@ -117,8 +119,9 @@ function Evidence({ profile, control, rules }: EvidenceProps) {
   return (
     <Stack align="stretch">
       <Text component="div">
-        <Result result={control.result} /> {control.manual}
+        <Result result={control.result} /> {control.reason}
       </Text>
+      {control.manual && <ManualPart profile={profile.id} control={control} />}
       {used.length > 0 && (
         <DataTable
           label="Rules"
@@ -135,14 +138,15 @@ function Evidence({ profile, control, rules }: EvidenceProps) {
               </div>
             ),
             Result: ({ result }) => <Result result={result} />,
-            Evidence: ({ evidence }) =>
+            Evidence: ({ evidence, reason }) =>
               evidence?.length
                 ? evidence.map((e) => (
-                    <Note key={e.resource}>
+                    <div key={e.resource}>
                       {marks[e.result]} {e.label}: {e.detail}
-                    </Note>
+                      <Observed source={e.source} observeTime={e.observeTime} />
+                    </div>
                   ))
-                : 'Nothing to assess',
+                : reason,
           }}
         />
       )}

@@ -1,0 +1,68 @@
+import { Group, Stack, Text } from '@mantine/core'
+import { api, type Schemas } from '@/api'
+import { useTenant } from '@/app/location'
+import { actorName } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { Note } from '@/ui/Page'
+import { Time } from '@/ui/Time'
+
+/** What CSM cannot observe of a control, and its attestation. */
+export function ManualPart({
+  profile,
+  control: { id, manual, attestation },
+}: {
+  profile: string
+  control: Schemas['ControlResult']
+}) {
+  const tenant = useTenant()
+  return (
+    <Stack gap="xs">
+      <Text>Manual part: {manual}</Text>
+      {attestation && (
+        <div>
+          {attestation.evidence}
+          <Note>
+            Attested by {actorName(attestation.actor)} <Time value={attestation.attestTime} />; expiry:{' '}
+            <Time value={attestation.expireTime} />
+          </Note>
+        </div>
+      )}
+      <Group gap={4}>
+        <Action
+          operation={api.attestControl}
+          name={tenant}
+          small
+          label="Attest"
+          description="You state that the manual part is met. The rules of the control must still be met."
+          fields={[
+            {
+              key: 'evidence',
+              label: 'Evidence',
+              description: 'What you checked, and where the records are',
+              required: true,
+            },
+            { key: 'duration', label: 'Expires after', choices: ['90d', '30d', '180d', '365d'] },
+          ]}
+          body={({ evidence = '', duration = '' }) => ({ profile, control: id, evidence, duration })}
+          command={({ evidence, duration }) => [
+            'compliance',
+            'attest',
+            profile,
+            id,
+            ['--for', duration],
+            ['--evidence', evidence],
+          ]}
+        />
+        <Action
+          operation={api.withdrawAttestation}
+          name={tenant}
+          small
+          hidden={!attestation}
+          label="Withdraw"
+          body={() => ({ profile, control: id })}
+          command={() => ['compliance', 'attest', profile, id, '--withdraw']}
+        />
+      </Group>
+    </Stack>
+  )
+}
