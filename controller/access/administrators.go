@@ -19,7 +19,10 @@ import (
 const certificateLifetime = 30 * 24 * time.Hour
 
 // Expired reports whether the holder's newest certificate has expired.
-func (a Admin) Expired(now time.Time) bool { return now.Sub(a.UpdateTime) >= certificateLifetime }
+func (a Admin) Expired(now time.Time) bool { return !now.Before(a.NotAfter()) }
+
+// NotAfter returns when the holder's newest certificate expires at the latest.
+func (a Admin) NotAfter() time.Time { return a.UpdateTime.Add(certificateLifetime) }
 
 // administrator is an account that can log in, and the subject through which it administers the system without an expiry.
 type administrator struct{ account, source, through string }

@@ -125,7 +125,7 @@ func TestAViewerThatMayChangeSomethingNoLongerRenews(t *testing.T) {
 	_, err := f.people.AddPerson(t.Context(), "nagios", access.Viewer, leaf("k", "c"), "local")
 	f.want("", err)
 	f.run("", grant("group:dbas", "operator", "tenants/default"))
-	f.want("", f.people.Renewed(t.Context(), "nagios", leaf("k", "second"), "nagios"))
+	f.want("", f.people.Renewed(t.Context(), "nagios", leaf("k", "first"), leaf("k", "second"), "nagios"))
 	f.run("", &clusterv1.ChangeGroup{Id: "dbas", Add: []string{"certificate:nagios"}})
 	if a, err := f.people.Admin(t.Context(), "nagios"); err != nil || a.Renews {
 		t.Fatal(a, err)

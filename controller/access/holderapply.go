@@ -54,26 +54,6 @@ func applyAddPerson(a *state.Apply, c *clusterv1.AddPerson) (*clusterv1.Empty, e
 	return &clusterv1.Empty{}, bindHolder(a, c.Name, rbac.Viewer, c.KeepRoles)
 }
 
-func applyRenew(a *state.Apply, c *clusterv1.RenewPerson) (*clusterv1.Empty, error) {
-	old, err := load(a.Context(), a.Querier(), resource.Admin(c.Name))
-	if err != nil {
-		return nil, err
-	}
-	if err := old.active(); err != nil {
-		return nil, err
-	}
-	if !old.Renews || old.Key != hex.EncodeToString(c.KeySha256) || len(c.CertificateSha256) != sha256.Size {
-		return nil, fault.New(fault.Refused, "admin-certificate-replaced", "another key was given to %q since", c.Name).
-			Do("use the newest one")
-	}
-	if _, err := a.Exec(`UPDATE admins SET certificate_sha256 = ?, update_time = ?, revision = ? WHERE name = ?`,
-		c.CertificateSha256, a.Now.UnixMilli(), int64(a.Index), old.Name); err != nil {
-		return nil, err
-	}
-	a.Touch(state.Updated, old.Name)
-	return &clusterv1.Empty{}, nil
-}
-
 func applyAdd(a *state.Apply, c *clusterv1.AddAdmin) (*clusterv1.Empty, error) {
 	name := resource.Admin(c.Name)
 	sum := append([]byte{}, c.CertificateSha256...)
@@ -139,6 +119,9 @@ func storeHolder(a *state.Apply, name, uid string, sum []byte) error {
 		ON CONFLICT (name) DO UPDATE SET state = excluded.state, certificate_sha256 = excluded.certificate_sha256,
 		update_time = excluded.update_time, revision = excluded.revision`,
 		name, uid, Active, sum, now, now, int64(a.Index))
+	if err == nil && a.InForce(schemaRenewal) {
+		_, err = a.Exec(`DELETE FROM holder_logins WHERE holder = ?`, name)
+	}
 	return err
 }
 

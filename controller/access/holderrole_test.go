@@ -43,11 +43,11 @@ func TestAViewersKeyOpensWithEachCertificateUntilItIsRevokedOrReplaced(t *testin
 		return err
 	}
 	want("", add("k1"))
-	want("", p.Renewed(ctx, "nagios", leaf("k1", "second"), "nagios"))
+	want("", p.Renewed(ctx, "nagios", leaf("k1", "first"), leaf("k1", "second"), "nagios"))
 	want("", in(leaf("k1", "k1 first")))
 	want("", in(leaf("k1", "second")))
 	want("admin-certificate-replaced", in(leaf("k2", "second")))
-	want("admin-certificate-replaced", p.Renewed(ctx, "nagios", leaf("k2", "third"), "nagios"))
+	want("admin-certificate-replaced", p.Renewed(ctx, "nagios", leaf("k2", "first"), leaf("k2", "third"), "nagios"))
 
 	want("", add("k2"))
 	want("admin-certificate-replaced", in(leaf("k1", "second")))
@@ -55,7 +55,7 @@ func TestAViewersKeyOpensWithEachCertificateUntilItIsRevokedOrReplaced(t *testin
 
 	want("", p.RevokeAdmin(ctx, "nagios", "local", "lost"))
 	want("admin-revoked", in(leaf("k2", "k2 first")))
-	want("admin-revoked", p.Renewed(ctx, "nagios", leaf("k2", "third"), "nagios"))
+	want("admin-revoked", p.Renewed(ctx, "nagios", leaf("k2", "first"), leaf("k2", "third"), "nagios"))
 	want("admin-revoked", add("k2"))
 }
 

@@ -36,14 +36,17 @@ type Admin struct {
 	UID   string `json:"uid"`
 	State string `json:"state" enum:"active,revoked"`
 	Role  Role   `json:"role" enum:"admin,viewer,none"`
-	// Certificate is the SHA-256 of the newest certificate, in hex. For an administrator, only this certificate is
-	// accepted. If it is empty, any certificate of the identity is.
+	// Certificate is the SHA-256 of the newest certificate, in hex. Without a Key, only this certificate is accepted.
+	// If both are empty, any certificate of the identity is.
 	Certificate string `json:"certificateSha256,omitempty"`
-	// Key is the SHA-256 of the public key whose certificates are accepted, in hex. It is set only for a viewer.
+	// Key is the SHA-256 of the public key whose certificates are accepted, in hex. It is set for a viewer, and for any
+	// other holder from the first renewal on.
 	Key string `json:"keySha256,omitempty"`
-	// Renews reports whether the holder can renew the certificate over the network. Only a holder of a Key can, and only
-	// while it can change nothing. Any other stolen key stops working when its certificate expires.
+	// Renews reports that the holder has a Key and can change nothing, so RenewalLimits do not apply.
 	Renews bool `json:"-"`
+	// LoginTime is when `csm-controller admin add` created the key. UseTime is zero if no use is recorded.
+	LoginTime time.Time `json:"-"`
+	UseTime   time.Time `json:"-"`
 
 	CreateTime time.Time `json:"createTime"`
 	UpdateTime time.Time `json:"updateTime"`
@@ -54,15 +57,21 @@ type Admin struct {
 type Reader interface {
 	View(ctx context.Context, read func(ctx context.Context, q state.Querier) error) error
 	Watch(names ...string) *state.Watch
+	InForce(schema int) bool
 }
 
 // People manages the holders of client certificates.
 type People struct {
+	// Limits is set before the first call.
+	Limits RenewalLimits
+
 	read Reader
 	log  state.Log
 
 	mu    sync.Mutex
 	known map[string]known
+	// used holds the short names of the holders seen since the last FlushUses.
+	used sync.Map
 }
 
 // known is a cached Admin. The watch signals that the entry is stale.
@@ -150,14 +159,6 @@ func (p *People) CheckWithoutRole(ctx context.Context, name string) error {
 		}
 		return err
 	})
-}
-
-// Renewed records the newest certificate of a person's key.
-func (p *People) Renewed(ctx context.Context, name string, leaf *x509.Certificate, actor string) error {
-	certificate, key := sums(leaf)
-	_, err := p.log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.RenewPerson{Name: name,
-		CertificateSha256: certificate, KeySha256: key}})
-	return err
 }
 
 // sums are the SHA-256 of a certificate and of its public key.
@@ -311,10 +312,12 @@ func selectHolders(ctx context.Context, q state.Querier, clauses string, args ..
 	return state.Collect(ctx, q, func(row state.Scanner) (a Admin, err error) {
 		var sum, key []byte
 		var created, updated int64
-		err = row.Scan(&a.Name, &a.UID, &a.State, &sum, &key, &created, &updated, &a.Revision, &a.Role, &a.Renews)
+		err = row.Scan(&a.Name, &a.UID, &a.State, &sum, &key, &created, &updated, &a.Revision, &a.Role, &a.Renews,
+			state.Millis(&a.LoginTime), state.Millis(&a.UseTime))
 		a.Certificate, a.Key = hex.EncodeToString(sum), hex.EncodeToString(key)
 		a.CreateTime, a.UpdateTime = time.UnixMilli(created).UTC(), time.UnixMilli(updated).UTC()
 		return a, err
-	}, `SELECT name, uid, state, certificate_sha256, key_sha256, create_time, update_time, revision, `+role+`
-		FROM admins LEFT JOIN person_roles ON person = name `+clauses, args...)
+	}, `SELECT name, uid, state, certificate_sha256, key_sha256, create_time, update_time, revision, `+role+`,
+		coalesce(login_time, update_time), coalesce(use_time, 0)
+		FROM admins LEFT JOIN person_roles ON person = name LEFT JOIN holder_logins ON holder = name `+clauses, args...)
 }

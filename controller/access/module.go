@@ -18,6 +18,8 @@ const (
 	SchemaBindings = 901
 	// SchemaExpiry lets bindings expire. From then on, only an administrator who can log in counts as the last one.
 	SchemaExpiry = 9512
+	// schemaRenewal lets every holder renew its certificate, and records when each was last used.
+	schemaRenewal = 9600
 )
 
 const roleTables = `
@@ -86,7 +88,8 @@ CREATE TABLE person_roles (
 	person TEXT NOT NULL PRIMARY KEY,
 	role TEXT NOT NULL,
 	key_sha256 BLOB NOT NULL
-) STRICT, WITHOUT ROWID;`}, {Number: schemaRoleTables, SQL: roleTables, Opens: "custom roles, groups and applications"}},
+) STRICT, WITHOUT ROWID;`}, {Number: schemaRoleTables, SQL: roleTables, Opens: "custom roles, groups and applications"},
+			{Number: schemaRenewal, SQL: loginTable, Opens: "csm renews the client certificates of administrators"}},
 		Alterations: []state.Alteration{{Number: SchemaBindings,
 			Opens: "roles on the system, a tenant or a cluster (`csm access grant`)",
 			SQL:   `INSERT INTO role_bindings (subject, role, scope, created_by, create_time) ` + holderBindings},
@@ -98,10 +101,11 @@ CREATE TABLE person_roles (
 			state.Handle(r, applyRevoke)
 			state.HandleSince(r, schemaViewers, applyAddPerson)
 			state.HandleSince(r, schemaViewers, applyRenew)
+			state.HandleSince(r, schemaRenewal, applyUse)
 			handle(r, roleGranted, applyGrant)
 			handle(r, roleRevoked, applyRevokeRole)
 			state.HandleSince(r, SchemaExpiry, applyExpiry)
-			r.Routine(&clusterv1.ExpireRoleBindings{})
+			r.Routine(&clusterv1.ExpireRoleBindings{}, &clusterv1.RecordHolderUse{})
 			handle(r, roleSet, applySetRole)
 			handle(r, roleDeleted, applyDeleteRole)
 			handle(r, groupChanged, applyChangeGroup)
@@ -111,7 +115,7 @@ CREATE TABLE person_roles (
 		TenantData: []state.TenantData{
 			{Tables: "applications role_bindings custom_roles",
 				Readable: "Applications with the names that they may use, roles and role bindings"},
-			{Tables: "group_members admins admin_closed_certificates person_roles", Readable: "Groups and administrators",
+			{Tables: "group_members admins admin_closed_certificates person_roles holder_logins", Readable: "Groups and administrators",
 				Kept: "they belong to the system"},
 		},
 		DeleteTenant: deleteTenant, DeleteOrder: 5,

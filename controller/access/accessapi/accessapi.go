@@ -53,6 +53,8 @@ func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Permissions: permissions, Events: access.EventTypes,
 		Loops: []feature.Loop{{Name: "remove expired role bindings", Leader: true, Every: time.Minute, Run: func(ctx context.Context) error {
 			return access.RemoveExpired(ctx, d.Env.Store, d.Env.Log, d.Env.Clock.Now())
+		}}, {Name: "record the use of client certificates", Every: time.Minute, Run: func(ctx context.Context) error {
+			return d.People.FlushUses(ctx, d.Env.Clock.Now())
 		}}}}
 }
 

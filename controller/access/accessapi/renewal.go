@@ -29,7 +29,9 @@ func (s *api) renewal() {
 	rest.Handle(s.API, rest.TakesExpired(huma.Operation{OperationID: "renewIdentity", Method: http.MethodPost,
 		Path: "/v1/whoami:renew", Tags: tags,
 		Summary: "Renew the caller's client certificate for the same key",
-		Description: "For viewers. A certificate can be renewed up to 180 days after its end. Answers carry the header CSM-Renew while it is time to renew. " +
+		Description: "A viewer's certificate can be renewed up to 180 days after it expires. For other roles, the settings " +
+			"login.disable_unused_after and login.max_certificate_login apply too. " +
+			"Answers carry the header CSM-Renew while it is time to renew. " +
 			"Repeats within a day get the same certificate."}), rest.Authenticated,
 		func(ctx context.Context, in *struct {
 			Body struct {
@@ -41,10 +43,8 @@ func (s *api) renewal() {
 }
 
 func (s *api) renew(ctx context.Context, who *rest.Principal, csr string) (*rest.Body[RenewedIdentity], error) {
-	if holder, ok := s.People.Holder(ctx, who); !ok || !holder.Renews {
-		return nil, fault.New(fault.Refused, "not-renewable",
-			"only the client certificate of a viewer that can change nothing is renewed over the network").
-			Do("make a new one on a controller: `csm-controller admin add %s --out FILE`", resource.Last(who.Name))
+	if err := s.People.CheckRenewal(ctx, who, s.Clock.Now()); err != nil {
+		return nil, err
 	}
 	der, err := certificate.FindRequest([]byte(csr))
 	if err != nil {
@@ -70,7 +70,7 @@ func (s *api) renew(ctx context.Context, who *rest.Principal, csr string) (*rest
 	if err != nil {
 		return nil, err
 	}
-	if err := s.People.Renewed(ctx, resource.Last(who.Name), leaf, who.Actor); err != nil {
+	if err := s.People.Renewed(ctx, resource.Last(who.Name), who.Leaf, leaf, who.Actor); err != nil {
 		return nil, err
 	}
 	return &rest.Body[RenewedIdentity]{Body: RenewedIdentity{Certificate: string(certificate.EncodeDER(chain...)),

@@ -36,12 +36,14 @@ type APIKey struct {
 	Scope                           string
 	CreateTime, ExpireTime, UseTime time.Time
 	Revision                        uint64
+	// Renews reports that each use restarts the lifetime, if Config.RenewsKeys.
+	Renews bool
 
 	sha256 []byte
 }
 
 const selectAPIKey = `SELECT k.id, user, username, label, sha256, permissions, scope, k.create_time, expire_time,
-	use_time, k.revision
+	use_time, k.revision, k.id IN (SELECT id FROM login_renewing_keys)
 	FROM login_api_keys k JOIN login_users u ON u.id = user `
 
 func scanAPIKey(row state.Scanner) (APIKey, error) {
@@ -49,7 +51,7 @@ func scanAPIKey(row state.Scanner) (APIKey, error) {
 	u := User{Source: Local}
 	var permissions string
 	err := row.Scan(&k.ID, &k.User, &u.Username, &k.Label, &k.sha256, &permissions, &k.Scope, state.Millis(&k.CreateTime),
-		state.Millis(&k.ExpireTime), state.Millis(&k.UseTime), &k.Revision)
+		state.Millis(&k.ExpireTime), state.Millis(&k.UseTime), &k.Revision, &k.Renews)
 	k.Subject, k.Permissions = u.Subject(), strings.Fields(permissions)
 	return k, err
 }
@@ -85,7 +87,7 @@ func (s *Service) APIKeys(ctx context.Context, user, after string, limit int) ([
 // the hash of the returned secret is stored.
 func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Duration,
 	actor string) (_ APIKey, secret string, err error) {
-	limit := s.config.MaxAPIKeyLifetime
+	limit, renews := s.config.MaxAPIKeyLifetime, lifetime == 0 && s.mayRenew(ctx, k)
 	if lifetime == 0 {
 		lifetime = min(defaultKeyLifetime, limit)
 	}
@@ -99,7 +101,7 @@ func (s *Service) CreateAPIKey(ctx context.Context, k APIKey, lifetime time.Dura
 	secret = apiKeyMark + id + "_" + rand.Text() + rand.Text()
 	res, err := s.env.Log.Propose(ctx, state.Proposal{Actor: actor, Command: &clusterv1.CreateAPIKey{Id: id, User: k.User,
 		Label: oneLine(k.Label), Sha256: digest(secret), Permissions: k.Permissions, Scope: k.Scope,
-		LifetimeMs: lifetime.Milliseconds()}})
+		LifetimeMs: lifetime.Milliseconds(), Renews: renews}})
 	if err != nil {
 		return APIKey{}, "", err
 	}
@@ -159,7 +161,7 @@ func (s *Service) DeleteAPIKey(ctx context.Context, id, actor string) error {
 // FlushKeyUses records in one command which API keys this controller has seen. Every controller calls it regularly.
 func (s *Service) FlushKeyUses(ctx context.Context) error {
 	const maxBatch = 1000
-	c := &clusterv1.RecordAPIKeyUse{}
+	c := &clusterv1.RecordAPIKeyUse{Renew: s.renewsKeys()}
 	s.keyUses.Range(func(id, _ any) bool {
 		c.Ids = append(c.Ids, id.(string))
 		return len(c.Ids) < maxBatch
@@ -194,6 +196,9 @@ func applyCreateAPIKey(a *state.Apply, c *clusterv1.CreateAPIKey) (*clusterv1.Em
 		expire_time, revision)
 		VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`, c.Id, u.ID, c.Label, c.Sha256, permissions, c.Scope, now, now+c.LifetimeMs,
 		int64(a.Index))
+	if err == nil && c.Renews && a.InForce(schemaRenewingKeys) {
+		_, err = a.Exec(`INSERT INTO login_renewing_keys VALUES (?, ?)`, c.Id, c.LifetimeMs)
+	}
 	a.Touch(state.Created, APIKeyPrefix+c.Id)
 	record(a, apiKeyCreated, u, "key", c.Id, "label", c.Label, "permissions", permissions, "scope", c.Scope,
 		"expires", state.Time(now+c.LifetimeMs).Format(time.RFC3339))
@@ -217,6 +222,9 @@ func (hooks Hooks) deleteAPIKey(a *state.Apply, c *clusterv1.DeleteAPIKey) (*clu
 func (hooks Hooks) deleteAPIKeys(a *state.Apply, where string, args ...any) error {
 	ids, err := deleteWhere(a, "login_api_keys", APIKeyPrefix, where, args...)
 	for _, id := range ids {
+		if err == nil && a.InForce(schemaRenewingKeys) {
+			_, err = a.Exec(`DELETE FROM login_renewing_keys WHERE id = ?`, id)
+		}
 		if err == nil && hooks.Forget != nil && a.InForce(person.Schema) {
 			err = hooks.Forget(a, rest.APIKeySubject(id))
 		}
@@ -239,6 +247,11 @@ func applyAPIKeyUse(a *state.Apply, c *clusterv1.RecordAPIKeyUse) (*clusterv1.Em
 		}
 		if _, err := a.Exec(`UPDATE login_users SET active_time = ? WHERE id = ?`, now, k.User); err != nil {
 			return nil, err
+		}
+		if c.Renew && k.Renews {
+			if err := extendKey(a, id); err != nil {
+				return nil, err
+			}
 		}
 		a.Touch(state.Updated, APIKeyPrefix+id)
 	}

@@ -103,7 +103,11 @@ func logOut(a *state.Apply, id, keep string) error {
 }
 
 func (hooks Hooks) disable(a *state.Apply, u User, by string) error {
-	record(a, userDisabled, u, "cause", by)
+	e := about(userDisabled, u, "cause", by)
+	if by == byInactivity && u.Source == Local && a.InForce(schemaReportInactivity) {
+		e.Severity = events.Medium // only an administrator can enable the user again
+	}
+	a.Record(e)
 	return errors.Join(logOut(a, u.ID, ""), updateUser(a, u.ID, `disabled_by = ?,`, by), hooks.Holdings.Stop(a, u.Subject()))
 }
 

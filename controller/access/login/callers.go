@@ -132,7 +132,7 @@ func (s *Service) apiKeyCaller(ctx context.Context, credential string) (*cachedC
 		return nil, err
 	}
 	if subtle.ConstantTimeCompare(k.sha256, digest(credential)) != 1 {
-		return nil, unknownCredential("the API key is wrong or was deleted").
+		return nil, unknownCredential("the API key is wrong or was deleted, or it expired more than 30 days ago").
 			Do("check that it was copied completely, or create one with `csm apikey create`")
 	}
 	who, err := state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (*rest.Principal, error) {

@@ -25,8 +25,12 @@ type Config struct {
 	SessionLifetime time.Duration `yaml:"session_lifetime"`
 	// A local user who has neither logged in nor used an API key for this long is disabled. At least 24h, or 0s for never.
 	// A user of an identity provider is disabled only until the next login.
+	// An administrator's expired client certificate is renewed only this long after its last use.
 	DisableUnusedAfter time.Duration `yaml:"disable_unused_after"`
-	// Longest lifetime of a new API key. At least 1h.
+	// How long after `csm-controller admin add` a client certificate stops working, even if it is in use. Viewers are exempt.
+	// At least 720h, which turns renewal off, or 0s for no limit.
+	MaxCertificateLogin time.Duration `yaml:"max_certificate_login"`
+	// Longest lifetime of a new API key. At least 1h. Below the default, the keys of gateways do not renew themselves.
 	MaxAPIKeyLifetime time.Duration `yaml:"max_api_key_lifetime"`
 	// API keys, ACME keys, join tokens and trust rules that an API key or a pipeline creates expire with it. Only people set
 	// passwords or create login links.
@@ -62,6 +66,8 @@ func (c Config) Check(p *config.Problems) {
 			"use at least login.session_idle and at most 720h"},
 		{"disable_unused_after", c.DisableUnusedAfter, c.DisableUnusedAfter == 0 || c.DisableUnusedAfter >= day,
 			"use at least 24h, or 0s for never"},
+		{"max_certificate_login", c.MaxCertificateLogin, c.MaxCertificateLogin == 0 || c.MaxCertificateLogin >= 30*day,
+			"use at least 720h, or 0s for no limit"},
 		{"max_api_key_lifetime", c.MaxAPIKeyLifetime, c.MaxAPIKeyLifetime >= time.Hour, "use at least 1h"},
 	} {
 		if !rule.ok {

@@ -147,9 +147,11 @@ func Module(hooks Hooks) state.Module {
 	return state.Module{
 		Name: "login",
 		Migrations: []state.Migration{{Number: schemaLogins, SQL: schema, Opens: "users, logins, sessions and API keys"},
-			{Number: schemaPermanentIDs, SQL: permanentIDs, Opens: "renamed users keep their second factors"}},
+			{Number: schemaPermanentIDs, SQL: permanentIDs, Opens: "renamed users keep their second factors"},
+			{Number: schemaRenewingKeys, SQL: renewingKeys, Opens: "new API keys of gateways last while they are in use"}},
 		Alterations: []state.Alteration{{Number: schemaKeepAdministrator, Opens: "the last administrator cannot be disabled"},
-			{Number: schemaUpdateUser, Opens: "changing a user's name and e-mail address (csm user update)"}},
+			{Number: schemaUpdateUser, Opens: "changing a user's name and e-mail address (csm user update)"},
+			{Number: schemaReportInactivity, Opens: "channels report a local user who is disabled for inactivity"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, schemaLogins, applyCreateUser)
 			state.HandleSince(r, schemaUpdateUser, applyUpdateUser)
@@ -181,7 +183,7 @@ func Module(hooks Hooks) state.Module {
 		},
 		TenantData: []state.TenantData{{Tables: "login_users login_groups login_factors login_links login_sessions login_api_keys",
 			Readable: "Users with their groups and sessions, and the scopes of their API keys", Kept: "they belong to the system"}},
-		SystemTables: "login_token_keys login_moved_factors",
+		SystemTables: "login_token_keys login_moved_factors login_renewing_keys",
 	}
 }
 

@@ -9,6 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
+// schemaReportInactivity raises the severity of disabling an unused local user.
+const schemaReportInactivity = 9602
+
 // keepExpiredKeys is how long an expired API key stays listed, so that its holder learns why it fails.
 const keepExpiredKeys = 30 * day
 

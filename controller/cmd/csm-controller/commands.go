@@ -75,7 +75,7 @@ func initPairs(res setup.InitResult) cli.Pairs {
 	p.Add("system", "%s", res.SystemID)
 	p.Add("pin of the system CA", "%s", res.Pin)
 	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
-	p.Add("administrator", "%s, key and certificate in %s", res.Admin, res.AdminFile)
+	p.Add("administrator", "%s, key and certificate in %s; csm renews it while you use it", res.Admin, res.AdminFile)
 	p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
 	if res.Request != "" {
 		p.Add("request", "%s: have it signed as a CA, then csm ca install root --chain FILE", res.Request)
@@ -189,8 +189,8 @@ func adminCommand() *cobra.Command {
 	var out, reason, role string
 	add := &cobra.Command{
 		Use: "add NAME", Short: "Create a key and client certificate for a person", Args: cobra.ExactArgs(1),
-		Long: "The role admin may do everything. The role viewer can read what monitoring needs, and csm renews its certificate\n" +
-			"automatically. With --role none the holder has no rights until `csm access grant` gives it a role.\n" +
+		Long: "The role admin may do everything. The role viewer can read what monitoring needs. csm renews a certificate\n" +
+			"that is in use. With --role none the holder has no rights until `csm access grant` gives it a role.\n" +
 			"If the name exists, it gets a new key and certificate, and the old ones are refused from then on. It keeps its\n" +
 			"roles, unless --role admin or --role viewer replaces them.",
 		Example: "  csm-controller admin add alice --out alice.pem\n  csm-controller admin add nagios --role viewer --out nagios.pem",

@@ -17,8 +17,9 @@ func (s *API) AddAuthenticators(more ...Authenticator) {
 // authenticate identifies the caller. It runs on every request, so a revocation takes effect on the next one.
 func (s *API) authenticate(r *http.Request, expiredToo bool) (*Principal, error) {
 	who, err := s.firstPrincipal(r, expiredToo)
-	if fault.HasReason(err, UnknownCredential) || fault.HasReason(err, "unknown-admin") {
-		// The credential may have just been created through another controller. Catch up before refusing.
+	if fault.HasReason(err, UnknownCredential) || fault.HasReason(err, "unknown-admin") ||
+		fault.HasReason(err, "admin-certificate-replaced") {
+		// The credential may have just been created or renewed through another controller. Catch up before refusing.
 		RequestOf(r.Context()).Leave()
 		if err := s.linearize(r.Context()); err != nil {
 			return nil, err
@@ -59,15 +60,15 @@ func (s *API) certificateHolder(r *http.Request, expiredToo bool) (*Principal, e
 	return s.Guard.Authenticate(r.Context(), leaf, id)
 }
 
-// renewalGrace is how long after expiry a client certificate can still be renewed. As for agents, expired does not mean
+// RenewalGrace is how long after expiry a client certificate can still be renewed. As for agents, expired does not mean
 // revoked.
-const renewalGrace = 180 * 24 * time.Hour
+const RenewalGrace = 180 * 24 * time.Hour
 
 func (s *API) verifierOfRenewals() *identity.Remembering {
 	v := s.verifier.Verifier
 	v.IgnoreExpiry = func(leaf *x509.Certificate) bool {
 		now := s.Clock.Now()
-		return now.After(leaf.NotAfter) && now.Before(leaf.NotAfter.Add(renewalGrace))
+		return now.After(leaf.NotAfter) && now.Before(leaf.NotAfter.Add(RenewalGrace))
 	}
 	return &identity.Remembering{Verifier: v}
 }

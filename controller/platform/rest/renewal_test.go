@@ -106,8 +106,8 @@ func TestAViewersCertificateIsRenewedUntilItIsRevoked(t *testing.T) {
 	v.refused(401, "untrusted-peer", renew())
 }
 
-func TestAnAdministratorsCertificateIsNotRenewed(t *testing.T) {
-	w := resttest.New(t, nil)
+func TestAnAdministratorsCertificateIsNotRenewedBeforeTheUpgradeIsFinalized(t *testing.T) {
+	w := resttest.Start(t, resttest.Options{Unfinalized: true})
 	ada := as(t, w, &w.Ada)
 	ada.refused(403, "not-renewable", ada.do("POST", "/v1/whoami:renew", renewalBody(t, w.Ada)))
 	w.Pass(31 * day)

@@ -1387,14 +1387,16 @@ func (x *EndSession) GetCause() string {
 
 // CreateAPIKey stores the hash and the limits of an API key.
 type CreateAPIKey struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
-	Label         string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
-	Sha256        []byte                 `protobuf:"bytes,4,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Permissions   []string               `protobuf:"bytes,5,rep,name=permissions,proto3" json:"permissions,omitempty"`
-	Scope         string                 `protobuf:"bytes,6,opt,name=scope,proto3" json:"scope,omitempty"`
-	LifetimeMs    int64                  `protobuf:"varint,7,opt,name=lifetime_ms,json=lifetimeMs,proto3" json:"lifetime_ms,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	User        string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	Label       string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
+	Sha256      []byte                 `protobuf:"bytes,4,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Permissions []string               `protobuf:"bytes,5,rep,name=permissions,proto3" json:"permissions,omitempty"`
+	Scope       string                 `protobuf:"bytes,6,opt,name=scope,proto3" json:"scope,omitempty"`
+	LifetimeMs  int64                  `protobuf:"varint,7,opt,name=lifetime_ms,json=lifetimeMs,proto3" json:"lifetime_ms,omitempty"`
+	// Since schema 9601: the lifetime begins again at each recorded use.
+	Renews        bool `protobuf:"varint,100,opt,name=renews,proto3" json:"renews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1478,6 +1480,13 @@ func (x *CreateAPIKey) GetLifetimeMs() int64 {
 	return 0
 }
 
+func (x *CreateAPIKey) GetRenews() bool {
+	if x != nil {
+		return x.Renews
+	}
+	return false
+}
+
 // DeleteAPIKey revokes an API key.
 type DeleteAPIKey struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1525,8 +1534,10 @@ func (x *DeleteAPIKey) GetId() string {
 
 // RecordAPIKeyUse sets the time of last use of several keys to now.
 type RecordAPIKeyUse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Ids   []string               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	// Since schema 9601: extend the keys that were created with renews.
+	Renew         bool `protobuf:"varint,100,opt,name=renew,proto3" json:"renew,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1566,6 +1577,13 @@ func (x *RecordAPIKeyUse) GetIds() []string {
 		return x.Ids
 	}
 	return nil
+}
+
+func (x *RecordAPIKeyUse) GetRenew() bool {
+	if x != nil {
+		return x.Renew
+	}
+	return false
 }
 
 // AddTokenKey makes a key the one that signs access tokens.
@@ -1819,7 +1837,7 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\n" +
 	"EndSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05cause\x18\x02 \x01(\tR\x05cause\"\xb9\x01\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\"\xd1\x01\n" +
 	"\fCreateAPIKey\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x14\n" +
@@ -1828,11 +1846,13 @@ const file_cluster_v1_login_proto_rawDesc = "" +
 	"\vpermissions\x18\x05 \x03(\tR\vpermissions\x12\x14\n" +
 	"\x05scope\x18\x06 \x01(\tR\x05scope\x12\x1f\n" +
 	"\vlifetime_ms\x18\a \x01(\x03R\n" +
-	"lifetimeMs\"\x1e\n" +
+	"lifetimeMs\x12\x16\n" +
+	"\x06renews\x18d \x01(\bR\x06renews\"\x1e\n" +
 	"\fDeleteAPIKey\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"#\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"9\n" +
 	"\x0fRecordAPIKeyUse\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\tR\x03ids\"\x96\x01\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
+	"\x05renew\x18d \x01(\bR\x05renew\"\x96\x01\n" +
 	"\vAddTokenKey\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\breplaces\x18\x02 \x01(\tR\breplaces\x12\x1d\n" +

@@ -234,8 +234,10 @@ type RenewPerson struct {
 	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	CertificateSha256 []byte                 `protobuf:"bytes,2,opt,name=certificate_sha256,json=certificateSha256,proto3" json:"certificate_sha256,omitempty"`
 	KeySha256         []byte                 `protobuf:"bytes,3,opt,name=key_sha256,json=keySha256,proto3" json:"key_sha256,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Since schema 9600: SHA-256 of the certificate that asked. It identifies a holder whose key is not yet recorded.
+	PreviousSha256 []byte `protobuf:"bytes,100,opt,name=previous_sha256,json=previousSha256,proto3" json:"previous_sha256,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RenewPerson) Reset() {
@@ -289,6 +291,58 @@ func (x *RenewPerson) GetKeySha256() []byte {
 	return nil
 }
 
+func (x *RenewPerson) GetPreviousSha256() []byte {
+	if x != nil {
+		return x.PreviousSha256
+	}
+	return nil
+}
+
+// RecordHolderUse sets the time of last use of a client certificate to now. Replies Empty.
+type RecordHolderUse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordHolderUse) Reset() {
+	*x = RecordHolderUse{}
+	mi := &file_cluster_v1_people_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordHolderUse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordHolderUse) ProtoMessage() {}
+
+func (x *RecordHolderUse) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_people_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordHolderUse.ProtoReflect.Descriptor instead.
+func (*RecordHolderUse) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_people_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RecordHolderUse) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 var File_cluster_v1_people_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_people_proto_rawDesc = "" +
@@ -310,12 +364,15 @@ const file_cluster_v1_people_proto_rawDesc = "" +
 	"\n" +
 	"key_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\tkeySha256\x12\x1d\n" +
 	"\n" +
-	"keep_roles\x18d \x01(\bR\tkeepRoles\"\x87\x01\n" +
+	"keep_roles\x18d \x01(\bR\tkeepRoles\"\xb8\x01\n" +
 	"\vRenewPerson\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04name\x125\n" +
 	"\x12certificate_sha256\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b R\x11certificateSha256\x12%\n" +
 	"\n" +
-	"key_sha256\x18\x03 \x01(\fB\x06\xea\xe0\x18\x02\b R\tkeySha256BIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"key_sha256\x18\x03 \x01(\fB\x06\xea\xe0\x18\x02\b R\tkeySha256\x12/\n" +
+	"\x0fprevious_sha256\x18d \x01(\fB\x06\xea\xe0\x18\x02\b R\x0epreviousSha256\"-\n" +
+	"\x0fRecordHolderUse\x12\x1a\n" +
+	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x04nameBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_people_proto_rawDescOnce sync.Once
@@ -329,12 +386,13 @@ func file_cluster_v1_people_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_people_proto_rawDescData
 }
 
-var file_cluster_v1_people_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_cluster_v1_people_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_cluster_v1_people_proto_goTypes = []any{
-	(*AddAdmin)(nil),    // 0: csm.cluster.v1.AddAdmin
-	(*RevokeAdmin)(nil), // 1: csm.cluster.v1.RevokeAdmin
-	(*AddPerson)(nil),   // 2: csm.cluster.v1.AddPerson
-	(*RenewPerson)(nil), // 3: csm.cluster.v1.RenewPerson
+	(*AddAdmin)(nil),        // 0: csm.cluster.v1.AddAdmin
+	(*RevokeAdmin)(nil),     // 1: csm.cluster.v1.RevokeAdmin
+	(*AddPerson)(nil),       // 2: csm.cluster.v1.AddPerson
+	(*RenewPerson)(nil),     // 3: csm.cluster.v1.RenewPerson
+	(*RecordHolderUse)(nil), // 4: csm.cluster.v1.RecordHolderUse
 }
 var file_cluster_v1_people_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -355,7 +413,7 @@ func file_cluster_v1_people_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_people_proto_rawDesc), len(file_cluster_v1_people_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

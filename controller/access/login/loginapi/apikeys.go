@@ -26,6 +26,7 @@ type APIKey struct {
 	State       string    `json:"state" enum:"active,expired"`
 	CreateTime  time.Time `json:"createTime"`
 	ExpireTime  time.Time `json:"expireTime"`
+	Renews      bool      `json:"renews,omitempty" doc:"each use moves expireTime; for a key without ttl that has only gateway:serve"`
 	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"accurate to an hour"`
 	Key         string    `json:"key,omitempty" doc:"the secret, for the header Authorization: Bearer; shown only at creation"`
 }
@@ -46,7 +47,7 @@ type APIKeyPath struct {
 func (s *api) apiKeyOf(k login.APIKey) APIKey {
 	out := APIKey{Name: login.APIKeyPrefix + k.ID, Revision: k.Revision, Label: k.Label, User: login.UserPrefix + k.User,
 		Subject: k.Subject, Permissions: k.Permissions, Scope: k.Scope, State: "active", CreateTime: k.CreateTime,
-		ExpireTime: k.ExpireTime, LastUseTime: k.UseTime}
+		ExpireTime: k.ExpireTime, LastUseTime: k.UseTime, Renews: k.Renews && s.logins.Config().RenewsKeys()}
 	if !s.Clock.Now().Before(k.ExpireTime) {
 		out.State = "expired"
 	}

@@ -33,7 +33,7 @@ func apiKeyCreate(a *cli.App) *cobra.Command {
 	c.Flags().StringSliceVar(&permissions, "permission", nil,
 		"allow only these permissions, such as certificate:issue or *:list")
 	c.Flags().StringVar(&scope, "scope", "", "allow only tenants/T, tenants/T/clusters/C or tenants/T/applications/A")
-	c.Flags().Var(&ttl, "ttl", "lifetime of the key (default 90d)")
+	c.Flags().Var(&ttl, "ttl", "lifetime of the key (default 90d; with only gateway:serve, 90d from its last use)")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		// An unset variable in a script must not produce a key without limits.
 		if c.Flags().Changed("scope") && scope == "" || c.Flags().Changed("permission") && len(permissions) == 0 {
@@ -56,7 +56,11 @@ func apiKeyCreate(a *cli.App) *cobra.Command {
 }
 
 func newKeyView(s *cli.Session, k api.APIKey) ui.View {
-	s.Say("created the API key %s, which expires %s; it is not shown again", resource.Last(k.Name), s.At(k.ExpireTime))
+	life := "expires " + s.At(k.ExpireTime)
+	if k.Renews {
+		life = "lasts while it is in use"
+	}
+	s.Say("created the API key %s, which %s; it is not shown again", resource.Last(k.Name), life)
 	return ui.View{Text: k.Key + "\n"}
 }
 

@@ -29,6 +29,9 @@ func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id iden
 	if err != nil {
 		return nil, err
 	}
+	if g.Clock.Now().Before(leaf.NotAfter) { // a refused renewal must not count as a use
+		g.People.NoteUse(id.Path)
+	}
 	g.SystemCA.Use(id.String(), sha256.Sum256(leaf.Raw))
 	return &rest.Principal{Actor: id.String(), Subject: rest.CertificateSubject(id.Path), Name: a.Name,
 		Method:  rest.ByCertificate,
@@ -36,9 +39,9 @@ func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id iden
 }
 
 // RenewalDue reports whether the caller should renew: a third of the certificate's lifetime has passed, or another root
-// of the system CA signs now. It is false for roles that cannot renew.
+// of the system CA signs now. It is false for a holder who cannot renew.
 func (g Guard) RenewalDue(ctx context.Context, who *rest.Principal) bool {
-	if holder, ok := g.People.Holder(ctx, who); !ok || !holder.Renews {
+	if holder, ok := g.People.Holder(ctx, who); !ok || !g.Clock.Now().Before(g.People.RenewUntil(holder, who.Leaf.NotAfter)) {
 		return false
 	}
 	life := who.Leaf.NotAfter.Sub(who.Leaf.NotBefore)

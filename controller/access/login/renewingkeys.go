@@ -1,0 +1,38 @@
+package login
+
+import (
+	"context"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// schemaRenewingKeys lets the key of a gateway last while it is in use. A gateway stores nothing, so it cannot keep a new secret.
+const schemaRenewingKeys = 9601
+
+const renewingKeys = `
+CREATE TABLE login_renewing_keys (
+	id TEXT NOT NULL PRIMARY KEY,
+	lifetime_ms INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;`
+
+// RenewsKeys reports whether use extends the keys of gateways. An operator who has shortened all keys wants no exception.
+func (c Config) RenewsKeys() bool { return c.MaxAPIKeyLifetime >= DefaultConfig().MaxAPIKeyLifetime }
+
+func (s *Service) renewsKeys() bool {
+	return s.config.RenewsKeys() && s.env.Store.InForce(schemaRenewingKeys)
+}
+
+// mayRenew reports whether a new key can only serve gateways, and need not expire with the caller's credential.
+func (s *Service) mayRenew(ctx context.Context, k APIKey) bool {
+	return slices.Equal(k.Permissions, []string{"gateway:serve"}) && s.renewsKeys() &&
+		!(s.config.LimitPrograms && rest.PrincipalOf(ctx).IsProgram())
+}
+
+// extendKey restarts the lifetime of a key that renews and has not expired.
+func extendKey(a *state.Apply, id string) error {
+	_, err := a.Exec(`UPDATE login_api_keys AS k SET expire_time = ?2 + r.lifetime_ms FROM login_renewing_keys r
+		WHERE k.id = ?1 AND r.id = ?1 AND expire_time > ?2`, id, a.Now.UnixMilli())
+	return err
+}
