@@ -37,7 +37,7 @@ func (s *server) serve(stop context.Context, ready func()) error {
 	routes, served := s.API(s.RESTDeps())
 	proxied := s.Config.TrustedProxies.Port
 	api := ports.HTTPServer(proxied("listen.api").Handler(s.drain.Serve(ports.EndingWatches(watches, s.Router.API(routes)))), s.Logger)
-	api.TLSConfig = s.apiPort.TLSConfig(rest.TLSConfig(s.Identity.Certificate))
+	api.TLSConfig = s.apiPort.TLSConfig(rest.TLSConfig(s.SystemCA.WithLineage(s.Identity.Certificate)))
 	pki := ports.HTTPServer(proxied("listen.pki").Handler(s.Router.PKI(s.Publisher.PKIHandler())), s.Logger)
 	agents := s.agentAPI()
 	agentServer := agents.GRPCServer(agents.TLSConfig(s.Identity.Certificate, s.Identity.Roots))

@@ -346,6 +346,8 @@ type DesiredRoots struct {
 	Retired []*x509.Certificate
 	// Cross holds the cross-certificates between the two roots, one for each direction.
 	Cross [][]byte
+	// Lineage leads from retired roots to their successors; see readLineage.
+	Lineage [][]byte
 	// Agents is the number of agents.
 	Agents int
 	// Stray maps each SPIFFE ID to the last certificate that the outgoing root signed for it. It is set only during a
@@ -407,6 +409,9 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		}
 		sum := certificate.Fingerprint(x.Certificate.Raw)
 		w.Bundle, w.Sums, w.Signers = append(w.Bundle, x), append(w.Sums, sum[:]), w.Signers+" "+x.Name
+	}
+	if w.Lineage, err = readLineage(ctx, q); err != nil {
+		return w, err
 	}
 	x, ok, err := runningRotation(ctx, q)
 	if err != nil || !ok {

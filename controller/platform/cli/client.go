@@ -143,6 +143,8 @@ func (c *client) do(ctx context.Context, q call) (*answer, error) {
 	a, err := c.send(ctx, q)
 	if err == nil && a.header.Get("CSM-Renew") != "" {
 		c.renewLogin(ctx)
+	} else if err == nil {
+		c.warnOfExpiry()
 	}
 	return a, err
 }
@@ -235,6 +237,11 @@ func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byt
 	}
 	c.g.Detail("%s %s: %d from %s, request %s", q.Method, u.RequestURI(), resp.StatusCode, resp.Header.Get("CSM-Controller"),
 		resp.Header.Get("X-Request-Id"))
+	if resp.TLS != nil {
+		if err := c.login.followChain(resp.TLS.PeerCertificates, c.g.Now()); err != nil {
+			c.g.Detail("failed to store the pin of the new system CA: %v", err)
+		}
+	}
 	if id := resp.Header.Get("X-Trace-Id"); id != "" {
 		c.g.Detail("trace %s", id)
 	}

@@ -1,11 +1,10 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
 	"os"
 	"sync/atomic"
@@ -16,7 +15,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
 // login holds the caller's credentials: the pin of the system CA, and a client certificate with its key.
@@ -27,8 +25,8 @@ type login struct {
 	config string
 	// pair is nil without a client certificate.
 	pair atomic.Pointer[tls.Certificate]
-	// asked ensures that renewal is tried only once.
-	asked atomic.Bool
+	// nextTry is the Unix time before which csm neither renews the certificate nor warns about it again.
+	nextTry atomic.Int64
 }
 
 func newLogin(c Context, env func(string) string) (*login, error) {
@@ -67,12 +65,35 @@ func (l *login) expired(now time.Time) bool {
 	return pair != nil && now.After(pair.Leaf.NotAfter)
 }
 
+const (
+	// expiryNotice is the last third of a client certificate's lifetime.
+	expiryNotice = 10 * 24 * time.Hour
+	// retryRenewal matters to commands that keep running, such as a gateway.
+	retryRenewal = time.Hour
+)
+
+// takeTurn returns true at most once in retryRenewal.
+func (l *login) takeTurn(now time.Time) bool {
+	next := l.nextTry.Load()
+	return now.Unix() >= next && l.nextTry.CompareAndSwap(next, now.Add(retryRenewal).Unix())
+}
+
+// warnOfExpiry is for a client certificate that the controller has not offered to renew.
+func (c *client) warnOfExpiry() {
+	pair, now := c.login.pair.Load(), c.g.Now()
+	if pair != nil && pair.Leaf.NotAfter.Sub(now) < expiryNotice && c.login.takeTurn(now) {
+		c.g.Say("warning: your client certificate expires %s and cannot be renewed; "+
+			"run `csm-controller admin add %s --out FILE` on a controller",
+			pair.Leaf.NotAfter.UTC().Format(time.DateOnly), pair.Leaf.Subject.CommonName)
+	}
+}
+
 // renewLogin replaces the client certificate in its file with a newer one for the same key. A failure does not stop the
 // current command: there are weeks left to retry, and the controller explains what to do once the certificate has
 // expired.
 func (c *client) renewLogin(ctx context.Context) {
 	pair := c.login.pair.Load()
-	if pair == nil || !c.login.asked.CompareAndSwap(false, true) {
+	if pair == nil || !c.login.takeTurn(c.g.Now()) {
 		return
 	}
 	old := pair.Leaf
@@ -80,7 +101,7 @@ func (c *client) renewLogin(ctx context.Context) {
 	switch left := old.NotAfter.Sub(c.g.Now()); {
 	case err == nil:
 		c.g.Detail("renewed the client certificate in %s", c.login.context.Auth.Cert)
-	case left > 0 && left < old.NotAfter.Sub(old.NotBefore)/3:
+	case left > 0 && left < expiryNotice, left <= 0 && fault.HasReason(err, "login-file"):
 		c.g.Say("warning: the client certificate expires %s and was not renewed: %s", old.NotAfter.UTC().Format(time.DateOnly),
 			fault.From(err).Error())
 	default:
@@ -102,35 +123,35 @@ func (c *client) exchange(ctx context.Context, pair *tls.Certificate) error {
 	if err != nil {
 		return err
 	}
-	if err := c.login.replace([]byte(got.Certificate), []byte(got.CACertificates)); err != nil {
-		return err
-	}
-	c.dial()
-	return nil
-}
-
-// replace replaces the certificates in the login file, keeps any key in it, and loads the result.
-func (l *login) replace(chain, roots []byte) error {
-	certs, err := certificate.DecodePEM(chain)
+	chain, err := certificate.DecodePEM([]byte(got.Certificate))
 	if err != nil {
 		return err
 	}
-	if len(certs) == 0 || !certificate.SameKey(certs[0].PublicKey, l.pair.Load().Leaf.PublicKey) {
+	if len(chain) == 0 || !certificate.SameKey(chain[0].PublicKey, pair.Leaf.PublicKey) {
 		return fault.New(fault.Internal, "another-key", "the controller answered with a certificate of another key")
 	}
+	roots, err := certificate.DecodePEM([]byte(got.CACertificates))
+	if err != nil {
+		return err
+	}
+	// This process uses the certificate even if its file is read-only.
+	c.login.pair.Store(&tls.Certificate{Certificate: certificate.Raw(chain), PrivateKey: key, Leaf: chain[0]})
+	c.dial()
+	return cmp.Or(c.login.save(got.Certificate+got.CACertificates), c.login.movePin(chain[0], roots))
+}
+
+// save replaces the certificates in the login file, and keeps any key in it.
+func (l *login) save(certificates string) error {
 	path := l.context.Auth.Cert
 	old, err := os.ReadFile(path)
-	if err != nil {
-		return fault.Wrap(err, fault.Invalid, "login-file", "%s cannot be read", path)
+	if err == nil {
+		err = atomicfile.Update(path, append(otherBlocks(old), certificates...))
 	}
-	if err := atomicfile.Update(path, bytes.Join([][]byte{otherBlocks(old), chain, roots}, nil)); err != nil {
+	if err != nil {
 		return fault.Wrap(err, fault.Invalid, "login-file", "%s cannot be written", path).
 			Do("give your user write access to the file and its folder")
 	}
-	if err := l.load(); err != nil {
-		return err
-	}
-	return l.follow(certs[0], roots)
+	return nil
 }
 
 // otherBlocks returns the PEM blocks that are not certificates, such as a key.
@@ -144,28 +165,4 @@ func otherBlocks(data []byte) (out []byte) {
 			out = append(out, pem.EncodeToMemory(b)...)
 		}
 	}
-}
-
-// follow updates the context's pin to the root that signed the new certificate, because the old root is soon untrusted
-// after a rotation. It does so only if the current pin came from the context. The roots can be trusted because they
-// came from a controller that was verified with the old pin.
-func (l *login) follow(leaf *x509.Certificate, roots []byte) error {
-	all, err := certificate.DecodePEM(roots)
-	if err != nil {
-		return err
-	}
-	for _, root := range all {
-		if l.context.CAPin == "" || leaf.CheckSignatureFrom(root) != nil || identity.Pin(root) == l.context.CAPin {
-			continue
-		}
-		contexts, err := loadContexts(l.config)
-		if err != nil {
-			return err
-		}
-		if i, ok := contexts.find(l.context.Name); ok && contexts.Contexts[i].CAPin == l.context.CAPin {
-			contexts.Contexts[i].CAPin = identity.Pin(root)
-			return contexts.save(l.config)
-		}
-	}
-	return nil
 }

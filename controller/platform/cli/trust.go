@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -17,7 +18,7 @@ const systemRoots = "system"
 
 // trust is how csm verifies a controller: by the pin of the system CA, or by host name and a set of CAs.
 type trust struct {
-	pin []byte
+	pin *atomic.Pointer[[]byte]
 	// roots is set if pin is not.
 	roots *x509.CertPool
 }
@@ -35,7 +36,9 @@ func newTrust(c Context) (trust, error) {
 				"if the API port has its own certificate, use --ca-file FILE or --ca-file system", Pick(c.Name, "NAME"))
 	}
 	pin, err := identity.ParsePin(c.CAPin)
-	return trust{pin: pin}, err
+	t := trust{pin: new(atomic.Pointer[[]byte])}
+	t.pin.Store(&pin)
+	return t, err
 }
 
 func pinAndFile() error {
@@ -78,11 +81,11 @@ func (t trust) tls(own func() (*tls.Certificate, error), now func() time.Time) *
 		return c
 	}
 	c.VerifyConnection = func(cs tls.ConnectionState) error {
-		root, err := identity.PinnedRoot(cs.PeerCertificates, t.pin) // controllers send the system CA with their chain
+		roots, err := pinnedRoots(cs.PeerCertificates, *t.pin.Load(), now()) // controllers send the system CA with their chain
 		if err != nil {
 			return err
 		}
-		v := identity.Verifier{Roots: func() []*x509.Certificate { return []*x509.Certificate{root} },
+		v := identity.Verifier{Roots: func() []*x509.Certificate { return roots },
 			Kinds: []identity.Kind{identity.Controller}, Now: now}
 		return v.VerifyConnection(cs)
 	}

@@ -38,11 +38,13 @@ func TestMonitoringLivesThroughARotationOfTheSystemCA(t *testing.T) {
 	before := w.API.Pin
 	csm("context", "set", "monitoring", "--server", strings.Join(servers, ","), "--ca-pin", before, "--cert", file, "--key", file)
 	csm("check", "quorum")
+	// This context is not used until the old root has retired.
+	csm("context", "set", "away", "--server", strings.Join(servers, ","), "--ca-pin", before, "--cert", file, "--key", file)
 
 	s := w.until(w.succeed("yearly"), "reissued", func(s succession) bool { return s.Phase == "reissued" })
 	csm("check", "quorum") // renews
 	csm("check", "quorum") // is seen with the new one
-	if strings.Contains(csm("context", "list", "-o", "wide"), before) {
+	if strings.Count(csm("context", "list", "-o", "json"), before) != 1 {
 		t.Error("the context still has the pin of the root that goes")
 	}
 	admin := filepath.Join(dir, "admin2.pem")
@@ -53,5 +55,10 @@ func TestMonitoringLivesThroughARotationOfTheSystemCA(t *testing.T) {
 	w.until(s, "done", func(s succession) bool { return s.Phase == "done" })
 	if out := csm("check", "quorum"); !strings.Contains(out, "OK") {
 		t.Error(out)
+	}
+	csm("whoami", "--ca-pin", before)
+	csm("whoami", "--context", "away")
+	if strings.Contains(csm("context", "list", "-o", "json"), before) {
+		t.Error("a context that missed the rotation keeps the pin of the retired root")
 	}
 }

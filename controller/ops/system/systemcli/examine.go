@@ -149,12 +149,11 @@ func (e examination) credentialFindings() (out []doctor.Finding) {
 			Message: "your own client certificate expires " + ui.Ago(e.now, e.ownExpiry),
 			Next:    "csm-controller admin add NAME   # on a controller's host"})
 	}
-	// The connection succeeded, so the pinned root is still trusted. Another root already signs.
+	// The connection succeeded, so the pinned root vouches for the one that signs now.
 	if e.status != nil && e.status.CAPin != "" && e.pin != "" && !strings.EqualFold(e.pin, e.status.CAPin) {
-		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "old-pin", Check: doctor.CheckExpiry,
-			Message: "the ca_pin of this context names the previous root of the system CA: " +
-				"once that root is retired, this context trusts no controller",
-			Next: "csm context set NAME --ca-pin " + e.status.CAPin})
+		out = append(out, doctor.Finding{Severity: doctor.Info, Code: "old-pin", Check: doctor.CheckExpiry,
+			Message: "the pin names a previous root of the system CA; csm updates it in a context, but not in a flag or variable",
+			Next:    "export CSM_CA_PIN=" + e.status.CAPin})
 	}
 	return out
 }

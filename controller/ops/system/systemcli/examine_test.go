@@ -31,7 +31,7 @@ func TestTheClientAddsWhatOnlyItCanSee(t *testing.T) {
 	}
 	for want, change := range map[string]func(*examination){
 		"":                        func(e *examination) { e.pin, e.status.CAPin = "sha256:0a", "sha256:0A" },
-		"warning old-pin":         func(e *examination) { e.pin, e.status.CAPin = "sha256:0a", "sha256:0b" },
+		"info old-pin":            func(e *examination) { e.pin, e.status.CAPin = "sha256:0a", "sha256:0b" },
 		"warning own-certificate": func(e *examination) { e.ownExpiry = noon.Add(time.Hour) },
 		"warning unreachable":     server("unreachable"),
 		"warning not-ready":       server("not-ready"),
