@@ -730,6 +730,9 @@ components:
           type:
             - array
             - "null"
+        renews:
+          description: each use moves expireTime; for a key without ttl that has only gateway:serve
+          type: boolean
         revision:
           format: int64
           minimum: 0
@@ -5544,6 +5547,55 @@ components:
             - "null"
       required:
         - weeks
+      type: object
+    ExpiringItem:
+      additionalProperties: false
+      properties:
+        expireTime:
+          description: when it stops working unless it is renewed
+          format: date-time
+          type: string
+        kind:
+          examples:
+            - api-key
+          type: string
+        label:
+          examples:
+            - API key deploy of ci
+          type: string
+        lastUseTime:
+          description: absent if no use is recorded; for a CA, when it signed its last certificate to expire
+          format: date-time
+          type: string
+        owners:
+          examples:
+            - - user:ci
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        remedy:
+          description: how a person renews it
+          type: string
+        renewedBy:
+          description: 'use: it lasts while it is in use; none: it is meant to end'
+          enum:
+            - csm
+            - use
+            - person
+            - none
+          type: string
+        resource:
+          examples:
+            - system/apiKeys/7hq2mc4xk5tdw3yz
+          type: string
+      required:
+        - resource
+        - kind
+        - label
+        - expireTime
+        - renewedBy
       type: object
     Expiry:
       additionalProperties: false
@@ -10629,6 +10681,34 @@ components:
         items:
           items:
             $ref: '#/components/schemas/EffectiveRoles'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
+    PageExpiringItem:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/ExpiringItem'
           type:
             - array
             - "null"
@@ -19437,6 +19517,44 @@ paths:
       tags:
         - system
       x-csm-permission: event:watch
+  /v1/expiringItems:
+    get:
+      description: Callers see the items that they may read elsewhere, and their own logins and API keys. Filter by kind=, renewedBy= (csm, use, person or none), owner= (such as user:ada), tenant= and expireTime<.
+      operationId: listExpiringItems
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageExpiringItem'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List everything that expires, the earliest first
+      tags:
+        - certificates
+      x-csm-permission: authenticated
   /v1/stream:
     get:
       description: 'Send `{"type": "SUBSCRIBE", "id": ID, "collection": PATH}`, optionally with `since` and `namesOnly`, and `{"type": "UNSUBSCRIBE", "id": ID}`. Each answer is an event of a watch with that `id`. An ERROR with the reason `gone` means that the client has fallen behind and must list again.'
@@ -41278,7 +41396,7 @@ paths:
       x-csm-permission: authenticated
   /v1/whoami:renew:
     post:
-      description: For viewers. A certificate can be renewed up to 180 days after its end. Answers carry the header CSM-Renew while it is time to renew. Repeats within a day get the same certificate.
+      description: A viewer's certificate can be renewed up to 180 days after it expires. For other roles, the settings login.disable_unused_after and login.max_certificate_login apply too. Answers carry the header CSM-Renew while it is time to renew. Repeats within a day get the same certificate.
       operationId: renewIdentity
       requestBody:
         content:

@@ -124,6 +124,11 @@ func WatchEvents() Request[Page[api.Named]] {
 	return request[Page[api.Named]]("GET", target{path: "events"}, nil, nil)
 }
 
+// ListExpiringItems: List everything that expires, the earliest first.
+func ListExpiringItems() Request[Page[api.ExpiringItem]] {
+	return request[Page[api.ExpiringItem]]("GET", target{path: "expiringItems"}, nil, nil)
+}
+
 // GetSystem: Get the state of the system.
 func GetSystem() Request[api.Status] {
 	return request[api.Status]("GET", target{path: "system"}, nil, nil)

@@ -129,6 +129,11 @@ func (m Methods) WatchEvents(ctx context.Context, opts ...option.Option) iter.Se
 	return callPages[Named](ctx, m, "GET", "/v1/events", nil, opts)
 }
 
+// ListExpiringItems: List everything that expires, the earliest first.
+func (m Methods) ListExpiringItems(ctx context.Context, opts ...option.Option) iter.Seq2[ExpiringItem, error] {
+	return callPages[ExpiringItem](ctx, m, "GET", "/v1/expiringItems", nil, opts)
+}
+
 // GetSystem: Get the state of the system.
 func (m Methods) GetSystem(ctx context.Context, opts ...option.Option) (*Status, error) {
 	return callJSON[Status](ctx, m, "GET", "/v1/system", nil, opts)

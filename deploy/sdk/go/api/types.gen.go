@@ -15,6 +15,7 @@ type APIKey struct {
 	LastUseTime time.Time `json:"lastUseTime,omitzero"` // accurate to an hour
 	Name        string    `json:"name"`
 	Permissions []string  `json:"permissions,omitzero"`
+	Renews      bool      `json:"renews,omitzero"` // each use moves expireTime; for a key without ttl that has only gateway:serve
 	Revision    int64     `json:"revision"`
 	Scope       string    `json:"scope,omitzero"`
 	State       string    `json:"state"`   // (known values: active, expired)
@@ -1288,6 +1289,17 @@ type ExchangedToken struct {
 
 type Expiries struct {
 	Weeks []ExpiryWeek `json:"weeks"` // 13 weeks, starting now
+}
+
+type ExpiringItem struct {
+	ExpireTime  time.Time `json:"expireTime"` // when it stops working unless it is renewed
+	Kind        string    `json:"kind"`
+	Label       string    `json:"label"`
+	LastUseTime time.Time `json:"lastUseTime,omitzero"` // absent if no use is recorded; for a CA, when it signed its last certificate to expire
+	Owners      []string  `json:"owners,omitzero"`
+	Remedy      string    `json:"remedy,omitzero"` // how a person renews it
+	RenewedBy   string    `json:"renewedBy"`       // use: it lasts while it is in use; none: it is meant to end (known values: csm, use, person, none)
+	Resource    string    `json:"resource"`
 }
 
 type Expiry struct {
