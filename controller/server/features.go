@@ -119,7 +119,7 @@ var features = []struct {
 	{tlstickets.Module(), nil},
 	{drill.Module(drillGates...), Services.drills},
 	{forecast.Module(), func(s Services) feature.Feature { return forecastapi.Feature(s.Forecaster()) }},
-	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger) }},
+	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger, s.Expiries) }},
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
 	{tenant.Module(), Services.tenants},
 	{restriction.Module(), func(s Services) feature.Feature { return restrictionapi.Feature(s.Env, s.Logins, s.Archive) }},

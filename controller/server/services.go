@@ -6,12 +6,14 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/ldap"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/routing"
+	"github.com/cassandra-security-manager/csm/controller/inventory/expiry"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -96,6 +98,7 @@ type Services struct {
 	Backups       *backup.Backups
 	Logins        *login.Service
 	Database      *database.Service
+	Expiries      *expiry.Catalog
 
 	apiPort  *apitls.Port
 	pushPort *push.Port
@@ -111,6 +114,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s := Services{Base: b, Domain: domain.Assemble(b.Config, b.Installation, b.KEK, store, quorum, b.Clock), Quorum: quorum,
 		pushPort: push.NewPort(), drain: ports.NewDrain(b.Clock), modules: Modules()}
 	s.Publisher.SaveLists(b.Identity.Dir.Path(datadir.CRLs), b.Logger)
+	s.People.Limits = access.RenewalLimits{Total: b.Config.Login.MaxCertificateLogin, Idle: b.Config.Login.DisableUnusedAfter}
 	s.Issuance.Report(b.Logger)
 	s.Router = &routing.Router{Controller: name, Region: region, Store: store, Quorum: quorum, Unsealed: s.Keyring.Unsealed}
 	s.Env = feature.Env{Controller: name, Region: region, SystemID: b.Installation.SystemID, DataDir: b.Config.DataDir,
@@ -121,6 +125,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
 		Directories: s.ldapDirectories()})
 	s.apiPort = s.newAPIPort()
+	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login}
 	for _, wire := range []func(*Services) error{wireKeyHolders, wireArchive, wireBackups} {
 		if err := wire(&s); err != nil {
 			return Services{}, err

@@ -1,4 +1,4 @@
-// Package expiryapi answers "what expires when" with counts by week.
+// Package expiryapi answers "what expires when" with the list of package expiry, and with counts of certificates by week.
 //
 // It owns no state. A node's replaced certificates stay valid but need no action, so nodes are counted by what their
 // stores hold now, and not by the ledger.
@@ -13,6 +13,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/inventory/expiry"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -45,8 +46,9 @@ type Expiries struct {
 
 type api struct {
 	*rest.API
-	fleet  *fleet.Fleet
-	ledger ledger.Ledger
+	fleet   *fleet.Fleet
+	ledger  ledger.Ledger
+	catalog *expiry.Catalog
 	// slow holds a slowResult for each tenant whose count was slow.
 	slow sync.Map
 }
@@ -56,16 +58,19 @@ type slowResult struct {
 	until  time.Time
 }
 
-// Feature returns the route of the forecast.
-func Feature(f *fleet.Fleet, l ledger.Ledger) feature.Feature {
-	return feature.Feature{Permissions: rest.Permissions{permission: rest.Readers}, Routes: func(a *rest.API) {
-		s := &api{API: a, fleet: f, ledger: l}
+// Feature returns the routes, conditions and metrics of expiries.
+func Feature(f *fleet.Fleet, l ledger.Ledger, c *expiry.Catalog) feature.Feature {
+	routes := func(a *rest.API) {
+		s := &api{API: a, fleet: f, ledger: l, catalog: c}
+		s.items()
 		rest.Handle(a, rest.Filtered(huma.Operation{OperationID: "listExpiries", Method: http.MethodGet,
 			Path: "/v1/tenants/{tenant}/expiries", Tags: []string{"certificates"},
 			Summary: "Count the certificates that expire in each of the next 13 weeks",
 			Description: "A caller with a role in some clusters gets the counts of their nodes only. " +
 				"In a large ledger the counts of applications can be a few minutes old."}), permission, s.list)
-	}}
+	}
+	return feature.Feature{Permissions: rest.Permissions{permission: rest.Readers}, Routes: routes, Diagnose: c.Conditions,
+		Metrics: []feature.Metrics{metrics(c)}}
 }
 
 func (s *api) list(ctx context.Context, in *struct {

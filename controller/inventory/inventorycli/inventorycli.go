@@ -38,7 +38,7 @@ func statusOf(i api.InventoryItem) string {
 
 // Command returns the `csm inventory` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("inventory", "Certificates that were issued, found in files or seen on the network", list(a), get(a))
+	return cli.Group("inventory", "Certificates wherever they are, and everything else that expires", list(a), get(a), expiries(a))
 }
 
 func list(a *cli.App) *cobra.Command {

@@ -78,6 +78,8 @@ type Notifier struct {
 	Open func(context.Context, events.Event) (events.Event, error)
 	// Owners returns the owners of a resource, which most resources do not have.
 	Owners func(ctx context.Context, name string) ([]string, error)
+	// AlertOwners returns the owners of a credential or an exception that an alert is about. It may be nil.
+	AlertOwners func(ctx context.Context, alertType, name string) ([]string, error)
 	// Address is where this controller serves the web interface. Links use it unless the settings have a URL.
 	Address string
 	// Describe returns the sentence that explains a type of events. It may be nil.

@@ -157,6 +157,11 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 		if len(r.Owners) == 0 {
 			return true, nil
 		}
+		if alertType := e.Details[alert.DetailType]; alertType != "" && n.AlertOwners != nil {
+			if owners, err := n.AlertOwners(ctx, alertType, e.Resource); err != nil || containsAny(r.Owners, owners...) {
+				return err == nil, err
+			}
+		}
 		for _, name := range e.Resources() {
 			owners, err := n.Owners(ctx, name)
 			if err != nil {

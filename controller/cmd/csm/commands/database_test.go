@@ -97,6 +97,7 @@ func TestABundleIsCreatedRenewedDownloadedAndRevoked(t *testing.T) {
 	u.prints(0, "app register orders --owner user:bob")
 	u.prints(0, "app get orders", "user:bob")
 	u.prints(0, "bundle create orders --role shop_reader --out ~/first.zip", "first.zip")
+	u.prints(0, "inventory expiries --kind bundle", "bundle orders-prod", "person")
 	first := unzip(t, u.path("first.zip"))
 	u.wantText(first["key"], "PRIVATE KEY")
 	role := u.find(`"role": "(.*)"`, u.prints(0, "bundle get orders-prod -o json"))

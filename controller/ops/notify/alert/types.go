@@ -23,7 +23,8 @@ const conditionTypes = `
 	backup-bucket-unusable backup-old bundle-end-pending bundle-expires bundle-old-ca channel-failing channel-message-refused
 	channel-recipient-refused check-failed clock-offset clock-wrong controller-moved controller-pending controller-sealed
 	controller-unreachable copied-state crl-late database-settings database-unreachable disk-low drill-failed drill-overdue
-	drill-runs drill-slower expires-frozen frozen gateway-not-ready gave-up group-not-synced group-removal-held held kek-problem
+	drill-runs drill-slower expires-frozen expires-soon frozen gateway-not-ready gave-up
+	group-not-synced group-removal-held held kek-problem
 	keys-not-blocked leaf-revoked leaver-credentials ledger-audit-behind ledger-controller-unconfigured ledger-foreign
 	ledger-incomplete ledger-kind-differs ledger-login-not-renewed ledger-login-refused ledger-migration-stopped
 	ledger-not-configured ledger-schema-differs ledger-schema-missing ledger-unreachable login-source-failed

@@ -33,6 +33,8 @@ type Deps struct {
 	// MissingVoters is that of notify.QuorumWatch, and Address that of notify.Notifier.
 	MissingVoters func(context.Context) ([]string, bool)
 	Address       string
+	// AlertOwners returns the owners of a credential or an exception that an alert is about. It may be nil.
+	AlertOwners func(ctx context.Context, alertType, name string) ([]string, error)
 }
 
 // A channel reads the audit log of its scope, so only a role that may read the log can change one.
@@ -56,7 +58,7 @@ type api struct {
 func Feature(env feature.Env, d Deps) feature.Feature {
 	ownership := notify.Ownership{Store: env.Store, Applications: access.NewApplications(env.Store), Ledger: d.Ledger}
 	n := &notify.Notifier{Env: env, Keyring: d.Keyring, Audit: notify.StoredLog{Log: d.Audit}, Open: d.Audit.Open,
-		Owners: ownership.Owners, Address: d.Address}
+		Owners: ownership.Owners, AlertOwners: d.AlertOwners, Address: d.Address}
 	quorum := &notify.QuorumWatch{Notifier: n, MissingVoters: d.MissingVoters}
 	conditions := &alert.ConditionTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Observe: d.Observe}
 	expiry := &alert.ExpiryTracker{Store: env.Store, Log: env.Log, Clock: env.Clock, Bodies: d.Ledger, Application: ownership.Application}

@@ -17,7 +17,7 @@ func addRuleFlags(c *cobra.Command, r *api.ChannelRule) {
 	c.Flags().StringVar(&r.Severity, "severity", "", "least severity: info, low, medium, high or critical")
 	c.Flags().StringSliceVar(&r.Tenants, "for-tenant", nil, "only events of these tenants")
 	c.Flags().StringArrayVar(&r.Owners, "owner", nil,
-		"only events about applications of this owner, and their certificates (repeatable)")
+		"only events about this owner's applications, certificates and expiring credentials (repeatable)")
 	c.Flags().StringSliceVar(&r.Types, "event", nil, "only these types of events, nouns of types, or types of alerts as alert:TYPE")
 	c.Flags().StringSliceVar(&r.Resources, "resource", nil, "only events at or below these full resource names; -c adds a cluster")
 }

@@ -45,7 +45,7 @@ var checks = map[string]string{
 	"template-misread":  CheckRules,
 
 	"certificate-expires": CheckExpiry, "found-certificate-expires": CheckExpiry, "served-certificate-expires": CheckExpiry,
-	"node-certificate-expires": CheckExpiry,
+	"node-certificate-expires": CheckExpiry, "expires-soon": CheckExpiry,
 }
 
 func fromCondition(c api.Condition, subject, defaultCheck string) Finding {

@@ -1,4 +1,4 @@
-import { Boxes, CalendarDays, Radar } from 'lucide-react'
+import { Boxes, CalendarDays, Hourglass, Radar } from 'lucide-react'
 import { api } from '@/api'
 import type { Feature } from '@/app/feature'
 
@@ -14,9 +14,11 @@ export const discovery: Feature = {
       path: '/tenants/$tenant/expiryCalendar',
       needs: api.getExpiryCalendar,
     },
+    { label: 'What expires', icon: Hourglass, group, path: '/system/expiries' },
     { label: 'Scans', icon: Radar, group, path: '/tenants/$tenant/scans', needs: api.listScans },
   ],
   screens: {
+    '/system/expiries': () => import('./ExpiriesScreen'),
     '/tenants/$tenant/inventory': () => import('./InventoryScreen'),
     '/tenants/$tenant/inventory/$sha256': () => import('./ItemScreen'),
     '/tenants/$tenant/expiryCalendar': () => import('./CalendarScreen'),

@@ -1,0 +1,82 @@
+package expiry
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// issuers returns the CAs that are not retired.
+func (c *Catalog) issuers(ctx context.Context, k Kind) ([]ExpiringItem, error) {
+	authorities, err := c.Authorities.All(ctx)
+	if err != nil {
+		return nil, err
+	}
+	k.Query = `SELECT name, '', not_before, not_after,
+		coalesce((SELECT create_time FROM certificates WHERE issuer = i.name AND sha256 <> i.sha256 ORDER BY not_after DESC LIMIT 1), 0), ''
+		FROM issuers i WHERE state <> 'retired'`
+	rows, err := c.selectItems(ctx, k)
+	byName := map[string]ExpiringItem{}
+	for _, row := range rows {
+		byName[row.Resource] = row
+	}
+	var out []ExpiringItem
+	for _, a := range authorities {
+		for n := range a.Issuers {
+			i := &a.Issuers[n]
+			item, ok := byName[i.Name]
+			if !ok || i.Shredded() {
+				continue
+			}
+			item.Label = fmt.Sprintf("%s CA %s/%s", i.Kind, resource.Last(a.Name), resource.Last(i.Name))
+			switch issuing := i.Kind == authority.Issuing; {
+			case i.State != authority.Active, issuing && !a.Signs(i):
+				item.RenewedBy = ByNone
+			case a.Name == authority.SystemName, issuing && a.UnderOwnRoot(i), i.VaultParent != "":
+				item.RenewedBy = ByCSM
+			default:
+				item.RenewedBy, item.Remedy = ByPerson, "`csm doctor` names the steps when it is time"
+			}
+			out = append(out, item)
+		}
+	}
+	return out, err
+}
+
+// crossCertificates returns the certificates that other CAs have signed for CSM's. Each ends with the first of its chain.
+func (c *Catalog) crossCertificates(ctx context.Context, _ Kind) (out []ExpiringItem, _ error) {
+	names, err := state.Select(ctx, c.Env.Store, state.Text, `SELECT DISTINCT authority FROM cross_certificates`)
+	for _, name := range names {
+		all, err := c.Authorities.Cross(ctx, name)
+		if err != nil {
+			return out, err
+		}
+		for _, x := range all {
+			first := slices.MinFunc(x.Chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+			out = append(out, ExpiringItem{Resource: x.Name, start: first.NotBefore, ExpireTime: first.NotAfter, RenewedBy: ByPerson,
+				Label:  fmt.Sprintf("cross-certificate of %s by %s", resource.Last(name), x.Chain[0].Issuer),
+				Remedy: "have that CA sign a new one (docs/guides/roots.md), then remove this one with `csm ca cross-remove`"})
+		}
+	}
+	return out, err
+}
+
+// apiPort returns this controller's certificate for browsers. The state does not hold those of the others.
+func (c *Catalog) apiPort(context.Context, Kind) ([]ExpiringItem, error) {
+	leaf := c.APIPort.Certificate()
+	if leaf == nil {
+		return nil, nil
+	}
+	item := ExpiringItem{Resource: resource.Controller(c.Env.Controller), Label: "certificate of the API port of " + c.Env.Controller,
+		ExpireTime: leaf.NotAfter, RenewedBy: ByCSM}
+	if _, isFile := c.APIPort.Source.(*apitls.File); isFile {
+		item.RenewedBy, item.Remedy = ByPerson, "replace the files that api_tls names, on each controller"
+	}
+	return []ExpiringItem{item}, nil
+}
