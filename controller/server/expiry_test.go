@@ -20,8 +20,8 @@ var unlistedExpiries = map[string]string{
 }
 
 func TestEveryStoredExpiryIsListed(t *testing.T) {
-	columns := queryTexts(t, statetest.New(t, Modules()...), `SELECT t.name || '.' || c.name FROM sqlite_schema t, pragma_table_info(t.name) c
-		WHERE t.type = 'table'`)
+	columns := queryTexts(t, statetest.New(t, Modules()...), `SELECT t.name || '.' || c.name
+		FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table'`)
 	var known []string
 	for _, k := range expiry.Kinds {
 		known = append(known, strings.Fields(k.Columns)...)

@@ -123,15 +123,16 @@ var exceptionKinds = []Kind{
 		Query: `SELECT name, 'exception to the rule ' || rule, max(create_ms, accepted_until_ms - 28 * 86400000), accepted_until_ms, 0,
 		owner || char(10) || accepted_by FROM at, compliance_findings WHERE accepted_until_ms > now`},
 	{Name: "anchor", Permission: "anchor:list", Columns: "external_anchors.expires_ms", RenewedBy: ByNone,
-		Query: `SELECT name, 'joining ' || ` + lastID("cluster") + ` || ' with a certificate of another CA', created_ms, expires_ms, 0, creator
-		FROM at, external_anchors WHERE expires_ms > now`},
+		Query: `SELECT name, 'joining ' || ` + lastID("cluster") + ` || ' with a certificate of another CA',
+		created_ms, expires_ms, 0, creator FROM at, external_anchors WHERE expires_ms > now`},
 	{Name: "freeze", Permission: "cluster:get", Columns: "freezes.until_ms restriction_levels.until_ms", RenewedBy: ByNone,
 		Query: `SELECT scope, 'freeze of ' || ` + lastID("scope") + `, since_ms, until_ms, 0, actor
 		FROM at, freezes WHERE active AND until_ms > now`},
 	{Name: "silence", Permission: "silence:list", Columns: "silences.expire_ms", RenewedBy: ByNone,
 		Query: `SELECT name, 'silence of ' || resource, create_ms, expire_ms, 0, creator FROM at, silences WHERE expire_ms > now`},
 	{Name: "grace", Permission: "system:get", Columns: "renewal_grace.until_ms", RenewedBy: ByNone,
-		Query: `SELECT 'system/grace', 'grace for expired agents', since_ms, until_ms, 0, actor FROM at, renewal_grace WHERE until_ms > now`},
+		Query: `SELECT 'system/grace', 'grace for expired agents', since_ms, until_ms, 0, actor
+		FROM at, renewal_grace WHERE until_ms > now`},
 	{Name: "approval", Permission: "approval:list", Columns: "approvals.expire_ms", RenewedBy: ByNone,
 		Query: `SELECT name, 'request for approval: ' || action, create_ms, expire_ms, 0, requester
 		FROM at, approvals WHERE state IN ('pending', 'approved') AND expire_ms > now`},

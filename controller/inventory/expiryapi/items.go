@@ -18,7 +18,8 @@ import (
 func (s *api) items() {
 	rest.Handle(s.API, huma.Operation{OperationID: "listExpiringItems", Method: http.MethodGet, Path: "/v1/expiringItems",
 		Tags: []string{"certificates"}, Summary: "List everything that expires, the earliest first",
-		Description: "Callers see the items that they may read elsewhere, and their own logins and API keys. Filter by " + filterFields + "."},
+		Description: "Callers see the items that they may read elsewhere, and their own logins and API keys. " +
+			"Filter by " + filterFields + "."},
 		rest.Authenticated, s.listItems)
 }
 

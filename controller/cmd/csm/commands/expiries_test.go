@@ -160,6 +160,7 @@ func TestAKeyInUseAlertsItsOwnerUntilItIsDeleted(t *testing.T) {
 	ada.settleAlerts()
 	ada.omits("notify alerts", "API key")
 	ada.prints(0, "notify replay system/ci --since 60d --yes")
+	ada.must(ada.w.Env.Jobs.Claim(t.Context()))
 	ada.w.WaitForJobs()
 	var got string
 	for len(messages) > 0 {
