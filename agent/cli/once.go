@@ -113,6 +113,9 @@ func runOnce(cmd *cobra.Command, r tunnel.Request, p pushed) error {
 		} else {
 			err = join()
 		}
+		if fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown) { // the controller repeats a push with this reason
+			return fault.Wrap(err, fault.Unavailable, "controller-busy", "cannot join").Do("see `csm doctor`, then push again")
+		}
 		if err != nil {
 			return err
 		}

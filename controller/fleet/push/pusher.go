@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push/sshhost"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -40,18 +41,22 @@ func (p *Pusher) Propose(ctx context.Context, actor, cluster string, command pro
 	return err
 }
 
-// leader holds the running pushes. Only the goroutine of Lead uses its map.
+// leader holds the running pushes. Only the goroutine of Lead uses its maps.
 type leader struct {
 	*Pusher
 	sessions map[string]*session // by target
+	// repeats counts, by target, the interrupted pushes for the pending request.
+	repeats map[string]int
 	// uploadSlots is a semaphore that limits concurrent uploads.
 	uploadSlots chan struct{}
+	pacer       sshhost.Pacer
 	wg          sync.WaitGroup
 }
 
 // Lead starts and finishes pushes until ctx ends, and then disconnects the running ones. The next leader starts them again.
 func (p *Pusher) Lead(ctx context.Context) error {
-	l := &leader{Pusher: p, sessions: map[string]*session{}, uploadSlots: make(chan struct{}, p.Config.Parallel)}
+	l := &leader{Pusher: p, sessions: map[string]*session{}, repeats: map[string]int{},
+		uploadSlots: make(chan struct{}, p.Config.Parallel)}
 	defer l.wg.Wait()
 	for {
 		pause := idleTick
@@ -70,7 +75,12 @@ func (p *Pusher) Lead(ctx context.Context) error {
 
 func (l *leader) tick(ctx context.Context) error {
 	// A session ends after its result is recorded, so the targets that are read next include that result.
-	maps.DeleteFunc(l.sessions, func(_ string, s *session) bool { return s.ended.Load() })
+	for name, s := range l.sessions {
+		if s.ended.Load() {
+			l.repeats[name] = s.repeated
+			delete(l.sessions, name)
+		}
+	}
 	targets, err := ListTargets(ctx, l.Store, "")
 	if err != nil {
 		return err
@@ -86,6 +96,7 @@ func (l *leader) tick(ctx context.Context) error {
 			s.finish()
 		}
 	}
+	maps.DeleteFunc(l.repeats, func(name string, n int) bool { return n == 0 || !known[name] })
 	for cluster, targets := range clusters {
 		err = errors.Join(err, l.tickCluster(ctx, cluster, targets))
 	}

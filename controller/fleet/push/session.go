@@ -36,6 +36,8 @@ type session struct {
 	// started and finished are closed when the agent may start, and when it should end.
 	started, finished chan struct{}
 	ended             atomic.Bool
+	// repeated carries the target's entry of leader.repeats, which the leader reads back when the session has ended.
+	repeated int
 
 	mu sync.Mutex
 	progress
@@ -47,7 +49,7 @@ type session struct {
 
 func newSession(l *leader, t Target, install bool) *session {
 	s := &session{leader: l, target: t, install: install, started: make(chan struct{}), finished: make(chan struct{}),
-		progress: progress{uploading, l.Clock.Now()}}
+		progress: progress{uploading, l.Clock.Now()}, repeated: l.repeats[t.Name]}
 	if install == t.InstallAgent {
 		s.request = t.Requested
 	}
@@ -117,11 +119,21 @@ func (s *session) run(ctx context.Context) {
 			printable(failure.Remedy, maxText)
 		s.Logger.Warn("push failed", "target", s.target.Name, "reason", result.Reason, "error", result.Message)
 	}
+	var pause time.Duration
+	if result.Request > s.target.Served && s.repeated < maxRepeats && isInterruption(failure) {
+		result.Request, pause = 0, repeatPause.Pause(s.repeated) // the request stays pending, so the leader pushes again
+		s.repeated++
+	} else {
+		s.repeated = 0
+	}
 	if err := s.Propose(ctx, systemActor, s.target.Cluster, result); err != nil {
 		s.Logger.Warn("failed to record a push; it will be repeated", "target", s.target.Name, "error", err)
+		pause = unrecordedPause
+	}
+	if pause > 0 {
 		select {
 		case <-ctx.Done():
-		case <-s.Clock.After(time.Minute):
+		case <-s.Clock.After(pause):
 		}
 	}
 }
@@ -173,7 +185,7 @@ func (s *session) push(ctx context.Context) (err error) {
 		err = v.runAgent(ctx)
 	}
 	v.folder.Remove()
-	if fault.HasReason(err, sshhost.SudoRefused) {
+	if fault.HasReason(err, sshhost.SudoRefused) && fault.From(err).Remedy == "" {
 		return fault.From(err).Do("add this line to sudoers on the host: %s", rule)
 	}
 	return err
@@ -194,7 +206,8 @@ func (v *hostSession) login(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	v.host, err = sshhost.Dialer{Signer: signer, Allows: allowed.Allows, Now: v.Clock.Now}.Dial(ctx, v.settings.route(v.spec.Host))
+	dialer := sshhost.Dialer{Signer: signer, Allows: allowed.Allows, Now: v.Clock.Now, Pacer: &v.pacer}
+	v.host, err = dialer.Dial(ctx, v.settings.route(v.spec.Host))
 	return err
 }
 
@@ -207,5 +220,8 @@ func (v *hostSession) createToken(ctx context.Context) (string, error) {
 		spec.Names = v.spec.Names // the token is refused if they differ from the node's
 	}
 	secret, _, err := v.Joining.CreateToken(approval.Exempt(ctx), v.target.Cluster, spec, systemActor) // decided with the target
+	if fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown) {
+		err = fault.Wrap(err, fault.Unavailable, controllerBusy, "cannot create a join token").Do("see `csm doctor`, then push again")
+	}
 	return secret, err
 }

@@ -41,6 +41,8 @@ func faultsOfHosts(s *site) {
 	settings = s.setup("--upload-dir", s.uploads)
 	s.must(n1.Sudoers(sshd.User + " ALL=(ALL) ALL"))
 	fails("sudo-refused", "a password is required", settings.SudoRule)
+	s.must(n1.Sudoers("Defaults requiretty\n" + settings.SudoRule))
+	fails("sudo-refused", "Defaults:deploy !requiretty")
 	s.grant(settings)
 
 	s.must(n1.NewHostKey())

@@ -86,7 +86,7 @@ StrictModes no
 UsePAM no
 PasswordAuthentication no
 MaxStartups 200
-Subsystem sftp internal-sftp
+MaxSessions 1
 `, s.Dir)
 	return errors.Join(s.write("passwd", passwd), s.write("group", "root:x:0:\n"), s.write("sshd_config", config),
 		s.Authorize(""), s.TrustUserCA(""), s.Sudoers(""))

@@ -3,6 +3,7 @@ package sshhost
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"strings"
@@ -24,6 +25,7 @@ type Dialer struct {
 	// host are that host's business.
 	Allows func(name string, to netip.AddrPort) bool
 	Now    func() time.Time
+	Pacer  *Pacer
 }
 
 // Client is a connection to a host.
@@ -36,24 +38,31 @@ type Client struct {
 
 // Dial connects to the last host of a route through the ones before it. The connection is cut when ctx ends.
 func (d Dialer) Dial(ctx context.Context, route []Host) (*Client, error) {
-	first, err := d.connect(ctx, route[0].Address)
-	if err != nil {
-		return nil, err
-	}
-	c := &Client{first: first}
-	context.AfterFunc(ctx, c.Close)
+	c := &Client{}
 	for _, host := range route {
-		timer := time.AfterFunc(connectTimeout, c.Close)
-		err := c.login(d, host)
-		if !timer.Stop() {
-			err = errUnreachable(context.DeadlineExceeded, host.Address)
-		}
-		if err != nil {
-			c.Close()
+		if err := d.Pacer.pace(ctx, host.Address, func() error { return c.extend(ctx, d, host) }); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
+}
+
+// extend adds one host to the client's route. It cuts the connection if that fails.
+func (c *Client) extend(ctx context.Context, d Dialer, host Host) (err error) {
+	if c.first == nil {
+		if c.first, err = d.connect(ctx, host.Address); err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, c.Close)
+	}
+	timer := time.AfterFunc(connectTimeout, c.Close)
+	if err = c.login(d, host); !timer.Stop() {
+		err = errUnreachable(context.DeadlineExceeded, host.Address)
+	}
+	if err != nil {
+		c.Close()
+	}
+	return err
 }
 
 // Close cuts the connection.
@@ -78,7 +87,6 @@ func (d Dialer) connect(ctx context.Context, address string) (net.Conn, error) {
 	return conn, nil
 }
 
-// login extends the client's route by one host.
 func (c *Client) login(d Dialer, host Host) error {
 	known, err := host.parseKeys()
 	if err != nil {
@@ -87,8 +95,7 @@ func (c *Client) login(d Dialer, host Host) error {
 	conn := c.first
 	if c.ssh != nil {
 		if conn, err = c.ssh.Dial("tcp", host.Address); err != nil {
-			return fault.Wrap(err, fault.Unavailable, "ssh-unreachable", "the jump host %s cannot reach %s", c.host.Address, host.Address).
-				Do("check the address, and AllowTcpForwarding and PermitOpen on the jump host")
+			return c.forwardFault(err, host.Address)
 		}
 	}
 	secure := ssh.SupportedAlgorithms()
@@ -103,6 +110,18 @@ func (c *Client) login(d Dialer, host Host) error {
 	return nil
 }
 
+func (c *Client) forwardFault(err error, address string) error {
+	refusal, ok := errors.AsType[*ssh.OpenChannelError](err)
+	if !ok {
+		return c.Lost(err)
+	}
+	f := fault.Wrap(err, fault.Unavailable, "ssh-unreachable", "the jump host %s cannot reach %s", c.host.Address, address)
+	if refusal.Reason == ssh.Prohibited {
+		return f.Do("allow it on the jump host: see AllowTcpForwarding and PermitOpen in sshd_config, and the options in authorized_keys")
+	}
+	return f.Do("check the address, that sshd runs there, and the route from the jump host")
+}
+
 func loginFault(err error, host Host) error {
 	if f, ok := errors.AsType[*fault.Error](err); ok {
 		return f
@@ -110,6 +129,13 @@ func loginFault(err error, host Host) error {
 	if e, ok := errors.AsType[*ssh.AlgorithmNegotiationError](err); ok && e.What == "host key" {
 		return fault.New(fault.Refused, "host-key-changed", "%s has no host key or certificate of the known types", host.Address).
 			Do(hostKeyRemedy)
+	} else if ok {
+		return fault.Wrap(err, fault.Refused, "ssh-algorithms", "%s shares no secure algorithm with the controller", host.Address).
+			Do("allow one of ours in KexAlgorithms, Ciphers or MACs of its sshd_config")
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+		return fault.Wrap(err, fault.Unavailable, loginDropped, "%s closed the connection before the login", host.Address).
+			Do("read the log of its sshd; MaxStartups, PerSourcePenalties or hosts.deny may turn the controllers away")
 	}
 	if strings.Contains(err.Error(), "unable to authenticate") { // the library has no error type for this
 		return fault.New(fault.Refused, "ssh-login-refused", "%s refuses the key for the user %s", host.Address, host.User).

@@ -2,13 +2,11 @@ package sshhost
 
 import (
 	"crypto/rand"
-	"errors"
+	"fmt"
 	"os"
 	"path"
 	"strings"
 	"time"
-
-	"github.com/pkg/sftp"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -24,6 +22,7 @@ const (
 	makeFolder = `for d in "$1"*; do [ -h "$d" ] || { [ -d "$d" ] && [ -O "$d" ] && rm -rf -- "$d"; }; done; ` +
 		`mkdir -m 755 -- "$2" && (umask 077; : > "$2/x") && chmod 700 "$2/x" || exit; ` +
 		`if [ -x "$2/x" ]; then x=exec; else x=noexec; fi; rm -f -- "$2/x"; echo; echo $x $(uname -sm)`
+	receiveFile = `umask 077; set -C; cat > "$1" && chmod "$2" "$1" && echo && echo $(wc -c < "$1")`
 	// The trap keeps the shell alive to remove the folder, also after the connection is cut.
 	runAndRemove = `d=$1; shift; trap : HUP PIPE TERM; "$@"; s=$?; rm -rf -- "$d"; exit $s`
 )
@@ -65,36 +64,27 @@ func (f *Folder) RemoveAfter(words ...string) []string {
 	return Script(runAndRemove, append([]string{f.Path}, words...)...)
 }
 
-// Upload copies a local file into the folder over SFTP, and returns its path there.
+// Upload copies a local file into the folder, and returns its path there. It uses the shell, because SFTP fails if a login
+// script prints anything.
 func (f *Folder) Upload(local, name string, mode os.FileMode) (string, error) {
 	source, err := os.Open(local)
 	if err != nil {
 		return "", err
 	}
 	defer source.Close()
-	defer time.AfterFunc(uploadTimeout, f.client.Close).Stop()
+	info, err := source.Stat()
+	if err != nil {
+		return "", err
+	}
 	remote := path.Join(f.Path, name)
-	failed := func(err error) error {
-		if errors.Is(err, sftp.ErrSSHFxConnectionLost) {
-			return f.client.Lost(err)
-		}
-		return fault.Wrap(err, fault.Unavailable, "upload-failed", "cannot copy %s to %s", remote, f.client.host.Address).
-			Do("check the free space there, and that sshd_config has the sftp subsystem")
+	size, err := f.client.runWith(uploadTimeout, source, Script(receiveFile, remote, fmt.Sprintf("%o", mode.Perm())))
+	switch {
+	case fault.HasReason(err, commandFailed):
+		return "", fault.New(fault.Unavailable, "upload-failed", "cannot write %s: %s", remote, fault.From(err).Message).
+			Do("make room for %d MiB there, or choose another folder with `csm push setup --upload-dir`", info.Size()>>20+1)
+	case err == nil && size != fmt.Sprint(info.Size()):
+		return "", fault.New(fault.Unavailable, "upload-failed", "%s received %.20q of %d bytes", f.client.host.Address, size, info.Size()).
+			Do("make sure that no login script of %s reads standard input", f.client.host.User)
 	}
-	files, err := sftp.NewClient(f.client.ssh, sftp.UseConcurrentWrites(true))
-	if err != nil {
-		return "", failed(err)
-	}
-	defer files.Close()
-	file, err := files.OpenFile(remote, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
-	if err != nil {
-		return "", failed(err)
-	}
-	if err = file.Chmod(mode); err == nil {
-		_, err = file.ReadFrom(source)
-	}
-	if err := errors.Join(err, file.Close()); err != nil {
-		return "", failed(err)
-	}
-	return remote, nil
+	return remote, err
 }

@@ -1,4 +1,4 @@
-// Package sshhost connects to a host over SSH, copies a file to it and runs commands. It keeps no state.
+// Package sshhost connects to a host over SSH, copies a file to it and runs commands. It stores nothing.
 //
 // It never accepts a host key that it was not given. Every word of a command is quoted, so that paths stay text.
 package sshhost
