@@ -7,6 +7,9 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 )
 
+// migrate begins the remedy for each weakness that a migration removes.
+const migrate = "run `csm migration plan`; or by hand, "
+
 // weak reports settings that Cassandra accepts and an auditor does not.
 func (r *reader) weak(top *snakeyaml.Mapping) {
 	i := r.inst
@@ -16,17 +19,18 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 	}
 	if !server.Enabled && !server.Unknown {
 		say(Error, "internode-plaintext", server.Line, "links between nodes are not encrypted",
-			"restart node by node after each step: 1. name a keystore and a truststore, set optional: true, and wait until both files exist; "+
-				"2. set internode_encryption: all; 3. set optional: false")
+			migrate+"restart node by node after each step: 1. name a keystore and a truststore, set optional: true, "+
+				"and wait until both files exist; 2. set internode_encryption: all; 3. set optional: false")
 	}
 	if server.Mode == "dc" || server.Mode == "rack" {
 		say(Error, "internode-partly", server.Line,
 			"internode_encryption: "+server.Mode+" leaves links inside unencrypted and lets every peer skip TLS",
-			"restart node by node after each step: 1. set internode_encryption: all and optional: true; 2. set optional: false")
+			migrate+"restart node by node after each step: 1. set internode_encryption: all and optional: true; 2. set optional: false")
 	}
 	if i.NativeTransport && !client.Enabled && !client.Unknown {
 		say(Error, "cql-plaintext", client.Line, "CQL is not encrypted",
-			"in client_encryption_options, name a keystore and set enabled: true and optional: true; once the file exists, restart node by node")
+			migrate+"in client_encryption_options, name a keystore and set enabled: true and optional: true; "+
+				"once the file exists, restart node by node")
 	}
 	for _, s := range []*Section{server, client} {
 		name := map[*Section]string{server: "server_encryption_options", client: "client_encryption_options"}[s]
@@ -35,7 +39,7 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 		}
 		if s.Optional && s.Mode != "dc" && s.Mode != "rack" {
 			say(Error, "optional", s.Line, name+" accepts plaintext beside TLS",
-				"once all peers and clients use TLS, set optional: false and restart node by node")
+				migrate+"once all peers and clients use TLS, set optional: false and restart node by node")
 		}
 		if s.ClientAuth != "true" {
 			say(Warning, "no-client-auth", s.Line, name+" lets anyone connect without a certificate",

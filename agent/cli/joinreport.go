@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -56,10 +55,9 @@ func showHost(g *cli.Global, h *setup.Host) {
 		problem(f.Message, f.Remedy)
 	}
 	if len(i.Stores) == 0 {
-		dir := setup.StoreFolders(i)[0]
-		problem("cassandra.yaml names no keystore in use, and CSM does not edit that file",
-			fmt.Sprintf("stop Cassandra, create %s, and turn on TLS with %s and %s (docs/reference/configuration.md shows the lines)",
-				dir, filepath.Join(dir, "keystore.p12"), filepath.Join(dir, "truststore.p12")))
+		problem("cassandra.yaml names no keystore in use",
+			fmt.Sprintf("create %s for the user %s; when all nodes have joined, `csm migration plan` turns on TLS while the ring runs "+
+				"(docs/guides/migration.md)", setup.StoreFolders(i)[0], h.Account.Name))
 	}
 	if i.JMX.Login && in.JMX.User == "" {
 		problem("JMX requires a login, so the agent cannot reload Cassandra",
