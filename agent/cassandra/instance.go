@@ -9,6 +9,7 @@ package cassandra
 import (
 	"net/netip"
 
+	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -84,6 +85,8 @@ type Instance struct {
 	JMX JMX
 	// Internode and Client are the two TLS sections as Cassandra computes them.
 	Internode, Client Section
+	// LinkOffer holds the versions and suites with which Cassandra dials other nodes once it uses TLS.
+	LinkOffer probe.Offer
 	// Stores are the pairs of files to manage or observe, at most two; none where no TLS is configured.
 	Stores []*Store
 	// Findings holds all findings, most severe first.

@@ -42,3 +42,6 @@ func (o Options) Parse(path string, data []byte) (*Instance, error) {
 	i, _, err := o.parse(path, data)
 	return i, err
 }
+
+// UsesPEMFiles reports whether the section reads PEM, and has neither key nor anchors in cassandra.yaml itself.
+func (s *Section) UsesPEMFiles() bool { return s.Factory == FactoryPEM && !s.inline && !s.inlineTrust }

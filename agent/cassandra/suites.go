@@ -28,11 +28,14 @@ type tlsSettings struct {
 
 // suites chooses the kind of key for each store, and blocks a store whose ports the agent could not verify with that key.
 func (r *reader) suites(top *snakeyaml.Mapping) {
+	// A migration needs to know this before the section has a store.
+	links := readTLSSettings(top, &r.inst.Internode)
+	r.inst.LinkOffer, r.inst.Internode.rsaOnly = links.offer(), links.rsaOnly()
 	for _, s := range r.inst.Stores {
 		var all []tlsSettings
 		for _, section := range s.sections {
 			t := readTLSSettings(top, section)
-			section.rsaOnly = t.needsRSA() && !t.verifiable(false)
+			section.rsaOnly = t.rsaOnly()
 			all = append(all, t)
 		}
 		rsa := slices.IndexFunc(all, tlsSettings.needsRSA)
@@ -87,6 +90,18 @@ func (t tlsSettings) needsRSA() bool {
 	return t.tls12 && !t.lists(isECDSA) && slices.ContainsFunc(t.suites, isRSA)
 }
 
+func (t tlsSettings) rsaOnly() bool { return t.needsRSA() && !t.verifiable(false) }
+
+// offer returns what Cassandra offers when it dials with these settings. A list without a suite for a version turns that
+// version off.
+func (t tlsSettings) offer() probe.Offer {
+	if len(t.suites) == 0 {
+		return probe.Offer{NoTLS12: !t.tls12, NoTLS13: !t.tls13}
+	}
+	suites := t.listed(func(suite string) bool { return !isTLS13(suite) })
+	return probe.Offer{NoTLS12: !t.tls12 || len(suites) == 0, NoTLS13: !t.tls13 || !t.lists(isTLS13), Suites: suites}
+}
+
 // verifiable reports whether the agent can complete a handshake with a port that serves such a key.
 func (t tlsSettings) verifiable(rsa bool) bool {
 	if len(t.suites) == 0 {
@@ -100,12 +115,17 @@ func (t tlsSettings) verifiable(rsa bool) bool {
 }
 
 // lists reports whether the section has a suite of a kind that the agent speaks.
-func (t tlsSettings) lists(kind func(string) bool) bool {
-	return slices.ContainsFunc(probe.CipherSuites(), func(id uint16) bool {
+func (t tlsSettings) lists(kind func(string) bool) bool { return len(t.listed(kind)) > 0 }
+
+func (t tlsSettings) listed(kind func(string) bool) (ids []uint16) {
+	for _, id := range probe.CipherSuites() {
 		name := tls.CipherSuiteName(id)
 		// Netty takes each name with the prefix SSL_ too.
-		return kind(name) && (slices.Contains(t.suites, name) || slices.Contains(t.suites, "SSL"+strings.TrimPrefix(name, "TLS")))
-	})
+		if kind(name) && (slices.Contains(t.suites, name) || slices.Contains(t.suites, "SSL"+strings.TrimPrefix(name, "TLS"))) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }
 
 func (t tlsSettings) suiteToAdd(rsa bool) string {

@@ -5,14 +5,12 @@ import (
 	"context"
 	"net/netip"
 	"path/filepath"
-	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/linklog"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
-	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -89,7 +87,7 @@ func (n *Node) isolated(ctx context.Context) string {
 	return ""
 }
 
-// checkLinks tells which inbound links are encrypted, and tries a mutual handshake if asked to. It returns nil unless a
+// checkLinks tells which inbound links are encrypted, and tries mutual handshakes if asked to. It returns nil unless a
 // migration runs.
 func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agentv1.MigrationTarget, look uint64) *agentv1.LinkCheck {
 	if t == nil {
@@ -100,8 +98,8 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
 	c.Look = look
-	if peer := successor(inst.Broadcast, n.memberAddresses()); t.Handshake && peer.IsValid() {
-		c.HandshakePeer, c.HandshakeError = peer.String(), clip.Bytes(n.handshake(ctx, inst, peer), 500)
+	if t.Handshake {
+		c.HandshakePeer, c.HandshakeError = n.dialPeers(ctx, inst, n.memberAddresses())
 	}
 	return c
 }
@@ -118,37 +116,4 @@ func (n *Node) judgeLinks(inst *cassandra.Instance) (*agentv1.LinkCheck, error) 
 		}
 	}
 	return n.migration.log.Check(cmp.Or(n.o.Instance.LogFile, inst.Process.LogFile, "/var/log/cassandra/system.log"), inbound)
-}
-
-// successor returns the member after own in the order of addresses. So each node is once client and once server.
-func successor(own netip.Addr, members []netip.Addr) netip.Addr {
-	members = slices.DeleteFunc(members, func(a netip.Addr) bool { return a == own })
-	if len(members) == 0 {
-		return netip.Addr{}
-	}
-	slices.SortFunc(members, netip.Addr.Compare)
-	at, _ := slices.BinarySearchFunc(members, own, netip.Addr.Compare)
-	return members[at%len(members)]
-}
-
-// handshake dials a peer as Cassandra will, with the node's own stores. It returns why that failed, or "".
-func (n *Node) handshake(ctx context.Context, inst *cassandra.Instance, peer netip.Addr) string {
-	const kind = agentv1.PortKind_PORT_KIND_INTERNODE
-	own, err := ownCertificate(inst, kind)
-	if err != nil {
-		return err.Error()
-	}
-	r := n.o.Probe(ctx, probe.Request{Kind: kind, Address: peer.String(), Port: inst.StoragePort, Local: local(inst), Certificate: own,
-		Roots: install.Trusted(storeFor(inst, kind)), Now: n.now})
-	switch {
-	case r.Verdict != agentv1.Verdict_VERDICT_ACCEPTED:
-		return r.Detail
-	case r.Anchor == nil:
-		return "this node does not trust its certificate: " + r.Untrusted
-	case !r.Asked:
-		return "it asked for no certificate"
-	case inst.Internode.EndpointVerification && r.Chain[0].VerifyHostname(peer.String()) != nil:
-		return "its certificate does not name that address"
-	}
-	return ""
 }

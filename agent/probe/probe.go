@@ -39,6 +39,7 @@ type Request struct {
 	// Certificate is presented regardless of the server's list of authorities. Nil presents none, which logs an ERROR
 	// in Cassandra if an internode port asks for one.
 	Certificate *tls.Certificate
+	Offer       Offer
 	// Roots are the anchors the served chain is verified against; empty leaves the chain unverified.
 	Roots []*x509.Certificate
 	// ExpectLeaf is the SHA-256 of the leaf that should be served; zero takes any leaf.
@@ -121,7 +122,7 @@ func (q Request) run(ctx context.Context) (r Result) {
 	stop := context.AfterFunc(ctx, func() { raw.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 
-	conn := tls.Client(raw, q.config(&r))
+	conn := tls.Client(raw, q.Offer.limit(q.config(&r)))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		r.judge(err)
 		return r

@@ -16,3 +16,23 @@ func CipherSuites() (ids []uint16) {
 	}
 	return ids
 }
+
+// An Offer limits the versions and suites of a probe. The zero value offers all that the agent supports.
+type Offer struct {
+	NoTLS12, NoTLS13 bool
+	// Suites are those for TLS 1.2, or nil for all. Go cannot limit the suites of TLS 1.3.
+	Suites []uint16
+}
+
+func (o Offer) limit(c *tls.Config) *tls.Config {
+	if o.NoTLS12 {
+		c.MinVersion = tls.VersionTLS13
+	}
+	if o.NoTLS13 {
+		c.MaxVersion = tls.VersionTLS12
+	}
+	if o.Suites != nil {
+		c.CipherSuites = o.Suites
+	}
+	return c
+}

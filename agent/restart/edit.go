@@ -1,6 +1,7 @@
 package restart
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -44,6 +45,9 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 			return nil, err
 		}
 	}
+	if out, err = s.withoutUnusedKeys(out, inst, want); err != nil {
+		return nil, err
+	}
 	after, err := s.Read.Parse(s.Config, out)
 	if err != nil {
 		return nil, err
@@ -53,10 +57,37 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	}
 	for _, f := range after.Findings {
 		if f.Blocks && !slices.ContainsFunc(inst.Findings, func(old cassandra.Finding) bool { return old.Blocks && old.Code == f.Code }) {
-			return nil, fault.New(fault.Refused, "yaml-not-editable", "with TLS turned on, %s", f.Message).Do("%s", f.Remedy)
+			return nil, errBlocked(f.Message, f.Remedy)
 		}
 	}
 	return out, nil
+}
+
+// withoutUnusedKeys removes the keys that would keep Cassandra from using the new stores of a section that had no TLS.
+func (s Site) withoutUnusedKeys(data []byte, inst *cassandra.Instance, want tlschange.Settings) ([]byte, error) {
+	for _, c := range tlschange.Changes(*inst.Settings(), want, s.paths(inst)) {
+		if c.Key != "keystore" {
+			continue
+		}
+		section, keys := &inst.Client, []string{}
+		if c.Section == tlschange.InternodeSection {
+			section, keys = &inst.Internode, []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"}
+		}
+		if section.UsesPEMFiles() {
+			keys = append(keys, "ssl_context_factory")
+		}
+		for _, key := range keys {
+			out, err := yamledit.Set(data, c.Section, key, "")
+			if err != nil {
+				return nil, err
+			}
+			if !s.ManageYAML && !bytes.Equal(out, data) {
+				return nil, errBlocked(key+" would keep Cassandra from using the new stores", "remove it from "+c.Section)
+			}
+			data = out
+		}
+	}
+	return data, nil
 }
 
 // passwordFor returns the YAML value of a password key, or "" to leave the key alone. A file that exists keeps its password.

@@ -116,6 +116,11 @@ func TestEveryPassCanBeMadeAndUndoneFromEveryStart(t *testing.T) {
 		"CRLF":        "server_encryption_options:\r\n  internode_encryption: none\r\nclient_encryption_options:\r\n  enabled: false\r\n",
 		"TLS without client certificates": "server_encryption_options:\n  internode_encryption: all\n" + stores + trust +
 			"client_encryption_options:\n  enabled: true\n" + stores,
+		"all that Apache's comments offer": "server_encryption_options:\n  internode_encryption: none\n  keystore: conf/.keystore\n" +
+			"  keystore_password_file: conf/password\n  outbound_keystore: conf/.keystore\n  outbound_keystore_password: cassandra\n" +
+			"  ssl_context_factory:\n      # PEM\n      class_name : org.apache.cassandra.security.PEMBasedSslContextFactory\n" +
+			"  protocol: TLS\n  store_type: JKS\n  cipher_suites: [\n    TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384\n  ]\n",
+		"braces":        "server_encryption_options: {internode_encryption: none,\n  optional: false}\nclient_encryption_options: {}\n",
 		"clients only":  "client_encryption_options:\n  enabled: true\n  optional: true\n" + stores,
 		"between sites": "server_encryption_options:\n  internode_encryption: dc\n" + stores + trust,
 	} {
@@ -149,6 +154,37 @@ func TestAFileThatCannotBeEditedIsNamedBeforeAnythingChanges(t *testing.T) {
 	if problem := n.runner.Facts().Problem; !strings.Contains(problem, "anchor") {
 		t.Errorf("the problem is %q", problem)
 	}
+}
+
+func TestABlockerOfALaterPassIsReportedIfTheOperatorEdits(t *testing.T) {
+	for option, want := range map[string]string{
+		"accepted_protocols: [TLSv1.1]": "neither TLSv1.2 nor TLSv1.3",
+		"outbound_keystore: a":          "outbound_keystore would keep",
+	} {
+		n := newNode(t, head+"server_encryption_options:\n  "+option+"\n", "")
+		n.ManageYAML = false
+		n.startAgent()
+		n.look()
+		if f := n.runner.Findings(); len(f) != 1 || !strings.Contains(f[0].Message, want) || n.runner.Facts().Problem != "" {
+			t.Errorf("%s: %v, and the problem is %q", option, f, n.runner.Facts().Problem)
+		}
+	}
+}
+
+func TestAnIsolatedNodeIsRestoredBeforeTheTimeout(t *testing.T) {
+	n := newNode(t, head, "")
+	n.Timeout = 10 * time.Minute
+	n.startAgent()
+	n.firstPass()
+	n.giveLeave()
+	n.expect("RESTARTING", "")
+	<-n.ended
+	n.startCassandra("2")
+	n.view.Isolated = func() string { return "alone" }
+	n.expect("RESTARTING", "alone")
+	n.view.Now = n.view.Now.Add(61 * time.Second)
+	n.expect("RESTORING", "did not find its ring within 1m0s: alone")
+	<-n.ended
 }
 
 func TestAStepWaitsForStoresLeaveAndTheRing(t *testing.T) {

@@ -8,7 +8,6 @@ package restart
 import (
 	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -61,8 +60,7 @@ type Runner struct {
 	// inst is nil while cassandra.yaml cannot be read. problem says why the node cannot take part.
 	inst    *cassandra.Instance
 	problem string
-	// editable is the hash of the last file that passed the trial edits, which parse it dozens of times.
-	editable [sha256.Size]byte
+	trial   trial
 	// hook delivers the result of the running hook. It is nil while none runs.
 	hook chan error
 }
@@ -135,23 +133,14 @@ func (r *Runner) check() string {
 			return describe(err)
 		}
 	}
-	if !r.Site.ManageYAML || r.Step.ID != 0 { // a step reports its own failure
+	if r.Step.ID != 0 { // a step reports its own failure
+		r.trial = trial{}
 		return ""
 	}
-	data, err := os.ReadFile(r.Site.Config)
-	sum := sha256.Sum256(data)
-	if err == nil && sum == r.editable {
+	if r.trial = r.tryPasses(*settings); !r.Site.ManageYAML {
 		return ""
 	}
-	for pass := tlschange.Accept; pass <= tlschange.Require && err == nil; pass++ {
-		if next := settings.After(pass, false); next != *settings {
-			data, err = r.Site.edited(data, next, rand.Text())
-		}
-	}
-	if err == nil {
-		r.editable = sum
-	}
-	return describe(err)
+	return describe(r.trial.err)
 }
 
 // describe returns an error with its remedy, or "" for nil.

@@ -38,6 +38,8 @@ type step struct {
 	Edited   bool      `json:"edited,omitempty"`
 	Hooked   bool      `json:"hooked,omitempty"`
 	Deadline time.Time `json:"deadline,omitzero"`
+	// IsolatedSince is when the new process first listened on all ports without finding its ring.
+	IsolatedSince time.Time `json:"isolatedSince,omitzero"`
 }
 
 // View is what the node shows now.
@@ -166,6 +168,9 @@ func (r *Runner) restart(ctx context.Context, v View) {
 func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 	s := &r.Step
 	runs, err := r.hookResult()
+	if !v.Up {
+		s.IsolatedSince = time.Time{}
+	}
 	switch {
 	case err != nil:
 		return r.giveUp(ctx, v, describe(err))
@@ -185,6 +190,11 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		if s.Detail = v.Isolated(); s.Detail == "" {
 			s.Phase = done
 			return false
+		}
+		// Cassandra opens its CQL port after gossip has settled. A node that stays alone then only fails its clients' queries.
+		s.IsolatedSince = cmp.Or(s.IsolatedSince, v.Now)
+		if limit := max(r.Site.Timeout/10, time.Minute); v.Now.Sub(s.IsolatedSince) > limit {
+			return r.giveUp(ctx, v, fmt.Sprintf("the node did not find its ring within %s: %s", limit, s.Detail))
 		}
 	}
 	return v.Now.After(s.Deadline) && r.giveUp(ctx, v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail))

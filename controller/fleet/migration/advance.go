@@ -45,6 +45,9 @@ func (r *run) advance(f facts) []Reason {
 	case r.passInProgress():
 		return r.refreshHealth(f, r.restartNext(f))
 	}
+	if r.Turning && f.checksPeers {
+		r.Level = r.observedLevel(f)
+	}
 	next, more := r.nextLevel()
 	if !more {
 		if len(f.withoutAgent) > 0 && !r.Back {

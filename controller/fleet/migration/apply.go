@@ -40,7 +40,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 	case err != nil:
 		return nil, err
 	case len(p.Blockers) > 0:
-		return nil, fault.New(fault.Refused, "migration-blocked", "%s", p.Blockers[0].Message).Do("see `csm migration plan`")
+		return nil, errBlocked(p.Blockers[0])
 	case len(p.Passes) == 0:
 		return nil, fault.New(fault.Refused, "nothing-to-do", "%s has already reached the goal %s", resource.Short(s.Cluster), s.Goal)
 	case p.Hash != hex.EncodeToString(c.PlanHash):

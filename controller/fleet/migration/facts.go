@@ -42,10 +42,15 @@ type facts struct {
 	// width is how many nodes of a rack may restart at once. If the replica placement limits it to 1, whyNarrow says why.
 	width     int
 	whyNarrow string
+	// checksPeers is true once schemaPeerGates is in force.
+	checksPeers bool
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
 	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}}
+	if f.checksPeers, err = state.InForce(ctx, q, schemaPeerGates); err != nil {
+		return f, err
+	}
 	if f.nodes, err = move.Standings(ctx, q, s.Cluster, now); err != nil {
 		return f, err
 	}

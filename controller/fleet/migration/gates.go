@@ -45,12 +45,18 @@ func (r *run) gateReasons(f facts, next int) []Reason {
 	if internode && next == tlschange.Require {
 		waits = append(waits, unencryptedLinks(f)...)
 	}
+	waits = append(waits, r.lostLinks(f, r.members, next)...)
+	// The way back rests on what each member runs now, which a restored state does not know until the agents have answered.
+	back := r.Back && f.checksPeers
+	if back && next < tlschange.Encrypt {
+		waits = append(waits, f.withoutAgent...)
+	}
 	c := r.impactOnClients(r.Level, next)
 	clients := c != clientImpact{} && !slices.Contains(r.Allowed, allClients)
 	if clients {
 		waits = append(waits, r.clientsAtRisk(f, c, next)...)
 	}
-	if len(waits) == 0 && (clients || internode && next > tlschange.Accept) && !(r.hasRecentRequest(f) && f.allAnswered(r.Look)) {
+	if len(waits) == 0 && (clients || back || internode && next > tlschange.Accept) && !(r.hasRecentRequest(f) && f.allAnswered(r.Look)) {
 		return []Reason{checkingReason}
 	}
 	return waits
@@ -58,7 +64,7 @@ func (r *run) gateReasons(f facts, next int) []Reason {
 
 func internodeDiffers(a, b tlschange.Settings) bool { return a.Internode != b.Internode }
 
-// failedHandshakes returns a reason for each node that has not completed a mutual handshake with its neighbour.
+// failedHandshakes returns a reason for each node that has not completed a mutual handshake with its peers.
 func failedHandshakes(f facts) (out []Reason) {
 	for _, n := range f.nodes {
 		switch c := n.Migration.GetLinks(); {
@@ -66,10 +72,11 @@ func failedHandshakes(f facts) (out []Reason) {
 			out = append(out, Reason{Code: "handshake-failed", Node: n.Node,
 				Message: fmt.Sprintf("%s failed a mutual handshake with %s: %s", resource.Last(n.Node), f.describePeer(c.HandshakePeer),
 					c.HandshakeError),
-				Remedy: "compare the stores of both nodes with `csm-agent doctor`"})
+				Remedy: "give both nodes the same cipher_suites and accepted_protocols, and compare their stores with `csm-agent doctor`; " +
+					"after an edit, `csm migration resume --restart NODE`"})
 		case c.GetHandshakePeer() == "" && len(f.nodes) > 1:
 			out = append(out, Reason{Code: "handshake-missing", Node: n.Node,
-				Message: resource.Last(n.Node) + " has not reported a handshake with a neighbour yet"})
+				Message: resource.Last(n.Node) + " has not reported its handshakes with the other nodes yet"})
 		}
 	}
 	return out

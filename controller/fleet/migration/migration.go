@@ -4,6 +4,7 @@
 // It keeps these invariants:
 //   - A pass begins only when every node runs with the previous one, and its gate holds.
 //   - A hook is called only on a healthy ring, and never while another wave restarts.
+//   - No node restarts with settings that cut it off from a peer, in either direction.
 //   - A node that fails, or whose settings another program changes, halts the migration.
 package migration
 
@@ -104,6 +105,13 @@ func (m Migrations) propose(ctx context.Context, name, actor, reason string, c p
 
 // Start starts a migration and returns its name. It returns fault.Stale if hash is not that of the current plan.
 func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, actor string) (string, error) {
+	later, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]Reason, error) { return laterBlockers(ctx, q, s) })
+	if err != nil {
+		return "", err
+	}
+	if len(later) > 0 {
+		return "", errBlocked(later[0])
+	}
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
 			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows}})
@@ -111,6 +119,11 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 
 // Set pauses, resumes, rolls back or aborts a migration.
 func (m Migrations) Set(ctx context.Context, c *clusterv1.SetMigration, actor string) error {
+	if c.Verb == Back {
+		if err := m.checkWayBack(ctx, c.Migration); err != nil {
+			return err
+		}
+	}
 	_, err := m.propose(ctx, c.Migration, actor, c.Reason, c)
 	return err
 }
@@ -140,6 +153,10 @@ func (m Migrations) Watch(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+func errBlocked(by Reason) error {
+	return fault.New(fault.Refused, "migration-blocked", "%s", by.Message).Do("see `csm migration plan`")
 }
 
 func errNoMigration(name string) error {

@@ -50,6 +50,11 @@ var safeLoginsRelease = release.Release{Major: 5, Patch: 7}
 func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (MigrationPlan, error) {
 		_, p, err := planFromState(ctx, q, s, m.Clock.Now())
+		if err != nil {
+			return p, err
+		}
+		later, err := laterBlockers(ctx, q, s)
+		p.Blockers = append(p.Blockers, later...)
 		return p, err
 	})
 }
@@ -159,7 +164,8 @@ func (r *run) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart boo
 	return p, len(p.Changes) > 0
 }
 
-// describeGates describes, for the plan, what gateReasons checks before a pass.
+// describeGates describes, for the plan, what gateReasons checks before a pass. The texts are a part of the plan's hash, which
+// Apply compares, so they must not change.
 func (r *run) describeGates(pass int) (out []string) {
 	if r.Spec.Goal == Restart {
 		return nil

@@ -27,7 +27,7 @@ func (r *run) restartNext(f facts) []Reason {
 	for _, m := range next {
 		waits = append(waits, r.unpreparedReasons(f, m)...)
 	}
-	if waits = slices.Concat(waits, f.withoutAgent, f.rolloutGates); len(waits) > 0 {
+	if waits = slices.Concat(waits, r.lostLinks(f, next, r.Level), f.withoutAgent, f.rolloutGates); len(waits) > 0 {
 		return waits
 	}
 	if waits := r.healthReasons(f, next); len(waits) > 0 {

@@ -39,6 +39,7 @@ func Module() state.Module {
 		Name: "migration",
 		Migrations: []state.Migration{{Number: nodetarget.Since, SQL: schema + nodetarget.Schema,
 			Opens: "migrations of running rings to mutual TLS (csm migration)"}},
+		Alterations: []state.Alteration{{Number: schemaPeerGates, Opens: "migrations that go back from the settings that the nodes run"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)

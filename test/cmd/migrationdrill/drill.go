@@ -82,7 +82,7 @@ func (d *drill) firstPass(ctx context.Context) error {
 	if _, err := d.Until(ctx, func(m plainring.Status) bool { return m.In(2, "running") }); err != nil {
 		return err
 	}
-	d.check(len(d.Restarts()) == 3, "pass 1 restarted each node once, and each completed a mutual handshake with a neighbour")
+	d.check(len(d.Restarts()) == 3, "pass 1 restarted each node once, and each completed a mutual handshake with the others")
 	return nil
 }
 
