@@ -16,7 +16,7 @@ func (n *Node) hostFindings() (out []*agentv1.Finding) {
 	if n.inst.Product != "" {
 		return nil
 	}
-	out = slices.Clone(n.passwords)
+	out = slices.Concat(n.passwords, n.migration.runner.Findings(), hostcheck.StateFindings(n.folder.Dir(), n.folder.InstallDir()))
 	for i, s := range n.inst.Stores {
 		if i < len(n.stores) && n.stores[i].Detail != "" {
 			if f := hostcheck.RestartFinding(s); f != nil {

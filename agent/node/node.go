@@ -343,7 +343,7 @@ func (n *Node) join(ctx context.Context) error {
 // step inspects the node and runs at most one action for each store. It returns when to call it again.
 func (n *Node) step(ctx context.Context) time.Time {
 	// A restart of Cassandra ends a password change, and only a full look sees the new process.
-	n.look(ctx, n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
+	n.look(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
@@ -424,6 +424,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 	}
 	n.watchClock()
 	if n.inst == nil {
+		n.lookWithoutConfig(ctx)
 		return
 	}
 	was := n.presence
@@ -452,7 +453,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			watched = append(watched, "/proc/"+itoa(int64(pid)))
 		}
 		clear(n.stamps)
-		for _, p := range watched {
+		for _, p := range append(watched, n.migration.runner.Watched()...) {
 			n.stamps[p] = stamp(p)
 		}
 	}
@@ -522,12 +523,7 @@ func (n *Node) agentFacts() *agentv1.AgentFacts {
 
 func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	if n.inst == nil {
-		f := &agentv1.InstanceFacts{ConfigPath: n.o.Instance.Config}
-		if n.instErr != nil {
-			e := fault.From(n.instErr)
-			f.Findings = []*agentv1.Finding{{Code: "not-understood", Severity: "error", Message: e.Message, Remedy: e.Remedy}}
-		}
-		return f
+		return n.factsWithoutConfig()
 	}
 	f := n.inst.Facts(!n.presence.Down())
 	f.Migration = n.migration.runner.Facts()

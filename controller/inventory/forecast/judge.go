@@ -50,8 +50,8 @@ type evidence struct {
 type check func(evidence) []FailureCause
 
 var (
-	certainChecks = []check{checkIssuance, checkObstacles, checkFreeze}
-	riskChecks    = []check{checkAgent, checkNodeDisk, checkHistory, checkRing, checkControllerDisks}
+	certainChecks = []check{checkIssuance, checkObstacles, checkJMX, checkFreeze}
+	riskChecks    = []check{checkAgent, checkReloadCommand, checkNodeDisk, checkHistory, checkRing, checkControllerDisks}
 )
 
 // judge forecasts one renewal. It is pure.
@@ -135,7 +135,7 @@ func checkAgent(e evidence) []FailureCause {
 
 func checkNodeDisk(e evidence) []FailureCause {
 	for _, f := range e.node.Instance.Findings {
-		if f.Code == "store-disk-full" && f.Store == resource.Last(e.store.name) {
+		if f.Code == "state-disk-full" || f.Code == "store-disk-full" && f.Store == resource.Last(e.store.name) {
 			return cause(f.Code, f.Remedy, "%s", f.Message)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -24,6 +25,12 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 	diskFull := func(store string) change {
 		return func(e *evidence) {
 			e.node.Instance.Findings = []fleet.Finding{{Code: "store-disk-full", Store: store, Remedy: "free it"}}
+		}
+	}
+	unreachable := func(way string, running bool) change {
+		return func(e *evidence) {
+			e.cluster.ringErrors = map[string]string{node: "connection refused"}
+			e.node.Instance.Running, e.node.Instance.Reload = running, &move.Reload{Way: way}
 		}
 	}
 	refused := func(e *evidence) { e.refusal = fault.New(fault.Refused, "policy", "the name is not allowed") }
@@ -46,6 +53,10 @@ func TestAForecastNamesTheCausesOfItsOwnStoreWithTheCertainOnesFirst(t *testing.
 		"another store's disk is full":      {[]change{diskFull("client")}, "passes"},
 		"the ring waits for this node":      {[]change{away, func(e *evidence) { e.cluster.stalled = node }}, "at-risk agent-away"},
 		"overdue for a known cause":         {[]change{overdue, away}, "at-risk agent-away"},
+		"JMX is unreachable":                {[]change{unreachable("auto", true)}, "fails jmx-unreachable"},
+		"an own command may still work":     {[]change{unreachable("command", true)}, "at-risk reload-unverified"},
+		"polling needs no JMX":              {[]change{unreachable("poll", true)}, "passes"},
+		"a stopped Cassandra needs no JMX":  {[]change{unreachable("auto", false)}, "passes"},
 		"several causes":                    {[]change{away, refused, obstacle("held", "")}, "fails policy held agent-away"},
 	} {
 		e := evidence{now: now, store: scheduledStore{name: node + "/stores/node", due: now.Add(10 * day), notAfter: now.Add(40 * day)},

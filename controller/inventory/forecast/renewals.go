@@ -54,8 +54,10 @@ func (f *Forecaster) scheduledStores(ctx context.Context, in Scope, before time.
 	}
 	all, err := state.Read(ctx, f.Store, func(ctx context.Context, q state.Querier) ([]scheduledStore, error) {
 		// The ledger may have archived an expired certificate. Its store then counts with the default lifetime.
+		// A store that cannot be read expires with the last certificate that was issued for it.
 		return state.Collect(ctx, q, scan, `SELECT s.name, s.node, c.name, `+move.AuthorityOf+`, c.region, s.renew_at_ms,
-			s.not_after_ms, coalesce(x.not_after - x.create_time, ?)
+			coalesce(nullif(s.not_after_ms, 0), (SELECT not_after FROM certificates WHERE sha256 = s.wanted_sha256), 0),
+			coalesce(x.not_after - x.create_time, ?)
 			FROM stores s JOIN nodes n ON n.name = s.node JOIN clusters c ON c.name = n.cluster
 			JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation LEFT JOIN certificates x ON x.sha256 = s.leaf_sha256
 			WHERE s.renew_at_ms > 0 AND s.renew_at_ms < ? AND `+managedSQL+` ORDER BY s.renew_at_ms, s.name`,
@@ -159,7 +161,8 @@ type clusterFacts struct {
 	obstacles map[string][]fleet.Obstacle
 	freezes   freeze.List
 	// installs holds the last historyLength installs of each node, newest first.
-	installs map[string][]install
+	installs   map[string][]install
+	ringErrors map[string]string
 	// stalled is a node that holds up the others because its new certificate cannot be proved.
 	stalled string
 }
@@ -195,6 +198,9 @@ func (f *Forecaster) readCluster(ctx context.Context, cluster string, now time.T
 			}
 		}
 		if c.freezes, err = freeze.ListAt(ctx, q, now); err != nil {
+			return err
+		}
+		if c.ringErrors, err = readRingErrors(ctx, q, cluster); err != nil {
 			return err
 		}
 		installs, err := readInstalls(ctx, q, cluster)

@@ -24,12 +24,20 @@ func Command(a *cli.App) *cobra.Command {
 	return c
 }
 
-// scopeOf names every tenant that the caller may see, or the one of --tenant.
+// scopeOf names every tenant that the caller may see, or the one of --tenant or CSM_TENANT.
 func scopeOf(s *cli.Session) string {
+	if s.Env("CSM_TENANT") != "" {
+		return s.TenantName()
+	}
 	return cli.Given(s, "tenant", s.TenantName(), resource.Tenant("-"))
 }
 
-func date(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+func date(t time.Time) string {
+	if t.IsZero() {
+		return "unknown"
+	}
+	return t.UTC().Format(time.DateOnly)
+}
 
 func renewals(a *cli.App, use, short string) *cobra.Command {
 	var days int

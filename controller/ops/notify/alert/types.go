@@ -42,7 +42,7 @@ const findingTypes = `
 	old-protocol one-file optional other-product outbound-keystore outside-roots password-unreadable peer-identity-space
 	pem-encrypted-key pem-inline protocols-unusable relative-path restart-fails restart-needed store-disk-full
 	store-folder-missing store-holds-data-keys store-not-writable suites-unusable truststore-overlooked unknown-factory
-	unknown-option unknown-store-type weak-cipher`
+	unknown-option unknown-store-type weak-cipher state-disk-full state-not-writable`
 
 // Types returns the types of alerts that rules and silences can name.
 func Types() []string {
