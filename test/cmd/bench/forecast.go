@@ -3,96 +3,207 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"flag"
 	"fmt"
+	"net/http"
+	"net/netip"
 	"os"
-	"testing"
+	"os/exec"
+	"path/filepath"
+	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
-	"github.com/cassandra-security-manager/csm/test/harness/renewalsim"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
 
-var forecastSeed = flag.Uint64("seed", 1, "seed of the faults that are planted for the forecast")
+const (
+	// noticeTime lets agents poll their files twice. renewalTime is how long a renewal may take before it counts as failed.
+	noticeTime, renewalTime = 40 * time.Second, 90 * time.Second
+	tenantPath              = "/v1/tenants/default"
+)
 
-// forecast measures the forecast of renewals in a simulated fleet, beside its trivial baseline.
-func (b *bench) forecast(context.Context) error {
-	nodes := 600
-	if b.short {
-		nodes /= 10
+// A renewalTrial is a real agent in a ring of its own, with one change planted on its host.
+type renewalTrial struct {
+	hostChange
+	*controllers.Agent
+	api  *controllers.API
+	ring *ring.Ring
+	path string
+
+	warning                 string
+	generation              uint64
+	baselineWarned, renewed bool
+}
+
+// forecast plants changes on real agents, asks for the forecast, and then renews every node. Only the renewal decides whether a
+// change was a fault.
+func (b *bench) forecast(ctx context.Context) error {
+	dist, err := ring.Prepare(ctx, filepath.Join("build", "cassandra", ring.Version), true, func(string) {})
+	if err != nil {
+		return err
 	}
-	var renewals []renewalsim.Renewal
-	var period time.Duration
-	testing.Init() // package resttest needs a testing.TB
-	testing.Benchmark(func(t *testing.B) {
-		if renewals == nil {
-			renewals, period = renewalsim.Run(printFatal{t}, *forecastSeed, nodes)
+	p, stop, err := b.plane(ctx, "forecast", 1, func(o *controllers.Options) { o.Bin, o.Root = b.bin, "lab" })
+	if err != nil {
+		return err
+	}
+	defer stop()
+	addresses, err := process.Claim(150, len(hostChanges), ring.StoragePort, ring.NativePort)
+	if err != nil {
+		return err
+	}
+	defer addresses.Release()
+	var trials []*renewalTrial
+	for i, c := range hostChanges {
+		if b.short && c.running {
+			continue
 		}
-	})
-	if renewals == nil {
-		return errors.New("the simulation failed")
+		id := fmt.Sprint("trial", i)
+		r, err := ring.New(dist, ring.Options{Dir: filepath.Join(b.work, id), Cluster: id, Addresses: []netip.Addr{addresses.Host(i + 1)}})
+		if err != nil {
+			return err
+		}
+		t := &renewalTrial{hostChange: c, api: p.API, ring: r, Agent: controllers.NewAgent(filepath.Join(r.Dir, "agent"), b.bin, r.Nodes[0])}
+		defer t.stop()
+		if err := t.join(ctx, p.Fleet(id)); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		trials = append(trials, t)
 	}
-	own := rateWarnings(renewals, period, func(r renewalsim.Renewal) time.Time { return r.Warned })
-	baseline := rateWarnings(renewals, period, func(r renewalsim.Renewal) time.Time { return r.BaselineWarned })
-	load := fmt.Sprintf("SIMULATED: %d renewals, of which %d failed; %d had their fault a week ahead; seed %d",
-		nodes, own.failed, own.foreseeable, *forecastSeed)
-	add := func(name, unit, goal string, holds *bool, of func(warningRates) float64) {
-		b.add(figure{Name: "simulated renewals: " + name, Value: of(own), Unit: unit, Goal: goal, Holds: holds, Load: load,
-			Peer: "disconnected or last install failed", PeerValue: num(of(baseline))})
+	if err := runTrials(ctx, trials); err != nil {
+		return err
 	}
-	named := func(r warningRates) float64 { return percentOf(r.namedForeseeable, r.foreseeable) }
-	falseAlarms := func(r warningRates) float64 { return percentOf(r.FalseAlarms, nodes-r.failed) }
-	add("named 7 days ahead, of failures whose fault existed by then", "%", ">= 95", yes(named(own) >= 95), named)
-	add("named 7 days ahead, of all failures", "%", "", nil, func(r warningRates) float64 { return percentOf(r.named, r.failed) })
-	add("false alarms, of renewals that succeeded", "%", "< 1", yes(falseAlarms(own) < 1), falseAlarms)
-	add("precision", "%", "", nil, func(r warningRates) float64 { return 100 * orZero(r.Precision) })
-	add("recall", "%", "", nil, func(r warningRates) float64 { return 100 * orZero(r.Recall) })
-	add("median warning time", "days", "", nil, func(r warningRates) float64 { return orZero(r.WarningDays) })
-	add("false alarms a week", "alarms", "", nil, func(r warningRates) float64 { return r.FalseAlarmsPerWeek })
+	b.scoreTrials(trials)
 	return nil
 }
 
-// printFatal prints why the simulation stops, which testing.Benchmark would discard.
-type printFatal struct{ testing.TB }
-
-func (p printFatal) Fatal(args ...any) {
-	fmt.Fprintln(os.Stderr, args...)
-	p.FailNow()
-}
-
-type warningRates struct {
-	forecast.ForecastScore
-	failed, named, foreseeable, namedForeseeable int
-}
-
-func rateWarnings(renewals []renewalsim.Renewal, period time.Duration, warned func(renewalsim.Renewal) time.Time) (w warningRates) {
-	var outcomes []forecast.Outcome
-	for _, r := range renewals {
-		outcomes = append(outcomes, forecast.Outcome{Due: r.Due, Warned: warned(r), Failed: r.Failed})
-		if !r.Failed {
-			continue
+func runTrials(ctx context.Context, trials []*renewalTrial) error {
+	for _, step := range []struct {
+		after time.Duration
+		do    func(*renewalTrial, context.Context) error
+	}{
+		{0, (*renewalTrial).settle},
+		{0, (*renewalTrial).plant},
+		{noticeTime, (*renewalTrial).forecastAndRenew},
+		{renewalTime, (*renewalTrial).readOutcome},
+	} {
+		if err := pause(ctx, step.after); err != nil {
+			return err
 		}
-		weekAhead := func(t time.Time) bool { return !t.IsZero() && r.Due.Sub(t) >= 7*24*time.Hour }
-		w.failed++
-		if weekAhead(warned(r)) {
-			w.named++
-		}
-		if weekAhead(r.Onset) {
-			w.foreseeable++
-			if weekAhead(warned(r)) {
-				w.namedForeseeable++
+		for _, t := range trials {
+			if err := step.do(t, ctx); err != nil {
+				return fmt.Errorf("%s: %w", t.name, err)
 			}
 		}
 	}
-	w.ForecastScore = forecast.Score(outcomes, period)
-	return w
+	return nil
 }
 
-func orZero(v *float64) float64 {
-	if v == nil {
-		return 0
+func (t *renewalTrial) join(ctx context.Context, f controllers.Fleet) error {
+	cluster := tenantPath + "/clusters/" + f.Cluster
+	t.path, t.Plain = cluster+"/nodes/"+t.Node.Name, true
+	if os.Geteuid() == 0 { // file modes must bind root too
+		t.Node.Enter = []string{"setpriv", "--bounding-set=-dac_override,-dac_read_search", "--pdeathsig", "keep"}
 	}
-	return *v
+	dns, ips := t.Names(f.Cluster + ".example")
+	var token struct{ Token string }
+	if err := cmp.Or(t.Write(f, "manage"),
+		t.api.Do(ctx, http.MethodPost, filepath.Dir(cluster), map[string]string{"id": f.Cluster, "authority": "root"}, nil),
+		t.api.Do(ctx, http.MethodPost, cluster+"/joinTokens", map[string]any{"node": t.Node.Name, "dns": dns, "ips": ips}, &token)); err != nil {
+		return err
+	}
+	return cmp.Or(os.WriteFile(t.Token, []byte(token.Token), 0o600), t.Start())
+}
+
+func (t *renewalTrial) stop() {
+	if t.Process != nil {
+		t.Process.Kill()
+	}
+	t.ring.Kill()
+	_ = exec.Command("chmod", "-R", "u+w", t.ring.Dir).Run() // so that the work folder can be removed
+}
+
+type trialNode struct {
+	Agent  struct{ Connected bool }
+	Stores []struct {
+		State     string
+		Installed uint64
+	}
+}
+
+// settle waits for the first certificate, and for its proof if the trial runs Cassandra.
+func (t *renewalTrial) settle(ctx context.Context) error {
+	await := func(state string) error {
+		return controllers.Eventually(ctx, 3*time.Minute, func() error {
+			var n trialNode
+			if err := t.api.Do(ctx, http.MethodGet, t.path, nil, &n); err != nil || len(n.Stores) == 1 && n.Stores[0].State == state {
+				return err
+			}
+			return fmt.Errorf("the store is not %s: %s", state, t.Process.Tail(3))
+		})
+	}
+	if err := await("installed-unproven"); err != nil || !t.running {
+		return err
+	}
+	if err := t.ring.Start(ctx); err != nil {
+		return err
+	}
+	return await("proven")
+}
+
+func (t *renewalTrial) forecastAndRenew(ctx context.Context) error {
+	var n trialNode
+	var forecast struct {
+		Renewals []struct {
+			Node   string
+			Causes []struct{ Message string }
+		}
+	}
+	var renewal struct{ Generation uint64 }
+	err := cmp.Or(t.api.Do(ctx, http.MethodGet, t.path, nil, &n),
+		t.api.Do(ctx, http.MethodGet, tenantPath+"/renewalForecast?days=90", nil, &forecast))
+	for _, r := range forecast.Renewals {
+		if "/v1/"+r.Node == t.path {
+			t.warning = r.Causes[0].Message
+		}
+	}
+	err = cmp.Or(err, t.api.Do(ctx, http.MethodPost, t.path+":renew", map[string]string{"reason": "measured"}, &renewal))
+	t.baselineWarned, t.generation = !n.Agent.Connected, renewal.Generation
+	return err
+}
+
+func (t *renewalTrial) readOutcome(ctx context.Context) error {
+	var n trialNode
+	err := t.api.Do(ctx, http.MethodGet, t.path, nil, &n)
+	for _, s := range n.Stores {
+		t.renewed = s.Installed >= t.generation && (s.State == "proven" || s.State == "installed-unproven" && !t.running)
+	}
+	fmt.Fprintf(os.Stderr, "  %s: renewed: %t; forecast: %s\n", t.name, t.renewed, cmp.Or(t.warning, "passes"))
+	return err
+}
+
+func (b *bench) scoreTrials(trials []*renewalTrial) {
+	for _, renewed := range []bool{false, true} {
+		var all, warned, baseline float64
+		var wrong []string
+		for _, t := range trials {
+			if t.renewed != renewed {
+				continue
+			}
+			if all++; t.warning != "" {
+				warned++
+			}
+			if t.baselineWarned {
+				baseline++
+			}
+			if (t.warning != "") == renewed {
+				wrong = append(wrong, t.name)
+			}
+		}
+		b.add(figure{Name: fmt.Sprintf("warnings, of %.0f renewals that then %s", all, map[bool]string{false: "failed", true: "succeeded"}[renewed]),
+			Value: warned, Unit: "renewals", Peer: "agent is disconnected", PeerValue: num(baseline),
+			Load: "real agents; wrong forecasts: " + cmp.Or(strings.Join(wrong, "; "), "none")})
+	}
 }
