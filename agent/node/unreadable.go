@@ -31,7 +31,8 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 		f.Ring, f.Health, f.Clients, f.HostId = n.ring.view, n.health.facts, n.health.clients, last.HostID(n.ring.view)
 	}
 	if e := fault.From(n.instErr); e != nil {
-		unreadable := cassandra.Finding{Code: "not-understood", Severity: cassandra.Error, Blocks: true, Message: e.Message, Remedy: e.Remedy}
+		unreadable := cassandra.Finding{Code: "not-understood", Severity: cassandra.Error, Blocks: true,
+			Message: e.Message, Remedy: e.Remedy}
 		// The earlier findings stay, because nothing shows that they were corrected.
 		f.Findings = append([]*agentv1.Finding{unreadable.Proto()}, f.Findings[:min(len(f.Findings), 99)]...)
 	}

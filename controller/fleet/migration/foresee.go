@@ -31,7 +31,8 @@ func laterBlockers(ctx context.Context, q state.Querier, s Spec) (out []Reason, 
 	for _, n := range nodes {
 		for _, f := range n.Findings {
 			if f.Code == "migration-blocker" && n.Migration.GetProblem() == "" { // the plan names a problem already
-				out = append(out, Reason{Code: "node-problem", Node: n.name, Message: resource.Last(n.name) + ": " + f.Message, Remedy: f.Remedy})
+				out = append(out, Reason{Code: "node-problem", Node: n.name,
+					Message: resource.Last(n.name) + ": " + f.Message, Remedy: f.Remedy})
 			}
 		}
 	}
@@ -56,7 +57,8 @@ func keyConflicts(nodes []reportedNode) (out []Reason) {
 	for _, n := range nodes {
 		if other >= 0 && n.Internode.GetRsaOnly() && n.Internode.Mode != "all" {
 			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.name,
-				Message: fmt.Sprintf("pass 2 would cut off %s: its cipher_suites need peers with RSA keys, and %s gets an elliptic-curve key",
+				Message: fmt.Sprintf("pass 2 would cut off %s: its cipher_suites need peers with RSA keys, "+
+					"and %s gets an elliptic-curve key",
 					resource.Last(n.name), resource.Last(nodes[other].name)),
 				Remedy: "use the same cipher_suites in server_encryption_options on all nodes, or remove the option"})
 		}

@@ -111,7 +111,8 @@ func (t *renewalTrial) join(ctx context.Context, f controllers.Fleet) error {
 	var token struct{ Token string }
 	if err := cmp.Or(t.Write(f, "manage"),
 		t.api.Do(ctx, http.MethodPost, filepath.Dir(cluster), map[string]string{"id": f.Cluster, "authority": "root"}, nil),
-		t.api.Do(ctx, http.MethodPost, cluster+"/joinTokens", map[string]any{"node": t.Node.Name, "dns": dns, "ips": ips}, &token)); err != nil {
+		t.api.Do(ctx, http.MethodPost, cluster+"/joinTokens",
+			map[string]any{"node": t.Node.Name, "dns": dns, "ips": ips}, &token)); err != nil {
 		return err
 	}
 	return cmp.Or(os.WriteFile(t.Token, []byte(token.Token), 0o600), t.Start())
@@ -202,7 +203,8 @@ func (b *bench) scoreTrials(trials []*renewalTrial) {
 				wrong = append(wrong, t.name)
 			}
 		}
-		b.add(figure{Name: fmt.Sprintf("warnings, of %.0f renewals that then %s", all, map[bool]string{false: "failed", true: "succeeded"}[renewed]),
+		outcome := map[bool]string{false: "failed", true: "succeeded"}[renewed]
+		b.add(figure{Name: fmt.Sprintf("warnings, of %.0f renewals that then %s", all, outcome),
 			Value: warned, Unit: "renewals", Peer: "agent is disconnected", PeerValue: num(baseline),
 			Load: "real agents; wrong forecasts: " + cmp.Or(strings.Join(wrong, "; "), "none")})
 	}
