@@ -8,7 +8,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 

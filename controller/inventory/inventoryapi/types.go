@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/egress"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

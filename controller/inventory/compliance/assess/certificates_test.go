@@ -3,7 +3,7 @@ package assess
 import (
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
 func TestAPortIsFreeOfWeakChoicesOnlyAfterAnExhaustiveScan(t *testing.T) {

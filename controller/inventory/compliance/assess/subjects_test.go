@@ -18,8 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 )

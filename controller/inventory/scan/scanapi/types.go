@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
 // ScanSettings says what a scan examines, and how.

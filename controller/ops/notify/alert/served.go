@@ -6,8 +6,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
