@@ -2,20 +2,24 @@ package probe
 
 import (
 	"crypto/rand"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"io"
+	"slices"
 	"syscall"
 
 	"golang.org/x/crypto/cryptobyte"
 )
 
-// This file speaks the unencrypted start of TLS 1.2 and earlier (RFC 5246), for suites that crypto/tls does not have.
+// This file speaks the start of a handshake (RFC 5246, RFC 8446). crypto/tls lacks most suites, and cannot ask for a type of key.
 
 const (
-	recordAlert, recordHandshake                                  = 21, 22
+	recordChangeCipher, recordAlert, recordHandshake, recordData  = 20, 21, 22, 23
 	typeClientHello, typeServerHello, typeCertificate             = 1, 2, 11
+	typeEncryptedExtensions, typeCertificateRequest               = 8, 13
 	extServerName, extGroups, extPointFormats, extSignatures      = 0, 10, 11, 13
+	extVersions, extCertificateSignatures, extKeyShare            = 43, 50, 51
 	extExtendedMasterSecret, suiteRenegotiationInfo, alertWarning = 23, 0x00ff, 1
 )
 
@@ -23,18 +27,30 @@ var (
 	errRefused   = errors.New("the server refused the handshake")
 	errMalformed = errors.New("the server's handshake is malformed")
 
-	groups     = []uint16{29, 23, 24, 25}
-	signatures = []uint16{0x0403, 0x0503, 0x0603, 0x0807, 0x0804, 0x0805, 0x0806, 0x0401, 0x0501, 0x0601, 0x0201, 0x0203}
+	// oldGroups are X25519, NIST's curves, X448, secp256k1 and Brainpool. Before TLS 1.3 they also limit the certificate's curve.
+	oldGroups = []uint16{29, 23, 24, 25, 30, 22, 26, 27, 28}
 )
+
+// hello is what a client offers.
+type hello struct {
+	// version is the newest version. A hello for TLS 1.3 offers the older ones only if it has suites for them.
+	version uint16
+	suites  []suite
+	// signatures limits the server's key. By default it may be of any type.
+	signatures []uint16
+	withChain  bool
+}
 
 type serverHello struct {
 	version, suite uint16
+	keyShare       cryptobyte.String
 	chain          [][]byte
 }
 
-// sayHello offers suites in all versions up to one, and reads the server's choice.
-func sayHello(c io.ReadWriter, version uint16, suites []suite, serverName string, withChain bool) (h serverHello, err error) {
-	if _, err := c.Write(clientHello(version, suites, serverName)); err != nil {
+// say sends the hello, and reads the server's choice.
+func (o hello) say(c io.ReadWriter, serverName string) (h serverHello, err error) {
+	message := o.marshal(serverName)
+	if _, err := c.Write(append([]byte{recordHandshake, 3, byte(min(o.version, tls.VersionTLS10))}, withLength(message)...)); err != nil {
 		return h, err
 	}
 	r := &messageReader{from: c}
@@ -45,55 +61,63 @@ func sayHello(c io.ReadWriter, version uint16, suites []suite, serverName string
 	if err != nil {
 		return h, err
 	}
-	var session cryptobyte.String
-	if kind != typeServerHello || !body.ReadUint16(&h.version) || !body.Skip(32) || !body.ReadUint8LengthPrefixed(&session) ||
-		!body.ReadUint16(&h.suite) || h.version < versionSSL30 {
+	if kind != typeServerHello || !h.unmarshal(body) {
 		return serverHello{}, errMalformed
 	}
-	if h.version > version || indexOf(suites, h.suite) < 0 {
+	if h.version > o.version || indexOf(o.suites, h.suite) < 0 {
 		return serverHello{}, errRefused
 	}
-	if !withChain {
+	if !o.withChain {
 		return h, nil
 	}
-	if kind, body, err = r.next(); err != nil || kind != typeCertificate {
-		return h, err
-	}
-	var list, der cryptobyte.String
-	for ok := body.ReadUint24LengthPrefixed(&list); !ok || !list.Empty(); h.chain = append(h.chain, der) {
-		if !ok || !list.ReadUint24LengthPrefixed(&der) {
-			return h, errMalformed
+	if h.version == tls.VersionTLS13 {
+		if r.decrypt, err = handshakeDecrypter(h, slices.Concat(message, []byte{typeServerHello, 0}, withLength(body))); err != nil {
+			return h, err
 		}
 	}
-	return h, nil
+	h.chain, err = r.readChain()
+	return h, err
 }
 
-func clientHello(version uint16, suites []suite, serverName string) []byte {
+func (h *serverHello) unmarshal(body cryptobyte.String) bool {
+	var session, extensions, data cryptobyte.String
+	if !body.ReadUint16(&h.version) || !body.Skip(32) || !body.ReadUint8LengthPrefixed(&session) || !body.ReadUint16(&h.suite) ||
+		!body.Skip(1) || !body.Empty() && !body.ReadUint16LengthPrefixed(&extensions) {
+		return false
+	}
+	for id := uint16(0); extensions.ReadUint16(&id) && extensions.ReadUint16LengthPrefixed(&data); {
+		switch id {
+		case extVersions:
+			data.ReadUint16(&h.version)
+		case extKeyShare:
+			h.keyShare = data
+		}
+	}
+	return h.version >= versionSSL30
+}
+
+func (o hello) marshal(serverName string) []byte {
 	random := make([]byte, 32)
 	rand.Read(random)
 	var b cryptobyte.Builder
-	b.AddUint8(recordHandshake)
-	b.AddUint16(min(version, 0x0301))
-	b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) {
-		b.AddUint8(typeClientHello)
-		b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) {
-			b.AddUint16(version)
-			b.AddBytes(random)
-			b.AddUint8(0) // no session
-			b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) {
-				for _, s := range suites {
-					b.AddUint16(s.id)
-				}
-				b.AddUint16(suiteRenegotiationInfo)
-			})
-			b.AddBytes([]byte{1, 0}) // no compression
-			b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) { addExtensions(b, serverName) })
+	b.AddUint8(typeClientHello)
+	b.AddUint24LengthPrefixed(func(b *cryptobyte.Builder) {
+		b.AddUint16(min(o.version, tls.VersionTLS12))
+		b.AddBytes(random)
+		b.AddUint8(0) // no session
+		b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) {
+			for _, s := range o.suites {
+				b.AddUint16(s.id)
+			}
+			b.AddUint16(suiteRenegotiationInfo)
 		})
+		b.AddBytes([]byte{1, 0}) // no compression
+		b.AddUint16LengthPrefixed(func(b *cryptobyte.Builder) { o.addExtensions(b, serverName) })
 	})
 	return b.BytesOrPanic()
 }
 
-func addExtensions(b *cryptobyte.Builder, serverName string) {
+func (o hello) addExtensions(b *cryptobyte.Builder, serverName string) {
 	add := func(id uint16, data []byte) {
 		b.AddUint16(id)
 		b.AddBytes(withLength(data))
@@ -101,10 +125,26 @@ func addExtensions(b *cryptobyte.Builder, serverName string) {
 	if serverName != "" {
 		add(extServerName, withLength(append([]byte{0}, withLength([]byte(serverName))...)))
 	}
+	groups := oldGroups
+	if o.version == tls.VersionTLS13 {
+		versions := []byte{2, 3, 4}
+		if slices.ContainsFunc(o.suites, func(s suite) bool { return !s.forTLS13() }) {
+			versions = []byte{10, 3, 4, 3, 3, 3, 2, 3, 1, 3, 0}
+		}
+		var shares []byte
+		groups, shares = keyShares()
+		add(extVersions, versions)
+		add(extKeyShare, withLength(shares))
+	}
 	add(extGroups, withLength(words(groups)))
 	add(extPointFormats, []byte{1, 0})
 	add(extExtendedMasterSecret, nil)
-	add(extSignatures, withLength(words(signatures)))
+	signatures := withLength(words(signaturesOf(keyTypes)))
+	if o.signatures != nil {
+		add(extCertificateSignatures, signatures) // the CAs may still have any type of key
+		signatures = withLength(words(o.signatures))
+	}
+	add(extSignatures, signatures)
 }
 
 func withLength(b []byte) []byte {
@@ -116,35 +156,4 @@ func words(all []uint16) (b []byte) {
 		b = binary.BigEndian.AppendUint16(b, w)
 	}
 	return b
-}
-
-// messageReader joins records into handshake messages. The connection bounds their size.
-type messageReader struct {
-	from    io.Reader
-	pending cryptobyte.String
-}
-
-func (r *messageReader) next() (kind uint8, body cryptobyte.String, err error) {
-	for {
-		if rest := r.pending; rest.ReadUint8(&kind) && rest.ReadUint24LengthPrefixed(&body) {
-			r.pending = rest
-			return kind, body, nil
-		}
-		var header [5]byte
-		if _, err := io.ReadFull(r.from, header[:]); err != nil {
-			return 0, nil, err
-		}
-		if header[0] != recordAlert && header[0] != recordHandshake {
-			return 0, nil, errMalformed
-		}
-		record := make([]byte, binary.BigEndian.Uint16(header[3:]))
-		if _, err := io.ReadFull(r.from, record); err != nil {
-			return 0, nil, err
-		}
-		if header[0] == recordHandshake {
-			r.pending = append(r.pending, record...)
-		} else if len(record) != 2 || record[0] != alertWarning { // an unknown server name may be only a warning
-			return 0, nil, errRefused
-		}
-	}
 }

@@ -14,7 +14,7 @@ const (
 	// maxBytes is what one connection may receive. Java's default limit for a handshake message is 32 KiB.
 	maxBytes = 128 << 10
 	// maxConnections bounds a deep probe.
-	maxConnections = 40
+	maxConnections = 128
 	// quietFor is how long a probe waits where silence is an answer.
 	quietFor = time.Second
 )
@@ -29,7 +29,7 @@ type Target struct {
 	Service Service
 	// Timeout bounds each connection as a whole, so a slow server cannot hold it open.
 	Timeout time.Duration
-	// Deep lists every weak suite and old version, with one connection for each. Otherwise Probe opens at most two.
+	// Deep lists every version, suite and certificate, with one connection for each. Otherwise Probe opens at most two.
 	Deep bool
 }
 
@@ -37,8 +37,8 @@ type Target struct {
 type prober struct {
 	Target
 	Result Result
-	// version and suite are those of the best handshake.
-	version, suite uint16
+	// version is that of the best handshake.
+	version uint16
 }
 
 // Probe examines a port. It returns the error of Dial if the first connection fails, and no other error.
@@ -61,7 +61,7 @@ func Probe(ctx context.Context, t Target) (Result, error) {
 		p.tryWeakness(ctx)
 	}
 	if t.Deep && p.version != 0 {
-		p.listWeaknesses(ctx)
+		p.examineDeeply(ctx)
 	}
 	if failure != nil && len(p.Result.Chain) == 0 && p.Result.Encryption != Plaintext {
 		p.Result.Problem = p.describe(failure)
@@ -96,7 +96,8 @@ func (p *prober) handshake(c *conn) (speaksTLS bool, err error) {
 		MinVersion:         tls.VersionTLS10,
 		CipherSuites:       goSuites(),
 		VerifyConnection: func(s tls.ConnectionState) error {
-			p.version, p.suite = s.Version, s.CipherSuite
+			p.version = s.Version
+			p.noteAccepted(s.Version, s.CipherSuite)
 			for _, cert := range s.PeerCertificates {
 				p.Result.Chain = append(p.Result.Chain, cert.Raw)
 			}
@@ -114,7 +115,6 @@ func (p *prober) handshake(c *conn) (speaksTLS bool, err error) {
 	if p.version == 0 {
 		return speaksTLS, err
 	}
-	p.noteAccepted(p.version, p.suite)
 	if curve := client.ConnectionState().CurveID; curve != 0 {
 		p.Result.KeyExchange = curve.String()
 	}

@@ -41,10 +41,23 @@ type Result struct {
 	KeyExchange string   `json:"keyExchange,omitempty" example:"X25519MLKEM768" doc:"chosen in the first handshake"`
 	WeakSuites  []string `json:"weakSuites,omitempty" doc:"accepted suites without authenticated encryption or forward secrecy"`
 	Exhaustive  bool     `json:"exhaustive,omitempty" doc:"the port accepts no further weak suite and no further version below TLS 1.2"`
+	Suites      []string `json:"suites,omitempty" doc:"suites that the port accepted, in any version"`
+	AllSuites   bool     `json:"allSuites,omitempty" doc:"the port accepts no further suite and no further version"`
+	AllKeyTypes bool     `json:"allKeyTypes,omitempty" doc:"the port has no further certificate for another type of key"`
 
 	Problem     string `json:"problem,omitempty" example:"no complete answer within 5s" doc:"why the result is incomplete"`
 	Connections int    `json:"connections" example:"2"`
 
 	// Chain holds the certificates as the server sent them, in DER. They are not parsed.
 	Chain [][]byte `json:"-"`
+	// OtherChains are the chains for other types of keys. Only a deep probe finds them.
+	OtherChains [][][]byte `json:"-"`
+}
+
+// Chains returns Chain and OtherChains. None of them is empty.
+func (r Result) Chains() [][][]byte {
+	if len(r.Chain) == 0 {
+		return nil
+	}
+	return append([][][]byte{r.Chain}, r.OtherChains...)
 }
