@@ -87,4 +87,6 @@ type Use struct {
 	Since, SeenTime time.Time
 	// Endpoint describes the port of a Network use.
 	Endpoint *probe.Result
+	// Missed says why the scan's last run could not confirm a Network use.
+	Missed string
 }

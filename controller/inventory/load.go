@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/probe"
@@ -151,18 +152,25 @@ func (l loader) addEndpoints(ctx context.Context) error {
 		since, seen int64
 		result      []byte
 		owner       string
+		position    int
 	)
-	dest := []any{&u.Resource, &u.Location, &u.Entry, &u.HasKey, &since, &seen, &result, &owner}
-	return l.each(ctx, `SELECT c.tenant, c.sha256, c.scan, c.address, c.host, c.position = 0, c.since_ms, e.seen_ms, e.result,
+	dest := []any{&u.Resource, &u.Location, &u.Entry, &position, &since, &seen, &result, &owner}
+	return l.each(ctx, `SELECT c.tenant, c.sha256, c.scan, c.address, c.host, c.position, c.since_ms, e.seen_ms, e.result,
 		s.owner FROM served_certificates c
 		CROSS JOIN scan_endpoints e ON e.scan = c.scan AND e.host = c.host AND e.address = c.address
 		CROSS JOIN scans s ON s.name = c.scan WHERE c.sha256 IN `+l.sums, dest, func(e *entry) error {
-		u.Since, u.SeenTime, u.Endpoint = state.Time(since), state.Time(seen), &probe.Result{}
+		var r scan.Record
+		err := json.Unmarshal(result, &r)
+		u.Since, u.SeenTime, u.Endpoint = state.Time(since), state.Time(seen), &r.Result
+		u.HasKey, u.Missed = r.IsLeaf(position), r.Missed
+		if u.HasKey && position > 0 && !r.AllKeyTypes {
+			u.Missed = "the last run did not try all types of keys; run the scan with --deep"
+		}
 		e.Uses = append(e.Uses, u)
 		if owner != "" && e.Status != Managed && !slices.Contains(e.Owners, owner) {
 			e.Owners = append(e.Owners, owner)
 		}
-		return json.Unmarshal(result, u.Endpoint)
+		return err
 	})
 }
 

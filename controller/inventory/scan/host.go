@@ -11,16 +11,11 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
-	"google.golang.org/protobuf/proto"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/probe"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 // maxAddresses is how many addresses of one DNS name are examined.
@@ -29,11 +24,12 @@ const maxAddresses = 16
 // runner is one attempt to run a scan.
 type runner struct {
 	*Scanner
-	scan Scan
-	job  *jobs.Run
-	pace *rate.Limiter
+	scan  Scan
+	scope scope
+	job   *jobs.Run
+	pace  *rate.Limiter
 
-	managed   map[netip.Addr]bool
+	managed   map[netip.AddrPort]bool
 	managedAt time.Time
 
 	// ranges is as of the raft index rangesAt.
@@ -44,20 +40,22 @@ type runner struct {
 
 type hostResult struct {
 	Tally
-	host      string
-	endpoints []*clusterv1.ScannedEndpoint
+	target target.Target
+	// open holds the results, and failed the reason for each port that was tried without one.
+	open   map[netip.AddrPort]probe.Result
+	failed map[netip.AddrPort]string
 }
 
 func (h *hostResult) skip(reason string) {
-	h.Skipped, h.Skips = 1, []string{h.host + ": " + reason}
+	h.Skipped, h.Skips = 1, []string{h.target.String() + ": " + reason}
 }
 
 var errNotAllowed = errors.New("outside the allowed ranges")
 
 // examineHost probes the ports of a host one after the other. It fails only if the run cannot go on.
 func (r *runner) examineHost(ctx context.Context, h *hostResult) error {
-	h.Done = 1
-	addresses, err := r.Network.resolve(ctx, h.host)
+	h.Done, h.open, h.failed = 1, map[netip.AddrPort]probe.Result{}, map[netip.AddrPort]string{}
+	addresses, err := r.Network.addressesOf(ctx, h.target)
 	if err != nil {
 		h.skip("the name does not resolve")
 	}
@@ -67,41 +65,40 @@ func (r *runner) examineHost(ctx context.Context, h *hostResult) error {
 		addresses = addresses[:maxAddresses]
 	}
 	for _, a := range addresses {
-		if r.managed[a] {
-			h.Managed = 1
-			continue
-		}
-		for _, port := range r.scan.Ports {
+		for _, port := range r.scan.portsOf(h.target) {
 			if err := r.examinePort(ctx, h, netip.AddrPortFrom(a, port.Number), port.Service); err != nil {
 				return err
 			}
 		}
 	}
+	// Most addresses of a range have no host, but a target that the user has listed should answer.
+	if listed := h.target.Port != 0 || r.scope.targets[h.target]; listed && h.Open+h.Closed+h.Managed+h.Skipped == 0 {
+		h.skip("no answer")
+	}
 	return ctx.Err()
 }
 
 func (r *runner) examinePort(ctx context.Context, h *hostResult, at netip.AddrPort, service probe.Service) error {
-	target := probe.Target{Service: service, Timeout: r.scan.Timeout, Deep: r.scan.Deep,
-		Dial: func(ctx context.Context) (net.Conn, error) { return r.dial(ctx, at) }}
-	if h.host != at.Addr().String() {
-		target.ServerName = h.host
+	if r.managed[at] {
+		h.Managed, h.failed[at] = 1, replaced
+		return nil
 	}
-	result, err := probe.Probe(ctx, target)
+	result, err := probe.Probe(ctx, probe.Target{ServerName: h.target.Name, Service: service, Timeout: r.scan.Timeout, Deep: r.scan.Deep,
+		Dial: func(ctx context.Context) (net.Conn, error) { return r.dial(ctx, at) }})
 	var timeout net.Error
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err == nil:
-		e, err := encodeEndpoint(h.host, at.String(), result)
-		h.Open, h.endpoints = h.Open+1, append(h.endpoints, e)
-		return err
+		h.Open, h.open[at] = h.Open+1, result
 	case errors.Is(err, errNotAllowed):
 		h.skip(err.Error())
+		h.failed[at] = notTried
 	case isAny(err, syscall.ECONNREFUSED, syscall.ECONNRESET):
-		h.Closed++
+		h.Closed, h.failed[at] = h.Closed+1, refused
 	case errors.As(err, &timeout) && timeout.Timeout(), isAny(err, syscall.EHOSTUNREACH, syscall.ENETUNREACH, syscall.EHOSTDOWN,
 		syscall.EACCES, syscall.EPERM, syscall.EAFNOSUPPORT):
-		h.Silent++
+		h.Silent, h.failed[at] = h.Silent+1, silent
 	default: // this machine has a problem, such as too many open files, so the port may well be open
 		return fmt.Errorf("connect to %s: %w", at, err)
 	}
@@ -146,45 +143,4 @@ func (r *runner) findRange(ctx context.Context, a netip.Addr) (Range, error) {
 		return found, errNotAllowed
 	}
 	return found, nil
-}
-
-// managedAddresses returns the addresses of the nodes that have an agent, in all tenants.
-func managedAddresses(ctx context.Context, store state.Viewer, network Network) (map[netip.Addr]bool, error) {
-	nodes, err := state.Select(ctx, store, hostsOfNode, `SELECT n.names, n.instance FROM nodes n
-		JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation WHERE a.state <> 'revoked'`)
-	if err != nil {
-		return nil, err
-	}
-	hosts := slices.Compact(slices.Sorted(slices.Values(slices.Concat(nodes...))))
-	resolved := make([][]netip.Addr, len(hosts))
-	var group errgroup.Group
-	group.SetLimit(32)
-	for i, host := range hosts {
-		group.Go(func() error {
-			resolved[i], _ = network.resolve(ctx, host) // the node's other addresses still count
-			return ctx.Err()
-		})
-	}
-	err = group.Wait()
-	managed := map[netip.Addr]bool{}
-	for _, a := range slices.Concat(resolved...) {
-		managed[a] = true
-	}
-	return managed, err
-}
-
-// hostsOfNode returns the addresses and names on which a node's Cassandra listens.
-func hostsOfNode(row state.Scanner) ([]string, error) {
-	var column string
-	var instance []byte
-	if err := row.Scan(&column, &instance); err != nil {
-		return nil, err
-	}
-	names, err := nodenames.FromColumn(column)
-	var facts agentv1.InstanceFacts
-	err = errors.Join(err, proto.Unmarshal(instance, &facts))
-	// Many nodes' certificates name 127.0.0.1, which says nothing about the controller's own loopback address.
-	hosts := append(slices.DeleteFunc(names.IPs, func(ip string) bool { return net.ParseIP(ip).IsLoopback() }),
-		facts.ListenAddress, facts.BroadcastAddress, facts.RpcAddress, facts.BroadcastRpcAddress)
-	return slices.DeleteFunc(hosts, func(h string) bool { return h == "" }), err
 }

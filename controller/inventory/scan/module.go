@@ -1,7 +1,7 @@
 // Package scan finds certificates on the network. It owns the allowed ranges, the scans, their runs and their results.
 //
 // It connects only to addresses inside a range that the system's administrator allowed for the scan's tenant, and it
-// checks that before each connection. It does not connect to managed nodes.
+// checks that before each connection. It does not connect to the Cassandra ports of managed nodes.
 package scan
 
 import (
@@ -21,6 +21,8 @@ const (
 	Schema = 1000
 	// schemaUpdates is the alteration since which a scan can be changed. It changes no table.
 	schemaUpdates = 9401
+	// schemaMissed is the alteration since which results are marked as missed, and targets have ports. It changes no table.
+	schemaMissed = 9630
 )
 
 // The bounds of the tables: for each tenant, except maxRuns, which is for each scan.
@@ -91,11 +93,13 @@ var (
 	scanCreated = events.Type{Name: "scan.create", Severity: events.Low, Doc: "A network scan was defined."}
 	scanUpdated = events.Type{Name: "scan.update", Severity: events.Low, Doc: "The settings of a network scan were replaced."}
 	scanDeleted = events.Type{Name: "scan.delete", Severity: events.Low, Doc: "A network scan was deleted with its results."}
+
+	resultsForgotten = events.Type{Name: "scan.forget", Severity: events.Low, Doc: "Unconfirmed results of a scan were deleted."}
 )
 
 // Events returns the types of this package's audit events. The job of a run records its start and its end.
 func Events() []events.Type {
-	return []events.Type{rangeAllowed, rangeDisallowed, scanCreated, scanUpdated, scanDeleted}
+	return []events.Type{rangeAllowed, rangeDisallowed, scanCreated, scanUpdated, scanDeleted, resultsForgotten}
 }
 
 // Scans declares scans.
@@ -103,7 +107,7 @@ var Scans = &stored.Kind[Scan]{
 	Noun: "scan", Collection: "scans", Hint: "`csm scan list` shows them",
 	Table: "scans", Max: 100, Readable: "Network scans and their hosts",
 	Columns: func(s *Scan) stored.Columns {
-		return stored.Columns{"name": &s.Name, "tenant": &s.Tenant, "owner": &s.Owner, "spec": state.JSON(&s.Spec),
+		return stored.Columns{"name": &s.Name, "tenant": &s.Tenant, "owner": &s.Owner, "spec": state.JSON((*storedSpec)(&s.Spec)),
 			"create_ms": state.Millis(&s.CreateTime), "revision": &s.Revision}
 	},
 	OnDelete: deleteResults,
@@ -114,15 +118,17 @@ var Scans = &stored.Kind[Scan]{
 // Module returns the tables and commands of this package.
 func Module() state.Module {
 	return Scans.AddTo(state.Module{
-		Name:        "scan",
-		Migrations:  []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm scan)"}},
-		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a network scan"}},
+		Name:       "scan",
+		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "network scans (csm scan)"}},
+		Alterations: []state.Alteration{{Number: schemaUpdates, Opens: "changing a network scan"},
+			{Number: schemaMissed, Opens: "scan targets with a port or an SNI name, and csm scan forget"}},
 		Commands: func(r *state.Registry) {
 			stored.Handle(r, Schema, rangeAllowed, allowRange)
 			stored.Handle(r, Schema, rangeDisallowed, disallowRange)
 			stored.Handle(r, Schema, scanCreated, createScan)
 			stored.Handle(r, schemaUpdates, scanUpdated, updateScan)
 			stored.Handle(r, Schema, scanDeleted, stored.Deleter[*clusterv1.DeleteScan](Scans))
+			stored.Handle(r, schemaMissed, resultsForgotten, forgetEndpoints)
 			state.HandleSince(r, Schema, recordScan)
 			r.Routine(&clusterv1.RecordScan{})
 		},
@@ -173,12 +179,8 @@ func updateScan(a *state.Apply, c *clusterv1.UpdateScan) error {
 		return fault.New(fault.Conflict, "scan-running", "the scan %s is running", resource.Last(c.Name)).
 			Do("wait for its end, or run `csm job cancel %s`", resource.Last(job))
 	}
-	err = Scans.Update(a, stored.Change{Name: c.Name, Revision: c.Revision, Set: stored.Columns{"spec": c.Spec, "owner": c.Owner},
+	return Scans.Update(a, stored.Change{Name: c.Name, Revision: c.Revision, Set: stored.Columns{"spec": c.Spec, "owner": c.Owner},
 		Details: events.Values{"settings": string(c.Spec), "owner": c.Owner}})
-	if err != nil || !c.DeleteResults {
-		return err
-	}
-	return deleteResults(a, c.Name)
 }
 
 func deleteResults(a *state.Apply, scan string) error {
@@ -229,6 +231,11 @@ func recordScan(a *state.Apply, c *clusterv1.RecordScan) (*clusterv1.Empty, erro
 			return nil, err
 		}
 	}
+	if a.InForce(schemaMissed) {
+		if err := storeMissed(a, c); err != nil {
+			return nil, err
+		}
+	}
 	if len(c.Tally) > 0 {
 		if err := storeRun(a, c); err != nil {
 			return nil, err
@@ -242,14 +249,13 @@ func recordScan(a *state.Apply, c *clusterv1.RecordScan) (*clusterv1.Empty, erro
 
 // storeEndpoint replaces an endpoint. The port and each certificate keep the time at which they were first seen.
 func storeEndpoint(a *state.Apply, c *clusterv1.RecordScan, tenant string, e *clusterv1.ScannedEndpoint) error {
-	const same = `scan = ? AND host = ? AND address = ?`
 	now := a.Now.UnixMilli()
 	if _, err := a.Exec(`INSERT INTO scan_endpoints VALUES (?,?,?,?,?,?,?,?)
 		ON CONFLICT DO UPDATE SET job = excluded.job, result = excluded.result, seen_ms = excluded.seen_ms`,
 		c.Scan, e.Host, e.Address, tenant, c.Lease.Job, e.Result, now, now); err != nil {
 		return err
 	}
-	if _, err := a.Exec(`UPDATE served_certificates SET position = -1 WHERE `+same, c.Scan, e.Host, e.Address); err != nil {
+	if _, err := a.Exec(`UPDATE served_certificates SET position = -1 WHERE `+sameEndpoint, c.Scan, e.Host, e.Address); err != nil {
 		return err
 	}
 	for position, served := range e.Chain {
@@ -263,10 +269,19 @@ func storeEndpoint(a *state.Apply, c *clusterv1.RecordScan, tenant string, e *cl
 			return err
 		}
 	}
-	return deleteServed(a, same+` AND position < 0`, c.Scan, e.Host, e.Address)
+	return deleteServed(a, sameEndpoint+` AND position < 0`, c.Scan, e.Host, e.Address)
 }
 
-// deleteClosedPorts deletes the endpoints of a host that this run did not find.
+func storeMissed(a *state.Apply, c *clusterv1.RecordScan) error {
+	for _, e := range c.Missed {
+		if _, err := a.Exec(`UPDATE scan_endpoints SET result = ? WHERE `+sameEndpoint, e.Result, c.Scan, e.Host, e.Address); err != nil {
+			return err
+		}
+	}
+	return deleteEndpoints(a, c.Scan, c.Ended)
+}
+
+// deleteClosedPorts deletes the endpoints of a host that a run of an earlier release did not find.
 func deleteClosedPorts(a *state.Apply, c *clusterv1.RecordScan, host string) error {
 	n, err := state.Affected(a.Exec(`DELETE FROM scan_endpoints WHERE scan = ? AND host = ? AND job <> ?`, c.Scan, host, c.Lease.Job))
 	if err != nil || n == 0 {

@@ -5,14 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -22,10 +23,8 @@ const (
 	// maxBatch is how many hosts are examined at the same time. batchSeconds is about how much work a crash repeats.
 	maxBatch     = 256
 	batchSeconds = 10
-	// maxCommand leaves room in an envelope of 128 KiB. maxChain and maxChainBytes bound what is stored of a chain.
-	maxCommand    = 96 << 10
-	maxChain      = 10
-	maxChainBytes = 64 << 10
+	// maxCommand leaves room in an envelope of 128 KiB.
+	maxCommand = 96 << 10
 )
 
 // run examines the hosts in order, a batch at a time. The last command of a batch moves the checkpoint.
@@ -34,17 +33,17 @@ func (s *Scanner) run(ctx context.Context, job *jobs.Run) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &runner{Scanner: s, scan: scan, job: job, pace: newLimiter(scan.Rate)}
-	if err := r.record(ctx, nil, nil, tally); err != nil {
+	r := &runner{Scanner: s, scan: scan, job: job, pace: newLimiter(scan.Rate), scope: scan.scope()}
+	if err := r.record(ctx, &clusterv1.RecordScan{}, tally); err != nil {
 		return nil, err
 	}
-	for total := scan.Hosts(); ; {
+	for hosts, total := scan.hosts(), scan.Hosts(); ; {
 		job.Report(int64(tally.Done), int64(total), fmt.Sprintf("%d open ports", tally.Open))
 		if tally.Done == total {
 			break
 		}
 		n := min(max(1, scan.Rate*batchSeconds/len(scan.Ports)), maxBatch, total-tally.Done)
-		if err := r.runBatch(ctx, &tally, n); err != nil {
+		if err := r.runBatch(ctx, &tally, hosts[tally.Done:][:n]); err != nil {
 			return nil, err
 		}
 	}
@@ -75,56 +74,57 @@ func (s *Scanner) resume(ctx context.Context, job *jobs.Run) (scan Scan, tally T
 	return scan, tally, err
 }
 
-func (r *runner) runBatch(ctx context.Context, tally *Tally, n int) (err error) {
+func (r *runner) runBatch(ctx context.Context, tally *Tally, hosts []target.Target) (err error) {
 	if r.Clock.Since(r.managedAt) > time.Minute {
-		if r.managed, err = managedAddresses(ctx, r.Store, r.Network); err != nil {
+		if r.managed, err = managedPorts(ctx, r.Store, r.Network); err != nil {
 			return err
 		}
 		r.managedAt = r.Clock.Now()
 	}
-	results := make([]hostResult, n)
+	results, names := make([]hostResult, len(hosts)), make([]any, len(hosts))
 	group, batch := errgroup.WithContext(ctx)
 	for i := range results {
-		results[i].host = r.scan.host(tally.Done + i)
+		results[i].target, names[i] = hosts[i], hosts[i].Host()
 		group.Go(func() error { return r.examineHost(batch, &results[i]) })
 	}
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	var endpoints []*clusterv1.ScannedEndpoint
-	var finished []string
-	for _, h := range results {
-		tally.add(h.Tally)
-		endpoints = append(endpoints, h.endpoints...)
-		if h.Skipped == 0 { // a skipped host keeps its earlier results
-			finished = append(finished, h.host)
-		}
-	}
-	return r.record(ctx, endpoints, finished, *tally)
-}
-
-// record stores a batch, in as many commands as its size needs.
-func (r *runner) record(ctx context.Context, endpoints []*clusterv1.ScannedEndpoint, finished []string, tally Tally) error {
-	encoded, err := json.Marshal(tally)
+	stored, err := readEndpoints(ctx, r.Store, r.scan.Name, `host IN (?`+strings.Repeat(`,?`, len(names)-1)+`)`, names...)
 	if err != nil {
 		return err
 	}
-	last := &clusterv1.RecordScan{FinishedHosts: finished, Tally: encoded}
-	for len(endpoints) > 0 {
-		n, size := 0, 0
-		for ; n < len(endpoints) && size+proto.Size(endpoints[n]) < maxCommand; n++ {
-			size += proto.Size(endpoints[n]) + 4
+	byHost := map[string][]Endpoint{}
+	for _, e := range stored {
+		byHost[e.Host] = append(byHost[e.Host], e)
+	}
+	changes := &clusterv1.RecordScan{}
+	for _, h := range results {
+		r.reconcile(&h, byHost[h.target.Host()], changes)
+		tally.add(h.Tally)
+	}
+	return r.record(ctx, changes, *tally)
+}
+
+// record stores a batch, in as many commands as its size needs. The last one has the tally.
+func (r *runner) record(ctx context.Context, c *clusterv1.RecordScan, tally Tally) (err error) {
+	if c.Tally, err = json.Marshal(tally); err != nil {
+		return err
+	}
+	for proto.Size(c) >= maxCommand {
+		room := maxCommand
+		take := func(from *[]*clusterv1.ScannedEndpoint) (taken []*clusterv1.ScannedEndpoint) {
+			for ; len(*from) > 0 && proto.Size((*from)[0]) < room; *from = (*from)[1:] {
+				taken, room = append(taken, (*from)[0]), room-proto.Size((*from)[0])-16
+			}
+			return taken
 		}
-		if n == len(endpoints) && size+proto.Size(last) < maxCommand {
-			break
-		}
-		if err := r.propose(ctx, &clusterv1.RecordScan{Endpoints: endpoints[:n]}); err != nil {
+		part := &clusterv1.RecordScan{Endpoints: take(&c.Endpoints), Missed: take(&c.Missed), Ended: take(&c.Ended)}
+		if err := r.propose(ctx, part); err != nil {
 			return err
 		}
-		endpoints = endpoints[n:]
 	}
-	last.Endpoints = endpoints
-	return r.propose(ctx, last)
+	return r.propose(ctx, c)
 }
 
 // propose retries through an election. The command is safe to repeat, and ctx ends when the job's lease does.
@@ -141,23 +141,4 @@ func (r *runner) propose(ctx context.Context, c *clusterv1.RecordScan) error {
 		case <-r.Clock.After(time.Second):
 		}
 	}
-}
-
-// encodeEndpoint keeps the start of the chain, as far as it is readable and within the bounds.
-func encodeEndpoint(host, address string, result probe.Result) (_ *clusterv1.ScannedEndpoint, err error) {
-	e, size := &clusterv1.ScannedEndpoint{Host: host, Address: address}, 0
-	for i, der := range result.Chain {
-		if size += len(der); i == maxChain || size > maxChainBytes {
-			result.Problem = fmt.Sprintf("the chain is too large; %d of its %d certificates are kept", i, len(result.Chain))
-			break
-		}
-		c, err := probe.ParseCertificate(der)
-		if err != nil {
-			result.Problem = fmt.Sprintf("certificate %d of the chain is unreadable: %.200v", i+1, err)
-			break
-		}
-		e.Chain = append(e.Chain, &clusterv1.ServedCertificate{Der: der, NotAfterMs: c.NotAfter.UnixMilli()})
-	}
-	e.Result, err = json.Marshal(result)
-	return e, err
 }

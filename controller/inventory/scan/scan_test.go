@@ -47,6 +47,8 @@ type fixture struct {
 	dns    netip.Addr
 	dialed []string
 	broken string
+	// down is the error of every connection, unless it is nil.
+	down error
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -74,6 +76,9 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) dial(_ context.Context, _, address string) (net.Conn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.down != nil {
+		return nil, f.down
+	}
 	switch f.dialed = append(f.dialed, address); address {
 	case f.broken:
 		return nil, syscall.EMFILE
@@ -141,7 +146,7 @@ func (f *fixture) items() (all []inventory.Item) {
 	return all
 }
 
-func TestAnUpdateKeepsTheResultsUnlessTheTargetsChange(t *testing.T) {
+func TestAnUpdateKeepsTheResults(t *testing.T) {
 	f := newFixture(t)
 	old := f.create("10.2.0.1")
 	job, err := f.Start(f.Context(), old)
@@ -153,7 +158,7 @@ func TestAnUpdateKeepsTheResultsUnlessTheTargetsChange(t *testing.T) {
 	for _, c := range []struct {
 		target, reason string
 		items          int
-	}{{"10.2.0.1", "", 1}, {"192.0.2.1", "range-not-allowed", 1}, {"10.2.0.2", "", 0}} {
+	}{{"10.2.0.1", "", 1}, {"192.0.2.1", "range-not-allowed", 1}, {"10.2.0.2", "", 1}} {
 		old, err := scan.Scans.Get(f.Context(), f.Store, old.Name)
 		f.must(err)
 		next := scan.Scan{Name: old.Name, Tenant: old.Tenant, Owner: "group:dba"}
@@ -168,7 +173,7 @@ func TestAnUpdateKeepsTheResultsUnlessTheTargetsChange(t *testing.T) {
 
 func TestMistypedTargetsAndPortsAreRefused(t *testing.T) {
 	for _, bad := range [][2]string{{"10.0.0.0/8", "1"}, {"::/0", "1"}, {"10.2.0.7/24", "1"}, {"10.2.0.256", "1"}, {"10.2.0", "1"},
-		{"db:9042", "1"}, {"https://db", "1"}, {"", "1"}, {"db", "0"}, {"db", "65536"}, {"db", "1-65535"}, {"db", "9/sql"}} {
+		{"db:0", "1"}, {"https://", "1"}, {"", "1"}, {"db", "0"}, {"db", "65536"}, {"db", "1-65535"}, {"db", "9/sql"}} {
 		if _, err := (scan.Spec{}).With(bad[:1], bad[1:]); !fault.Is(err, fault.Invalid) {
 			t.Errorf("%q: %v", bad, err)
 		}
@@ -185,9 +190,9 @@ func TestAWideRangeDoesNotAllowLocalAddresses(t *testing.T) {
 	}
 }
 
-func TestManagedNodesAndAddressesOutsideTheRangesAreNotDialed(t *testing.T) {
+func TestPortsOfAgentsAndAddressesOutsideTheRangesAreNotDialed(t *testing.T) {
 	f := newFixture(t)
-	s := f.create("10.2.0.2/31", "db.example")
+	s := f.create("10.2.0.2", "10.2.0.2:9042", "other.example@10.2.0.2:7000", "db.example")
 	f.dns = netip.MustParseAddr("10.3.0.1")
 	f.inApply(func(a *state.Apply) error {
 		_, err := a.Exec(`INSERT INTO nodes (name, cluster, uid, incarnation, names, running, changed, created_ms, updated_ms, revision)
@@ -197,7 +202,7 @@ func TestManagedNodesAndAddressesOutsideTheRangesAreNotDialed(t *testing.T) {
 		return errors.Join(err, err2)
 	})
 	run := f.await(f.Start(f.Context(), s))
-	if !slices.Equal(f.dialed, []string{"10.2.0.3:443"}) || run.Managed != 1 ||
+	if !slices.Equal(f.dialed, []string{"10.2.0.2:443"}) || run.Managed != 2 ||
 		!slices.Equal(run.Skips, []string{"db.example: outside the allowed ranges"}) {
 		t.Errorf("dialed %v: %+v", f.dialed, run)
 	}

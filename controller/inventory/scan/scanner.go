@@ -2,7 +2,6 @@ package scan
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net"
 	"net/netip"
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -39,6 +39,16 @@ type Network struct {
 // SystemNetwork returns the network of this machine.
 func SystemNetwork() Network {
 	return Network{Lookup: net.DefaultResolver.LookupNetIP, Dial: (&net.Dialer{KeepAlive: -1}).DialContext}
+}
+
+func (n Network) addressesOf(ctx context.Context, host target.Target) ([]netip.Addr, error) {
+	if host.Prefix.IsValid() {
+		return []netip.Addr{host.Prefix.Addr()}, nil
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return n.resolve(ctx, host.Name)
 }
 
 func (n Network) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
@@ -78,12 +88,13 @@ func (s *Scanner) Create(ctx context.Context, actor string, scan Scan) error {
 	})
 }
 
-// Update replaces the settings of the scan old. Other targets delete its results, because runs count hosts by their position, and no
-// later run would visit a host that was removed.
+// Update replaces the settings of the scan old. Its runs and results stay.
 func (s *Scanner) Update(ctx context.Context, actor string, old, scan Scan) error {
+	if scan.ScopeIndex = old.ScopeIndex; !slices.Equal(old.From(0), scan.From(0)) || !slices.Equal(old.Ports, scan.Ports) {
+		scan.ScopeIndex = s.Store.Applied()
+	}
 	return s.save(ctx, actor, scan, func(spec []byte) proto.Message {
-		return &clusterv1.UpdateScan{Name: old.Name, Revision: old.Revision, Spec: spec, Owner: scan.Owner,
-			DeleteResults: !slices.Equal(old.From(0), scan.From(0))}
+		return &clusterv1.UpdateScan{Name: old.Name, Revision: old.Revision, Spec: spec, Owner: scan.Owner}
 	})
 }
 
@@ -91,9 +102,12 @@ func (s *Scanner) save(ctx context.Context, actor string, scan Scan, command fun
 	if err := s.checkAllowed(ctx, scan); err != nil {
 		return err
 	}
-	spec, err := json.Marshal(scan.Spec)
+	spec, packed, err := scan.encode()
 	if err != nil {
 		return err
+	}
+	if (packed || len(scan.Others) > 0) && !s.Store.InForce(schemaMissed) {
+		return state.NotUpgraded("earlier releases cannot read targets with a port or an SNI name, or very long lists")
 	}
 	_, err = s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: scan.Tenant, Command: command(spec)})
 	return err
@@ -114,11 +128,11 @@ func (s *Scanner) checkAllowed(ctx context.Context, scan Scan) error {
 	}
 	lookups, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	for i := range scan.Hosts() {
-		addresses, _ := s.Network.resolve(lookups, scan.host(i)) // a run reports a name that does not resolve
+	for _, host := range scan.hosts() {
+		addresses, _ := s.Network.addressesOf(lookups, host) // a run reports a name that does not resolve
 		for _, a := range addresses {
 			if _, ok := ranges.Find(a); !ok {
-				return refuse(describeHost(scan.host(i), a))
+				return refuse(describeHost(host))
 			}
 		}
 	}
@@ -126,11 +140,11 @@ func (s *Scanner) checkAllowed(ctx context.Context, scan Scan) error {
 }
 
 // describeHost does not reveal where a name outside the allowed ranges points.
-func describeHost(host string, a netip.Addr) string {
-	if host == a.String() {
-		return host
+func describeHost(host target.Target) string {
+	if host.Prefix.IsValid() {
+		return host.String()
 	}
-	return "an address of " + host
+	return "an address of " + host.Name
 }
 
 // Start starts a run, with the rights of the caller in ctx, if any.

@@ -3,24 +3,24 @@ package scan
 import (
 	"cmp"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/egress"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // The bounds of a Spec.
 const (
-	maxHosts   = 1 << 16
-	maxTargets = 256
-	maxPorts   = 64
-	maxTimeout = 30 * time.Second
-	minEvery   = 10 * time.Minute
+	maxHostBits = 16
+	maxHosts    = 1 << maxHostBits
+	maxTargets  = target.Max
+	maxPorts    = 64
+	maxTimeout  = 30 * time.Second
+	minEvery    = 10 * time.Minute
 )
 
 // The defaults of a Spec.
@@ -40,6 +40,10 @@ type Spec struct {
 	Prefixes []netip.Prefix `json:"prefixes"`
 	Names    []string       `json:"names"`
 	Ports    []Port         `json:"ports"`
+	// Others are the targets with a port of their own, or with both a name and an address.
+	Others []target.Target `json:"others,omitempty"`
+	// ScopeIndex is the raft index after which the targets or ports last changed.
+	ScopeIndex uint64 `json:"scopeIndex,omitempty"`
 	// Rate is in connections per second. Timeout bounds each connection.
 	Rate    int           `json:"rate"`
 	Timeout time.Duration `json:"timeout"`
@@ -64,7 +68,7 @@ func (s Spec) With(targets, ports []string) (Spec, error) {
 	s.Rate, s.Timeout = cmp.Or(s.Rate, defaultRate), cmp.Or(s.Timeout, defaultTimeout)
 	switch {
 	case len(targets) == 0 || len(targets) > maxTargets:
-		return s, invalid("a scan needs 1 to %d ranges, addresses or DNS names", maxTargets)
+		return s, invalid("a scan needs 1 to %d targets", maxTargets)
 	case s.Rate < 0:
 		return s, invalid("the rate must be at least 1")
 	case s.Timeout > maxTimeout || s.Timeout < 100*time.Millisecond:
@@ -75,10 +79,8 @@ func (s Spec) With(targets, ports []string) (Spec, error) {
 	if len(ports) == 0 {
 		ports = defaultPorts
 	}
-	for _, text := range targets {
-		if err := s.addTarget(strings.TrimSpace(text)); err != nil {
-			return s, err
-		}
+	if err := s.setTargets(targets); err != nil {
+		return s, err
 	}
 	if s.Hosts() > maxHosts {
 		return s, tooLarge("the targets have")
@@ -100,29 +102,26 @@ func tooLarge(subject string) error {
 		Do("split it into scans of at most a /16")
 }
 
-// dnsName requires a letter at the start of the last label, so that a mistyped address is not taken for a name.
-var dnsName = regexp.MustCompile(`^([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9-]{0,62}$`)
-
-func (s *Spec) addTarget(text string) error {
-	if name := strings.ToLower(strings.TrimSuffix(text, ".")); dnsName.MatchString(name) && len(name) <= 253 {
-		if !slices.Contains(s.Names, name) {
-			s.Names = append(s.Names, name)
+func (s *Spec) setTargets(texts []string) error {
+	seen := scope{targets: map[target.Target]bool{}}
+	for _, text := range texts {
+		t, err := target.Parse(text)
+		switch {
+		case err != nil:
+			return err
+		case seen.targets[t]:
+		case t.Port != 0 || t.Name != "" && t.Prefix.IsValid():
+			s.Others = append(s.Others, t)
+		case t.Name != "":
+			s.Names = append(s.Names, t.Name)
+		case t.Prefix.Addr().BitLen()-t.Prefix.Bits() > maxHostBits:
+			return tooLarge(t.String() + " has")
+		default:
+			s.Prefixes = append(s.Prefixes, t.Prefix)
 		}
-		return nil
+		seen.targets[t] = true
 	}
-	p, err := egress.ParseNetwork(text)
-	switch {
-	case !p.IsValid():
-		return invalid("%.80q is not a range, an address or a DNS name", text).
-			Do("write it like 10.2.0.0/24, 10.2.0.7 or db.example.com, and give ports separately")
-	case err != nil:
-		return err
-	case p.Addr().BitLen()-p.Bits() > 16:
-		return tooLarge(p.String() + " has")
-	}
-	if !slices.ContainsFunc(s.Prefixes, func(o netip.Prefix) bool { return o.Overlaps(p) && o.Bits() <= p.Bits() }) {
-		s.Prefixes = append(slices.DeleteFunc(s.Prefixes, p.Overlaps), p)
-	}
+	s.Prefixes = slices.DeleteFunc(s.Prefixes, seen.hasWider)
 	return nil
 }
 
@@ -154,22 +153,24 @@ func size(p netip.Prefix) int { return 1 << (p.Addr().BitLen() - p.Bits()) }
 
 // Hosts counts the addresses and names.
 func (s Spec) Hosts() int {
-	n := len(s.Names)
+	n := len(s.Names) + len(s.Others)
 	for _, p := range s.Prefixes {
 		n += size(p)
 	}
 	return n
 }
 
-// host returns the address or name at a position. Addresses come first.
-func (s Spec) host(i int) string {
+// hosts returns the targets in the order of a run, with each address of a range on its own.
+func (s Spec) hosts() (all []target.Target) {
 	for _, p := range s.Prefixes {
-		if i < size(p) {
-			return nth(p, i).String()
+		for i := range size(p) {
+			all = append(all, target.Target{Prefix: single(nth(p, i))})
 		}
-		i -= size(p)
 	}
-	return s.Names[i]
+	for _, name := range s.Names {
+		all = append(all, target.Target{Name: name})
+	}
+	return append(all, s.Others...)
 }
 
 // nth returns an address of a prefix that has at most 16 host bits.
@@ -195,5 +196,9 @@ func (s Spec) From(i int) []string {
 		}
 		i = max(0, i-size(p))
 	}
-	return append(out, s.Names[i:]...)
+	out = append(out, s.Names[min(i, len(s.Names)):]...)
+	for _, t := range s.Others[min(max(0, i-len(s.Names)), len(s.Others)):] {
+		out = append(out, t.String())
+	}
+	return out
 }

@@ -18,7 +18,7 @@ var connects = exceptions{
 	"createDatabaseRole updateDatabaseRole deleteDatabaseRole":                    "they need a ring",
 	"createAccessRequest revokeAccessRequest":                                     "they need a ring",
 	"createAccessReview closeAccessReview decideAccessReview":                     "they need a ring",
-	"runScan runPush installPushedAgents":                                         "they need hosts",
+	"runScan forgetScanResults runPush installPushedAgents":                       "they need hosts",
 }
 
 // notCreated lists the other collections that the fixture leaves empty.

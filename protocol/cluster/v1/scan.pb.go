@@ -208,10 +208,8 @@ type UpdateScan struct {
 	// The revision that the proposer has read.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// scan.Spec as JSON, which Apply stores unread.
-	Spec  []byte `protobuf:"bytes,3,opt,name=spec,proto3" json:"spec,omitempty"`
-	Owner string `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`
-	// Whether the scan's runs and results are deleted.
-	DeleteResults bool `protobuf:"varint,5,opt,name=delete_results,json=deleteResults,proto3" json:"delete_results,omitempty"`
+	Spec          []byte `protobuf:"bytes,3,opt,name=spec,proto3" json:"spec,omitempty"`
+	Owner         string `protobuf:"bytes,4,opt,name=owner,proto3" json:"owner,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -274,13 +272,6 @@ func (x *UpdateScan) GetOwner() string {
 	return ""
 }
 
-func (x *UpdateScan) GetDeleteResults() bool {
-	if x != nil {
-		return x.DeleteResults
-	}
-	return false
-}
-
 // DeleteScan deletes a scan with its runs and results. Replies Empty.
 type DeleteScan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -334,10 +325,14 @@ type RecordScan struct {
 	// The revision of the scan.
 	Revision  uint64             `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 	Endpoints []*ScannedEndpoint `protobuf:"bytes,4,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
-	// Hosts whose results are now complete. Their endpoints from other runs are deleted.
+	// Hosts whose results are now complete. Their endpoints from other runs are deleted. Only earlier releases set it.
 	FinishedHosts []string `protobuf:"bytes,5,rep,name=finished_hosts,json=finishedHosts,proto3" json:"finished_hosts,omitempty"`
 	// scan.Tally as JSON, which Apply stores unread. It is empty if more results of the same hosts follow.
-	Tally         []byte `protobuf:"bytes,6,opt,name=tally,proto3" json:"tally,omitempty"`
+	Tally []byte `protobuf:"bytes,6,opt,name=tally,proto3" json:"tally,omitempty"`
+	// Stored endpoints that the run could not observe. Only their result is replaced; their chain and their times stay.
+	Missed []*ScannedEndpoint `protobuf:"bytes,115,rep,name=missed,proto3" json:"missed,omitempty"`
+	// Stored endpoints to delete, by host and address.
+	Ended         []*ScannedEndpoint `protobuf:"bytes,116,rep,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -414,13 +409,81 @@ func (x *RecordScan) GetTally() []byte {
 	return nil
 }
 
+func (x *RecordScan) GetMissed() []*ScannedEndpoint {
+	if x != nil {
+		return x.Missed
+	}
+	return nil
+}
+
+func (x *RecordScan) GetEnded() []*ScannedEndpoint {
+	if x != nil {
+		return x.Ended
+	}
+	return nil
+}
+
+// ForgetScanEndpoints deletes results of a scan at a user's request. Replies Empty.
+type ForgetScanEndpoints struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Scan  string                 `protobuf:"bytes,1,opt,name=scan,proto3" json:"scan,omitempty"`
+	// Only their host and address count.
+	Endpoints     []*ScannedEndpoint `protobuf:"bytes,2,rep,name=endpoints,proto3" json:"endpoints,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetScanEndpoints) Reset() {
+	*x = ForgetScanEndpoints{}
+	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetScanEndpoints) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetScanEndpoints) ProtoMessage() {}
+
+func (x *ForgetScanEndpoints) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetScanEndpoints.ProtoReflect.Descriptor instead.
+func (*ForgetScanEndpoints) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ForgetScanEndpoints) GetScan() string {
+	if x != nil {
+		return x.Scan
+	}
+	return ""
+}
+
+func (x *ForgetScanEndpoints) GetEndpoints() []*ScannedEndpoint {
+	if x != nil {
+		return x.Endpoints
+	}
+	return nil
+}
+
 // ScannedEndpoint is an open port.
 type ScannedEndpoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The address or DNS name that the scan lists.
 	Host    string `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"`
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	// probe.Result as JSON, which Apply stores unread.
+	// scan.Record as JSON, which Apply stores unread.
 	Result        []byte               `protobuf:"bytes,3,opt,name=result,proto3" json:"result,omitempty"`
 	Chain         []*ServedCertificate `protobuf:"bytes,4,rep,name=chain,proto3" json:"chain,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -429,7 +492,7 @@ type ScannedEndpoint struct {
 
 func (x *ScannedEndpoint) Reset() {
 	*x = ScannedEndpoint{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	mi := &file_cluster_v1_scan_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +504,7 @@ func (x *ScannedEndpoint) String() string {
 func (*ScannedEndpoint) ProtoMessage() {}
 
 func (x *ScannedEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[6]
+	mi := &file_cluster_v1_scan_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +517,7 @@ func (x *ScannedEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScannedEndpoint.ProtoReflect.Descriptor instead.
 func (*ScannedEndpoint) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{6}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ScannedEndpoint) GetHost() string {
@@ -496,7 +559,7 @@ type ServedCertificate struct {
 
 func (x *ServedCertificate) Reset() {
 	*x = ServedCertificate{}
-	mi := &file_cluster_v1_scan_proto_msgTypes[7]
+	mi := &file_cluster_v1_scan_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -508,7 +571,7 @@ func (x *ServedCertificate) String() string {
 func (*ServedCertificate) ProtoMessage() {}
 
 func (x *ServedCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_v1_scan_proto_msgTypes[7]
+	mi := &file_cluster_v1_scan_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -521,7 +584,7 @@ func (x *ServedCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedCertificate.ProtoReflect.Descriptor instead.
 func (*ServedCertificate) Descriptor() ([]byte, []int) {
-	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{7}
+	return file_cluster_v1_scan_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ServedCertificate) GetDer() []byte {
@@ -554,17 +617,16 @@ const file_cluster_v1_scan_proto_rawDesc = "" +
 	"CreateScan\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1c\n" +
 	"\x04spec\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x04spec\x12\x1d\n" +
-	"\x05owner\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\"\xa9\x01\n" +
+	"\x05owner\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\"\x88\x01\n" +
 	"\n" +
 	"UpdateScan\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1c\n" +
 	"\x04spec\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x06R\x04spec\x12\x1d\n" +
-	"\x05owner\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05owner\x12%\n" +
-	"\x0edelete_results\x18\x05 \x01(\bR\rdeleteResults\")\n" +
+	"\x05owner\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05ownerJ\x04\b\x05\x10\x06\")\n" +
 	"\n" +
 	"DeleteScan\x12\x1b\n" +
-	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\"\x90\x02\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\"\x92\x03\n" +
 	"\n" +
 	"RecordScan\x12.\n" +
 	"\x05lease\x18\x01 \x01(\v2\x18.csm.cluster.v1.JobLeaseR\x05lease\x12\x1b\n" +
@@ -573,7 +635,12 @@ const file_cluster_v1_scan_proto_rawDesc = "" +
 	"\tendpoints\x18\x04 \x03(\v2\x1f.csm.cluster.v1.ScannedEndpointB\a\xea\xe0\x18\x03\x10\x80 R\tendpoints\x121\n" +
 	"\x0efinished_hosts\x18\x05 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\xfd\x01\x10\x80\bR\rfinishedHosts\x12\x1e\n" +
-	"\x05tally\x18\x06 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x05tally\"\xb3\x01\n" +
+	"\x05tally\x18\x06 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x02R\x05tally\x12@\n" +
+	"\x06missed\x18s \x03(\v2\x1f.csm.cluster.v1.ScannedEndpointB\a\xea\xe0\x18\x03\x10\x80 R\x06missed\x12>\n" +
+	"\x05ended\x18t \x03(\v2\x1f.csm.cluster.v1.ScannedEndpointB\a\xea\xe0\x18\x03\x10\x80 R\x05ended\"y\n" +
+	"\x13ForgetScanEndpoints\x12\x1b\n" +
+	"\x04scan\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04scan\x12E\n" +
+	"\tendpoints\x18\x02 \x03(\v2\x1f.csm.cluster.v1.ScannedEndpointB\x06\xea\xe0\x18\x02\x10dR\tendpoints\"\xb3\x01\n" +
 	"\x0fScannedEndpoint\x12\x1b\n" +
 	"\x04host\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\xfd\x01R\x04host\x12 \n" +
 	"\aaddress\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aaddress\x12 \n" +
@@ -597,27 +664,31 @@ func file_cluster_v1_scan_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_scan_proto_rawDescData
 }
 
-var file_cluster_v1_scan_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_cluster_v1_scan_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_cluster_v1_scan_proto_goTypes = []any{
-	(*AllowScanRange)(nil),    // 0: csm.cluster.v1.AllowScanRange
-	(*DisallowScanRange)(nil), // 1: csm.cluster.v1.DisallowScanRange
-	(*CreateScan)(nil),        // 2: csm.cluster.v1.CreateScan
-	(*UpdateScan)(nil),        // 3: csm.cluster.v1.UpdateScan
-	(*DeleteScan)(nil),        // 4: csm.cluster.v1.DeleteScan
-	(*RecordScan)(nil),        // 5: csm.cluster.v1.RecordScan
-	(*ScannedEndpoint)(nil),   // 6: csm.cluster.v1.ScannedEndpoint
-	(*ServedCertificate)(nil), // 7: csm.cluster.v1.ServedCertificate
-	(*JobLease)(nil),          // 8: csm.cluster.v1.JobLease
+	(*AllowScanRange)(nil),      // 0: csm.cluster.v1.AllowScanRange
+	(*DisallowScanRange)(nil),   // 1: csm.cluster.v1.DisallowScanRange
+	(*CreateScan)(nil),          // 2: csm.cluster.v1.CreateScan
+	(*UpdateScan)(nil),          // 3: csm.cluster.v1.UpdateScan
+	(*DeleteScan)(nil),          // 4: csm.cluster.v1.DeleteScan
+	(*RecordScan)(nil),          // 5: csm.cluster.v1.RecordScan
+	(*ForgetScanEndpoints)(nil), // 6: csm.cluster.v1.ForgetScanEndpoints
+	(*ScannedEndpoint)(nil),     // 7: csm.cluster.v1.ScannedEndpoint
+	(*ServedCertificate)(nil),   // 8: csm.cluster.v1.ServedCertificate
+	(*JobLease)(nil),            // 9: csm.cluster.v1.JobLease
 }
 var file_cluster_v1_scan_proto_depIdxs = []int32{
-	8, // 0: csm.cluster.v1.RecordScan.lease:type_name -> csm.cluster.v1.JobLease
-	6, // 1: csm.cluster.v1.RecordScan.endpoints:type_name -> csm.cluster.v1.ScannedEndpoint
-	7, // 2: csm.cluster.v1.ScannedEndpoint.chain:type_name -> csm.cluster.v1.ServedCertificate
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	9, // 0: csm.cluster.v1.RecordScan.lease:type_name -> csm.cluster.v1.JobLease
+	7, // 1: csm.cluster.v1.RecordScan.endpoints:type_name -> csm.cluster.v1.ScannedEndpoint
+	7, // 2: csm.cluster.v1.RecordScan.missed:type_name -> csm.cluster.v1.ScannedEndpoint
+	7, // 3: csm.cluster.v1.RecordScan.ended:type_name -> csm.cluster.v1.ScannedEndpoint
+	7, // 4: csm.cluster.v1.ForgetScanEndpoints.endpoints:type_name -> csm.cluster.v1.ScannedEndpoint
+	8, // 5: csm.cluster.v1.ScannedEndpoint.chain:type_name -> csm.cluster.v1.ServedCertificate
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_scan_proto_init() }
@@ -632,7 +703,7 @@ func file_cluster_v1_scan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_scan_proto_rawDesc), len(file_cluster_v1_scan_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

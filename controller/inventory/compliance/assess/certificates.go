@@ -6,9 +6,7 @@ import (
 	"crypto/ed25519"
 	"crypto/rsa"
 	"crypto/x509"
-	"encoding/json"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -57,7 +54,7 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	clear(s.Targets)
 	s.Resource, s.Label, s.Owner = i.Name(), c.Subject.String(), strings.Join(i.Owners, ", ")
 	f["subject"], f["issuer"], f["cluster"] = s.Label, c.Issuer.String(), resource.Last(i.Cluster)
-	f["ca"], f["self_signed"], f["hybrid"] = c.IsCA, certificate.SelfIssued(c), certificate.Hybrid(c.Extensions)
+	f["self_signed"], f["hybrid"] = certificate.SelfIssued(c), certificate.Hybrid(c.Extensions)
 	f["signature"] = certificate.SignatureName(c.Raw, c.SignatureAlgorithm)
 	f["dns"], f["ips"], f["uris"] = c.DNSNames, texts(c.IPAddresses), texts(c.URIs)
 	f["age"], f["lifetime"], f["remaining"] = now.Sub(c.NotBefore), c.NotAfter.Sub(c.NotBefore), c.NotAfter.Sub(now)
@@ -86,6 +83,8 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 		}
 	}
 	f["in_use"], f["served"] = len(hosts) > 0, served
+	f["ca"] = c.IsCA && !served // `openssl req -x509` marks a server's certificate as a CA
+	dateByScans(s, i.Uses)
 	// Revoking a node's or a CA's certificate would break a ring.
 	if i.Status == inventory.Issued && !i.Revoked && !c.IsCA {
 		s.Targets[compliance.Revoke] = resource.Certificate(i.Tenant, i.SHA256)
@@ -100,6 +99,19 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	add(!served && len(hosts) > 0, withKey)
 	add(len(hosts) > 1, manyPlaces)
 	add(!managed, notManaged)
+}
+
+// dateByScans gives a certificate that only scans have seen in use the source and time of its newest confirmed sighting.
+func dateByScans(s *Subject, uses []inventory.Use) {
+	s.Observed, s.MaxAge, s.Unknown = time.Time{}, 0, ""
+	if slices.ContainsFunc(uses, func(u inventory.Use) bool { return u.HasKey && u.Source != inventory.Network }) {
+		return
+	}
+	for _, u := range uses {
+		if u.HasKey && u.SeenTime.After(s.Observed) {
+			s.Source, s.Observed, s.MaxAge, s.Unknown = "scan "+resource.Last(u.Resource), u.SeenTime, MaxScanAge, u.Missed
+		}
+	}
 }
 
 func texts[T fmt.Stringer](values []T) []string {
@@ -126,45 +138,4 @@ func addKeyFacts(f catalog.Facts, c *x509.Certificate) {
 		return
 	}
 	f["key_algorithm"] = algorithm.Name(key)
-}
-
-// Endpoints is the source of the open ports that scans found. Of several results for a port, the newest counts.
-func Endpoints(store state.Viewer) Source {
-	return func(ctx context.Context, tenant string, _ time.Time, take func(*Subject)) error {
-		type row struct{ address, owner, result string }
-		rows, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]row, error) {
-			return state.Collect(ctx, q, func(s state.Scanner) (r row, err error) {
-				err = s.Scan(&r.address, &r.owner, &r.result, new(int64))
-				return r, err
-			}, `SELECT e.address, s.owner, e.result, max(e.seen_ms) FROM scan_endpoints e JOIN scans s ON s.name = e.scan
-				WHERE e.tenant = ? GROUP BY e.address ORDER BY e.address`, tenant)
-		})
-		for _, r := range rows {
-			var result probe.Result
-			if err := json.Unmarshal([]byte(r.result), &result); err != nil {
-				return err
-			}
-			take(&Subject{Kind: catalog.Endpoint, Resource: resource.Tenant(tenant) + "/endpoints/" + r.address, Label: r.address,
-				Owner: r.owner, Exposure: []compliance.RiskReason{onNetwork}, Facts: endpointFacts(r.address, result)})
-		}
-		return err
-	}
-}
-
-// endpointFacts leaves out a list that shows no weakness unless the scan has tried every weak choice.
-func endpointFacts(address string, r probe.Result) catalog.Facts {
-	f := catalog.Facts{"address": address, "service": string(r.Service)}
-	if a, err := netip.ParseAddrPort(address); err == nil {
-		f["port"] = int(a.Port())
-	}
-	if e := string(r.Encryption); e != "unknown" {
-		f["tls"], f["plaintext"] = e != "plaintext", e != "tls"
-	}
-	if r.Exhaustive || slices.Contains(r.Protocols, "TLS 1.0") || slices.Contains(r.Protocols, "TLS 1.1") {
-		f["protocols"] = r.Protocols
-	}
-	if r.Exhaustive || len(r.WeakSuites) > 0 {
-		f["weak_suites"] = r.WeakSuites
-	}
-	return f
 }

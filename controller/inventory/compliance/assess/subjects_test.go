@@ -269,6 +269,7 @@ func TestWhatTheBaselineFindsInAPort(t *testing.T) {
 		"plaintext of another": {probe.Result{Encryption: "plaintext"}, ""},
 		"no answer":            {probe.Result{Service: "internode", Encryption: "unknown"}, "encrypted? protocols? suites?"},
 		"one handshake":        {probe.Result{Encryption: "tls", Protocols: modern}, "protocols? suites?"},
+		"SSL 3.0":              {probe.Result{Encryption: "tls", Protocols: []string{"SSLv3"}, Exhaustive: true}, "protocols"},
 		"TLS 1.1":              {probe.Result{Encryption: "tls", Protocols: old}, "protocols suites?"},
 		"a weak suite":         {probe.Result{Encryption: "tls", Protocols: modern, WeakSuites: []string{"RC4"}}, "suites protocols?"},
 		"exhaustive, both weak": {probe.Result{Encryption: "tls", Protocols: old, WeakSuites: []string{"RC4"}, Exhaustive: true},

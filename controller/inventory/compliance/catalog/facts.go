@@ -18,6 +18,7 @@ import (
 // The kinds of subjects.
 const (
 	Certificate = "certificate"
+	Chain       = "chain"
 	Endpoint    = "endpoint"
 	Key         = "key"
 	Authority   = "authority"
@@ -32,6 +33,7 @@ type Facts map[string]any
 
 // schema lists the facts of each kind of subject by their types. docs/guides/compliance.md describes them.
 var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
+	Chain: {strings: "host", lists: "problems trust_problems name_problems"},
 	Certificate: {bools: "ca self_signed managed revoked in_use served hybrid", ints: "key_bits",
 		strings: "subject issuer key_type key_algorithm signature cluster", lists: "dns ips uris", durations: "age lifetime remaining"},
 	Endpoint:  {bools: "tls plaintext", ints: "port", strings: "address service", lists: "protocols weak_suites"},

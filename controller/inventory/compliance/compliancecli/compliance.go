@@ -3,6 +3,7 @@ package compliancecli
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -44,7 +45,7 @@ func status(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "status [PROFILE [CONTROL]]", Short: "Show the results of the profiles, of one profile, or of one control",
 		Args: cobra.MaximumNArgs(2), Long: "A control shows its rules and their evidence. -o json prints the whole assessment.",
 		Example: "  csm compliance status\n  csm compliance status pci-dss\n  csm compliance status pci-dss 4.2.1"}
-	return a.Run(c, showStatus)
+	return withFailOn(a, c)
 }
 
 func showStatus(s *cli.Session, args []string) error {
@@ -52,6 +53,10 @@ func showStatus(s *cli.Session, args []string) error {
 	if err != nil {
 		return err
 	}
+	return printStatus(s, v, raw, args)
+}
+
+func printStatus(s *cli.Session, v api.Assessment, raw json.RawMessage, args []string) error {
 	if v.Time.IsZero() {
 		return fault.New(fault.NotFound, "no-assessment", "the tenant has not been assessed yet").Do("run `csm compliance assess`")
 	}

@@ -12,7 +12,7 @@ import (
 
 var (
 	lastComplete = feature.Desc("csm_scan_last_complete_timestamp_seconds",
-		"When a scan last finished without skipping a host.", "scan")
+		"When a scan last finished and left no host or port unexamined.", "scan")
 	openPorts = feature.Desc("csm_scan_open_ports", "Open ports that a scan's last complete run found.", "scan")
 )
 

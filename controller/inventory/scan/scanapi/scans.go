@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
@@ -18,8 +19,7 @@ func (s api) scanRoutes() {
 		Singular: "scan", Example: "office", Tag: "scans", View: s.view}
 	c.Serve("List network scans", "Get a scan with its last runs")
 	storedapi.Create(c, storedapi.Op{Summary: "Create a network scan"}, s.create)
-	storedapi.Update(c, storedapi.Op{Summary: "Replace the settings of a scan", Description: "Other targets delete its runs and results."},
-		s.update)
+	storedapi.Update(c, storedapi.Op{Summary: "Replace the settings of a scan", Description: "Its runs and results stay."}, s.update)
 	storedapi.Delete(c, storedapi.Op{Summary: "Delete a scan with its results",
 		Danger: &rest.Danger{Effects: []string{"certificates that only this scan found leave the inventory"}}},
 		func(ctx context.Context, name string) error {
@@ -28,6 +28,12 @@ func (s api) scanRoutes() {
 	storedapi.Action(c, storedapi.Op{Verb: "run", Summary: "Run a scan as a job", Status: http.StatusAccepted},
 		func(ctx context.Context, found scan.Scan, _ *storedapi.Write) (*rest.One[jobsapi.Job], error) {
 			return jobsapi.One(s.scanner.Start(ctx, found))
+		})
+	storedapi.Action(c, storedapi.Op{Verb: "forget", ID: "forgetScanResults", Permission: "scan:delete",
+		Summary: "Delete the results that runs no longer confirm",
+		Danger:  &rest.Danger{Effects: []string{"certificates that only these ports served leave the inventory"}}},
+		func(ctx context.Context, found scan.Scan, in *storedapi.WriteBody[ForgetScanResults]) (*struct{}, error) {
+			return nil, s.scanner.Forget(ctx, rest.Actor(ctx), found, in.Body.Hosts)
 		})
 	storedapi.Part(c, "endpoints", storedapi.Op{Verb: "get", ID: "listScanEndpoints", Summary: "List the open ports that a scan found"},
 		s.listEndpoints)
@@ -65,12 +71,25 @@ func (s api) listEndpoints(ctx context.Context, found scan.Scan, in *storedapi.L
 	if err := rest.PlainList(in.List, "endpoints"); err != nil {
 		return nil, err
 	}
-	each := func(e scan.Endpoint) ScanEndpoint { return endpointOf(found.Name, e) }
-	return rest.Paged(ctx, s.API, in.List, each, func(after string) ([]scan.Endpoint, string, error) {
-		page, err := scan.Endpoints(ctx, s.scanner.Store, found.Name, after, in.Size()+1)
-		if len(page) <= in.Size() {
-			return page, "", err
+	validator, err := served.NewValidator(ctx, s.scanner.Store, found.Tenant, s.scanner.Clock.Now())
+	if err != nil {
+		return nil, err
+	}
+	each := func(e scan.Endpoint) ScanEndpoint {
+		return endpointOf(found.Name, e, validator.Validate(ctx, e.Host, e.Chains()))
+	}
+	return rest.Paged(ctx, s.API, in.List, each, func(after string) (page []scan.Endpoint, next string, _ error) {
+		for e, err := range found.Endpoints(ctx, s.scanner.Store, after) {
+			switch {
+			case err != nil:
+				return nil, "", err
+			case e.Gone:
+			case len(page) == in.Size():
+				return page, page[len(page)-1].Key(), nil
+			default:
+				page = append(page, e)
+			}
 		}
-		return page[:in.Size()], page[in.Size()-1].Key(), err
+		return page, "", nil
 	})
 }

@@ -2,22 +2,26 @@
 package scancli
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan/target"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+// maxTargetBytes leaves room for the other settings in a request of 256 KiB.
+const maxTargetBytes = 250 << 10
 
 // Command returns the `csm scan` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("scan", "Find certificates on the network",
-		create(a), run(a), list(a), get(a), update(a), endpoints(a), remove(a), allow(a), disallow(a), ranges(a))
+		create(a), run(a), list(a), get(a), update(a), endpoints(a), forget(a), remove(a), allow(a), disallow(a), ranges(a))
 }
 
 func withScan(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string) error) *cobra.Command {
@@ -25,22 +29,27 @@ func withScan(a *cli.App, c *cobra.Command, do func(s *cli.Session, name string)
 }
 
 func create(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "create NAME TARGET...", Short: "Define a scan of ranges, addresses and DNS names",
-		Long: "The targets must be inside the allowed ranges. Start the scan with `csm scan run`, or give it a schedule.",
+	c := &cobra.Command{Use: "create NAME [TARGET...]", Short: "Define a scan of ranges, hosts and URLs",
+		Long: "A target is a range, an address, a DNS name, HOST:PORT, a URL, or NAME@ADDRESS to send a name as SNI.\n" +
+			"The targets must be inside the allowed ranges. Start the scan with `csm scan run`, or give it a schedule.",
 		Example: "  csm scan create office 10.2.0.0/24 db.example.com --every 24h\n" +
-			"  csm scan create lab 10.2.1.7 --ports 443,19042/cql --deep",
-		Args: cobra.MinimumNArgs(2)}
+			"  csm scan create lab 10.2.1.7 --ports 443,19042/cql --deep\n  csm scan create shops --file targets.csv",
+		Args: cobra.MinimumNArgs(1)}
 	var v api.ScanSettings
 	addFlags(c, &v)
 	return a.Run(c, func(s *cli.Session, args []string) error {
-		return cli.PrintSend(s, op.CreateScan(s.TenantName(), api.NewScan{ID: args[0], Targets: splitTargets(args[1:]), Ports: v.Ports,
+		targets, err := readTargets(s, c)
+		if err != nil {
+			return err
+		}
+		return cli.PrintSend(s, op.CreateScan(s.TenantName(), api.NewScan{ID: args[0], Targets: targets, Ports: v.Ports,
 			Rate: v.Rate, Timeout: v.Timeout, Every: v.Every, Deep: v.Deep, Owner: v.Owner}), scanView)
 	})
 }
 
 func update(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "update NAME [TARGET...]", Short: "Change the settings or the targets of a scan",
-		Long:    "Settings that you do not name stay. Other targets delete the scan's runs and results, so csm asks first.",
+		Long:    "Settings that you do not name stay. The results of removed targets stay until `csm scan forget`.",
 		Example: "  csm scan update office --every 7d\n  csm scan update office 10.2.0.0/23", Args: cobra.MinimumNArgs(1)}
 	var v api.ScanSettings
 	addFlags(c, &v)
@@ -52,13 +61,12 @@ func update(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		targets := splitTargets(c.Flags().Args()[1:])
+		targets, err := readTargets(s, c)
+		if err != nil {
+			return err
+		}
 		if len(targets) == 0 {
 			targets = old.Targets
-		} else if !slices.Equal(targets, old.Targets) {
-			if err := s.Confirm(cli.Change{Verb: "update", Name: name, Effects: []string{"its runs and results are deleted"}}); err != nil {
-				return err
-			}
 		}
 		return cli.PrintSend(s, op.UpdateScan(name, api.ScanSettings{Targets: targets, Ports: cli.Given(s, "ports", v.Ports, old.Ports),
 			Rate: cli.Given(s, "rate", v.Rate, old.Rate), Timeout: cli.Given(s, "probe-timeout", v.Timeout, old.Timeout),
@@ -69,16 +77,54 @@ func update(a *cli.App) *cobra.Command {
 
 func addFlags(c *cobra.Command, v *api.ScanSettings) {
 	f := c.Flags()
+	f.StringP("file", "f", "", "read targets from a list, a hosts file or CSV; - is stdin")
 	f.StringSliceVar(&v.Ports, "ports", nil, "like 443, 8440-8449 or 19042/cql (default 443,7000,7001,7199,8443,9042,9142)")
 	f.IntVar(&v.Rate, "rate", 50, "connections per second")
 	f.StringVar(&v.Timeout, "probe-timeout", "5s", "time limit of each connection")
 	f.StringVar(&v.Every, "every", "", "time between two runs, such as 24h or 7d (default: no schedule)")
-	f.BoolVar(&v.Deep, "deep", false, "list all old versions and weak suites, with up to 40 connections to an open port")
+	f.BoolVar(&v.Deep, "deep", false, "list all versions, suites and certificates, with up to 128 connections to an open port")
 	f.StringVar(&v.Owner, "owner", "", "owner of the certificates that no application claims, such as group:dba")
 }
 
-func splitTargets(args []string) []string {
-	return strings.FieldsFunc(strings.Join(args, ","), func(r rune) bool { return r == ',' })
+// readTargets returns the targets of the arguments and of --file. The path and the password of a URL do not leave this machine.
+func readTargets(s *cli.Session, c *cobra.Command) ([]string, error) {
+	all := []string{}
+	for _, text := range strings.FieldsFunc(strings.Join(c.Flags().Args()[1:], ","), func(r rune) bool { return r == ',' }) {
+		t, err := target.Parse(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, t.String())
+	}
+	if !c.Flags().Changed("file") {
+		return all, nil
+	}
+	data, err := cli.ReadFile(s.In, c.Flag("file").Value.String(), 8<<20)
+	if err != nil {
+		return nil, err
+	}
+	targets, err := target.ParseFile(data)
+	seen := map[target.Target]bool{}
+	for _, t := range targets {
+		if !seen[t] {
+			all, seen[t] = append(all, t.String()), true
+		}
+	}
+	if len(all) > target.Max || len(strings.Join(all, `","`)) > maxTargetBytes {
+		err = fault.New(fault.Invalid, "scan-too-large", "the file has %d targets; a scan takes %d, or %d KiB", len(all), target.Max,
+			maxTargetBytes>>10).Do("split the file, and create a scan for each part")
+	}
+	return all, err
+}
+
+func forget(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "forget NAME [HOST...]", Short: "Delete the results that runs no longer confirm",
+		Long:    "A port keeps its last result when it stops answering or is no longer a target. Without hosts, all such results are deleted.",
+		Example: "  csm scan forget office 10.2.0.7", Args: cobra.MinimumNArgs(1)}
+	return withScan(a, c, func(s *cli.Session, name string) error {
+		return cli.SayConfirmed(s, op.ForgetScanResults(name, api.ForgetScanResults{Hosts: c.Flags().Args()[1:]}),
+			"deleted the unconfirmed results; `csm finding close` ends their findings")
+	})
 }
 
 func run(a *cli.App) *cobra.Command {

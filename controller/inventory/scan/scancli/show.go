@@ -23,7 +23,7 @@ func get(a *cli.App) *cobra.Command {
 func scanView(s *cli.Session, v api.Scan) ui.View {
 	var p ui.Pairs
 	p.Add("scan", "%s", v.Name)
-	p.Add("targets", "%s", strings.Join(v.Targets, ", "))
+	p.Add("targets", "%s", firstOf(v.Targets))
 	p.Add("ports", "%s", strings.Join(v.Ports, ", "))
 	p.Add("rate", "%d connections per second", v.Rate)
 	if !v.NextRunTime.IsZero() {
@@ -31,16 +31,32 @@ func scanView(s *cli.Session, v api.Scan) ui.View {
 	}
 	for _, r := range v.Runs[:min(1, len(v.Runs))] {
 		p.Add("last run", "%s, job %s, started %s", r.State, resource.Last(r.Job), s.At(r.StartTime))
-		p.Add("hosts", "%d of %d; %d left to their agents, %d skipped", r.HostsDone, v.Hosts, r.ManagedHosts, r.SkippedHosts)
+		if r.Outdated {
+			p.Add("changed", "the run had other targets or ports; `csm scan forget` deletes the results of removed ones")
+			break
+		}
+		p.Add("hosts", "%d of %d; %d with an agent, %d skipped", r.HostsDone, v.Hosts, r.ManagedHosts, r.SkippedHosts)
 		p.Add("found", "%d open ports, %d closed, %d without an answer", r.OpenPorts, r.ClosedPorts, r.SilentPorts)
+		if r.MissedPorts+r.IncompletePorts > 0 {
+			p.Add("gaps", "%d ports keep an earlier result, %d were not examined to the end; see `csm scan endpoints`",
+				r.MissedPorts, r.IncompletePorts)
+		}
 		for _, skip := range r.Skips {
 			p.Add("skipped", "%s", skip)
 		}
 		if len(r.NotReached) > 0 {
-			p.Add("not reached", "%s", strings.Join(r.NotReached, ", "))
+			p.Add("not reached", "%s", firstOf(r.NotReached))
 		}
 	}
 	return ui.View{Pairs: p}
+}
+
+func firstOf(targets []string) string {
+	const shown = 20
+	if len(targets) > shown {
+		return strings.Join(targets[:shown], ", ") + " and more; see -o json"
+	}
+	return strings.Join(targets, ", ")
 }
 
 func list(a *cli.App) *cobra.Command {
@@ -72,14 +88,20 @@ func endpoints(a *cli.App) *cobra.Command {
 			if len(e.Certificates) > 0 {
 				subject, expires = e.Certificates[0].Subject, s.Ago(e.Certificates[0].NotAfter)
 			}
-			return []string{e.Address, service, e.Encryption, cmp.Or(strings.Join(e.Protocols, ", "), "-"), subject, expires, notesOf(e),
-				e.Host, strings.Join(e.WeakSuites, ",")}
+			return []string{e.Address, service, e.Encryption, cmp.Or(strings.Join(e.Protocols, ", "), "-"), subject, expires,
+				notesOf(s, e), e.Host, strings.Join(e.WeakSuites, ",")}
 		})
 	})
 }
 
-func notesOf(e api.ScanEndpoint) string {
+func notesOf(s *cli.Session, e api.ScanEndpoint) string {
 	var notes []string
+	if e.Missed != "" {
+		notes = append(notes, "last seen "+s.Ago(e.SeenTime)+": "+e.Missed)
+	}
+	for _, c := range e.OtherCertificates {
+		notes = append(notes, "also serves "+c.Subject)
+	}
 	if len(e.WeakSuites) > 0 {
 		notes = append(notes, "weak suites")
 	}
@@ -89,5 +111,5 @@ func notesOf(e api.ScanEndpoint) string {
 	if e.Problem != "" {
 		notes = append(notes, e.Problem)
 	}
-	return strings.Join(notes, "; ")
+	return strings.Join(append(notes, e.ChainProblems...), "; ")
 }

@@ -8,6 +8,9 @@ controls:
       - certificate-not-expired
       - certificate-not-revoked
       - certificate-renewed-in-time
+      - chain-valid
+      - chain-trusted
+      - chain-name
       - ring-renewed
       - authority-not-expiring
   - id: "2"
@@ -114,6 +117,28 @@ rules:
     when: '!certificate.ca'
     require: certificate.key_algorithm == "ML-DSA-87"
     advice: The TLS of Cassandra's JVMs cannot use such keys yet. Record a plan, and accept the finding.
+  - id: chain-valid
+    title: Each certificate of a served chain is valid
+    problem: A port serves a chain that clients refuse
+    subject: chain
+    severity: high
+    require: chain.problems.size() == 0
+    advice: Replace the certificate that the evidence names.
+  - id: chain-trusted
+    title: Served chains lead to a trusted root
+    problem: A port serves a chain that leads to no trusted root
+    subject: chain
+    severity: medium
+    require: chain.trust_problems.size() == 0
+    advice: 'Make the server send its intermediate CAs. If the root is your own, add it with `csm certificate import`.'
+  - id: chain-name
+    title: Served certificates have the name that clients use
+    problem: A port serves a certificate for another name
+    subject: chain
+    severity: high
+    when: chain.host != ""
+    require: chain.name_problems.size() == 0
+    advice: Serve a certificate that has the name in its subjectAltName.
   - id: endpoint-encrypted
     title: Cassandra and JMX ports on the network accept only TLS
     problem: A Cassandra or JMX port accepts plaintext
@@ -128,7 +153,7 @@ rules:
     subject: endpoint
     severity: high
     when: endpoint.tls
-    require: '!endpoint.protocols.exists(p, p in ["TLS 1.0", "TLS 1.1"])'
+    require: 'endpoint.protocols.all(p, p in ["TLS 1.2", "TLS 1.3"])'
     advice: Allow only TLS 1.2 and 1.3.
   - id: endpoint-suites
     title: TLS ports do not negotiate weak cipher suites

@@ -35,6 +35,9 @@ controls:
       - certificate-not-expired
       - certificate-not-revoked
       - certificate-from-ca
+      - chain-valid
+      - chain-trusted
+      - chain-name
   - id: "4.2.1.1"
     title: Trusted keys and certificates are listed
     rules: [certificate-managed]

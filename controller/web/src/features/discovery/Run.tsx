@@ -13,7 +13,9 @@ export function LastRun({ scan: { runs, hosts } }: { scan: Schemas['Scan'] }) {
     <div>
       <Status state={run.state} tone={tones[run.state]} />
       <Note>
-        {run.hostsDone} of {hosts} hosts, {run.openPorts} open ports
+        {run.outdated ? 'With earlier targets' : `${run.hostsDone} of ${hosts} hosts`}, {run.openPorts} open ports
+        {run.missedPorts ? `, ${run.missedPorts} missed` : ''}
+        {run.incompletePorts ? `, ${run.incompletePorts} incomplete` : ''}
       </Note>
     </div>
   )

@@ -2,6 +2,7 @@ import { Radar } from 'lucide-react'
 import { api, type Schemas, useList, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
 import { lastId } from '@/text/names'
+import { Action } from '@/ui/Action'
 import { type Columns, ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { Facts } from '@/ui/Facts'
@@ -11,32 +12,45 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { LastRun, RunScan } from './Run'
+import { firstOf } from './targets'
 
 const tones = { tls: 'ok', optional: 'warn', plaintext: 'bad', unknown: 'idle' } as const
 const labels = { tls: 'TLS', optional: 'Optional TLS', plaintext: 'Plaintext', unknown: 'Unknown' }
 
-const columnsFor = (tenant: string): Columns<Schemas['ScanEndpoint']> => ({
-  Address: ({ address }) => address,
-  Service: ({ service, serviceConfirmed }) => service && (serviceConfirmed ? service : `${service} (by its port)`),
-  Encryption: ({ encryption, protocols, weakSuites, clientAuth }) => (
+const columnsFor = (tenant: string, scan: string): Columns<Schemas['ScanEndpoint']> => ({
+  Address: ({ address, host, missed, seenTime }) => (
     <div>
-      <Status tone={weakSuites ? 'warn' : tones[encryption]}>{labels[encryption]}</Status>
+      {address}
+      {!address.includes(host) && <Note>{host}</Note>}
+      {missed && (
+        <Note>
+          Last seen <Time value={seenTime} />: {missed}
+        </Note>
+      )}
+    </div>
+  ),
+  Service: ({ service, serviceConfirmed }) => service && (serviceConfirmed ? service : `${service} (by its port)`),
+  Encryption: ({ encryption, protocols, weakSuites, clientAuth, missed, chainProblems }) => (
+    <div>
+      <Status tone={missed ? 'idle' : (weakSuites ?? chainProblems) ? 'warn' : tones[encryption]}>{labels[encryption]}</Status>
       <Note>{[...(protocols ?? []), ...(clientAuth ? [`client certificate ${clientAuth}`] : [])].join(', ')}</Note>
       {weakSuites && <Note>Weak: {weakSuites.join(', ')}</Note>}
     </div>
   ),
-  Certificate: ({ certificates, problem }) => {
-    const leaf = certificates?.[0]
-    return (
-      <>
-        {leaf && (
-          <NameLink name={`${tenant}/inventory/${leaf.sha256}`}>{leaf.subject || leaf.sha256.slice(0, 12)}</NameLink>
-        )}
-        {problem && <Note>{problem}</Note>}
-      </>
-    )
-  },
+  Certificate: ({ certificates, otherCertificates, chainProblems, problem }) => (
+    <div>
+      {[...(certificates?.slice(0, 1) ?? []), ...(otherCertificates ?? [])].map(({ sha256, subject }) => (
+        <div key={sha256}><NameLink name={`${tenant}/inventory/${sha256}`}>{subject || sha256.slice(0, 12)}</NameLink></div>
+      ))}
+      {problem && <Note>{problem}</Note>}
+      {chainProblems?.map((text) => <Note key={text}>{text}</Note>)}
+    </div>
+  ),
   Expires: ({ certificates }) => certificates?.[0] && <Time value={certificates[0].notAfter} />,
+  '': ({ address, missed }) => (
+    <Action operation={api.forgetScanResults} name={scan} label="Forget" title={`Forget ${address}`} small hidden={!missed}
+      body={() => ({ hosts: [address] })} command={() => ['scan', 'forget', lastId(scan), address]} />
+  ),
 })
 
 export default function ScanScreen() {
@@ -51,10 +65,10 @@ export default function ScanScreen() {
           {(scan) => (
             <Facts
               facts={{
-                Targets: scan.targets?.join(', '),
+                Targets: firstOf(scan.targets),
                 Ports: scan.ports?.join(', '),
                 'Last run': <LastRun scan={scan} />,
-                'Not reached': scan.runs?.[0]?.notReached?.join(', '),
+                'Not reached': firstOf(scan.runs?.[0]?.notReached),
                 Skipped: scan.runs?.[0]?.skips?.join('; '),
                 'Next run': scan.nextRunTime && <Time value={scan.nextRunTime} />,
               }}
@@ -66,7 +80,7 @@ export default function ScanScreen() {
         <ListTable
           label="Open ports"
           list={endpoints}
-          columns={columnsFor(tenant)}
+          columns={columnsFor(tenant, name)}
           empty={<Empty icon={Radar} title="No open ports" />}
         />
       </Section>

@@ -9,6 +9,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Page, Section } from '@/ui/Page'
 import { Time } from '@/ui/Time'
 import { LastRun, RunScan } from './Run'
+import { firstOf } from './targets'
 
 const words = (text = '') => text.split(/[\s,]+/).filter(Boolean)
 
@@ -23,7 +24,13 @@ function CreateScan({ tenant }: { tenant: string }) {
       primary
       fields={[
         { key: 'id', label: 'Name', placeholder: 'office', required: true },
-        { key: 'targets', label: 'Ranges, addresses and DNS names', placeholder: '10.2.0.0/24', required: true },
+        {
+          key: 'targets',
+          label: 'Ranges, addresses and DNS names',
+          description: 'Also HOST:PORT, URLs, and NAME@ADDRESS to send a name as SNI.',
+          placeholder: '10.2.0.0/24',
+          required: true,
+        },
         { key: 'ports', label: 'Ports', description: 'By default, those of HTTPS and Cassandra.' },
         { key: 'every', label: 'Repeat every', placeholder: '24h' },
       ]}
@@ -57,7 +64,7 @@ export default function ScansScreen() {
           empty={<Empty icon={Radar} title="No scans" />}
           columns={{
             Scan: ({ name }) => <NameLink name={name}>{lastId(name)}</NameLink>,
-            Targets: ({ targets }) => targets?.join(', '),
+            Targets: ({ targets }) => firstOf(targets),
             'Last run': (scan) => <LastRun scan={scan} />,
             'Next run': ({ nextRunTime }) => (nextRunTime ? <Time value={nextRunTime} /> : 'Not scheduled'),
             '': (scan) => <RunScan scan={scan} />,

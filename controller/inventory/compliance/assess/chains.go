@@ -1,0 +1,28 @@
+package assess
+
+import (
+	"context"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/served"
+)
+
+// validate returns nil if there is no chain.
+func validate(ctx context.Context, v *served.Validator, host string, chains [][][]byte) *served.Verdict {
+	if len(chains) == 0 {
+		return nil
+	}
+	return new(v.Validate(ctx, host, chains))
+}
+
+func describeChain(s *Subject, host string, v *served.Verdict) {
+	if s.Facts = (catalog.Facts{"host": host}); v == nil {
+		return
+	}
+	s.Facts["problems"], s.Facts["trust_problems"] = v.Invalid, v.Untrusted
+	if v.Unnamed {
+		s.Missing = map[string]string{"name_problems": "the certificate lacks the address; scan the port by the name that clients use"}
+	} else {
+		s.Facts["name_problems"] = v.WrongName
+	}
+}
