@@ -2106,6 +2106,26 @@ components:
         - profiles
         - rules
       type: object
+    Attestation:
+      additionalProperties: false
+      properties:
+        actor:
+          type: string
+        attestTime:
+          format: date-time
+          type: string
+        evidence:
+          description: what the person checked, and where the records are
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+      required:
+        - actor
+        - evidence
+        - attestTime
+        - expireTime
+      type: object
     AuditAction:
       additionalProperties: false
       properties:
@@ -4074,12 +4094,18 @@ components:
     ControlResult:
       additionalProperties: false
       properties:
+        attestation:
+          $ref: '#/components/schemas/Attestation'
+          description: of the manual part, also after it has expired
         id:
           examples:
             - 4.2.1
           type: string
         manual:
-          description: what CSM cannot know; such a control is never met
+          description: what CSM cannot know; a person must attest it
+          type: string
+        reason:
+          description: why the control is not met or unknown
           type: string
         result:
           enum:
@@ -5930,6 +5956,20 @@ components:
         - falseAlarms
         - falseAlarmsPerWeek
       type: object
+    ForgetScanResults:
+      additionalProperties: false
+      properties:
+        hosts:
+          description: 'names, addresses or ADDRESS:PORT; default: all'
+          examples:
+            - - 10.2.0.7
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+      type: object
     FoundCertificate:
       additionalProperties: false
       properties:
@@ -6591,6 +6631,12 @@ components:
     InventoryEndpoint:
       additionalProperties: false
       properties:
+        allKeyTypes:
+          description: the port has no further certificate for another type of key
+          type: boolean
+        allSuites:
+          description: the port accepts no further suite and no further version
+          type: boolean
         clientAuth:
           description: absent if no client certificate is asked for
           enum:
@@ -6645,6 +6691,13 @@ components:
           examples:
             - TLS_AES_128_GCM_SHA256
           type: string
+        suites:
+          description: suites that the port accepted, in any version
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         weakSuites:
           description: accepted suites without authenticated encryption or forward secrecy
           items:
@@ -9243,7 +9296,7 @@ components:
       additionalProperties: false
       properties:
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -9279,12 +9332,12 @@ components:
           minimum: 0
           type: integer
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -14217,7 +14270,7 @@ components:
         evidence:
           description: the values that the rule read
           examples:
-            - certificate.key_bits = 1024
+            - 'key size: 1024 bits'
           type: string
         exception:
           $ref: '#/components/schemas/FindingException'
@@ -14239,7 +14292,16 @@ components:
           examples:
             - tenants/default/findings/5f0c9a7e41d2b386
           type: string
+        observeTime:
+          description: when the source last confirmed it, within an hour
+          format: date-time
+          type: string
         owner:
+          type: string
+        problem:
+          description: what is wrong
+          examples:
+            - A certificate has a weak key
           type: string
         reasons:
           items:
@@ -14265,6 +14327,11 @@ components:
           examples:
             - certificate-key-strength
           type: string
+        source:
+          description: the origin of the evidence
+          examples:
+            - scan dmz
+          type: string
         state:
           enum:
             - open
@@ -14280,6 +14347,7 @@ components:
         - revision
         - rule
         - title
+        - problem
         - resource
         - label
         - evidence
@@ -15272,12 +15340,16 @@ components:
         detail:
           description: the values that the rule read
           examples:
-            - certificate.key_bits = 1024
+            - 'key size: 1024 bits'
           type: string
         label:
           description: the subject's name for people
           examples:
             - CN=db1.example.net
+          type: string
+        observeTime:
+          description: when the source last confirmed them; absent if it never did
+          format: date-time
           type: string
         resource:
           type: string
@@ -15286,6 +15358,11 @@ components:
             - met
             - not-met
             - unknown
+          type: string
+        source:
+          description: the origin of the values
+          examples:
+            - scan dmz
           type: string
       required:
         - resource
@@ -15296,6 +15373,9 @@ components:
     RuleResult:
       additionalProperties: false
       properties:
+        advice:
+          description: what a person can do about a failure
+          type: string
         evidence:
           description: a few subjects, the worst results first
           items:
@@ -15311,11 +15391,20 @@ components:
           examples:
             - certificate-key-strength
           type: string
+        problem:
+          description: the wording of a failure
+          examples:
+            - A certificate has a weak key
+          type: string
+        reason:
+          description: why the rule is unknown or not applicable
+          type: string
         result:
           enum:
             - met
             - not-met
             - unknown
+            - not-applicable
           type: string
         severity:
           enum:
@@ -15338,6 +15427,12 @@ components:
           description: subjects that do not meet an enforced rule, beyond the limit of findings
           format: int64
           type: integer
+        unlistedByLevel:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: unlisted, by the level of risk
+          type: object
       required:
         - id
         - title
@@ -15436,7 +15531,7 @@ components:
           format: date-time
           type: string
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -15487,12 +15582,12 @@ components:
             - array
             - "null"
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -15533,10 +15628,23 @@ components:
           examples:
             - 10.2.0.7:9042
           type: string
+        allKeyTypes:
+          description: the port has no further certificate for another type of key
+          type: boolean
+        allSuites:
+          description: the port accepts no further suite and no further version
+          type: boolean
         certificates:
           description: the chain, in the server's order
           items:
             $ref: '#/components/schemas/ScanCertificate'
+          type:
+            - array
+            - "null"
+        chainProblems:
+          description: why a client would refuse one of the port's chains now
+          items:
+            type: string
           type:
             - array
             - "null"
@@ -15571,10 +15679,22 @@ components:
           examples:
             - X25519MLKEM768
           type: string
+        missed:
+          description: why no run has confirmed the result since seenTime
+          examples:
+            - the port did not answer
+          type: string
         name:
           examples:
             - tenants/default/scans/office/endpoints/db.example.com@10.2.0.7:9042
           type: string
+        otherCertificates:
+          description: the port's certificates for other types of keys
+          items:
+            $ref: '#/components/schemas/ScanCertificate'
+          type:
+            - array
+            - "null"
         problem:
           description: why the result is incomplete
           examples:
@@ -15610,6 +15730,13 @@ components:
           examples:
             - TLS_AES_128_GCM_SHA256
           type: string
+        suites:
+          description: suites that the port accepted, in any version
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         weakSuites:
           description: accepted suites without authenticated encryption or forward secrecy
           items:
@@ -15687,16 +15814,24 @@ components:
           description: addresses and names that the run has dealt with
           format: int64
           type: integer
+        incompletePorts:
+          description: open ports that could not be examined to the end
+          format: int64
+          type: integer
         job:
           examples:
             - tenants/default/jobs/scan-1842
           type: string
         managedHosts:
-          description: managed nodes, which are left to their agents
+          description: managed nodes, whose Cassandra ports are left to their agents
+          format: int64
+          type: integer
+        missedPorts:
+          description: ports with an earlier result that this run could not confirm
           format: int64
           type: integer
         notReached:
-          description: the targets that the run has not come to
+          description: the first 256 targets that the run has not come to
           items:
             type: string
           type:
@@ -15705,12 +15840,15 @@ components:
         openPorts:
           format: int64
           type: integer
+        outdated:
+          description: the scan's targets or ports have changed since
+          type: boolean
         silentPorts:
           description: 'ports without an answer: no such host, no route, or a firewall'
           format: int64
           type: integer
         skippedHosts:
-          description: hosts that are not allowed, or whose name did not resolve
+          description: hosts that are not allowed or did not resolve, and listed hosts without any answer
           format: int64
           type: integer
         skips:
@@ -15724,7 +15862,7 @@ components:
           format: date-time
           type: string
         state:
-          description: a partial run skipped hosts
+          description: a partial run left hosts or ports unexamined
           enum:
             - running
             - complete
@@ -15750,7 +15888,7 @@ components:
       additionalProperties: false
       properties:
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -15781,12 +15919,12 @@ components:
           minimum: 0
           type: integer
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -38715,6 +38853,62 @@ paths:
       tags:
         - scans
       x-csm-permission: scan:get
+  /v1/tenants/{tenant}/scans/{scan}:forget:
+    post:
+      operationId: forgetScanResults
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/scan'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ForgetScanResults'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete the results that runs no longer confirm
+      tags:
+        - scans
+      x-csm-permission: scan:delete
   /v1/tenants/{tenant}/scans/{scan}:run:
     post:
       operationId: runScan
@@ -38766,7 +38960,7 @@ paths:
       x-csm-permission: scan:run
   /v1/tenants/{tenant}/scans/{scan}:update:
     post:
-      description: Other targets delete its runs and results.
+      description: Its runs and results stay.
       operationId: updateScan
       parameters:
         - $ref: '#/components/parameters/tenant'

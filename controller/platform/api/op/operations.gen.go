@@ -2177,6 +2177,11 @@ func ListScanEndpoints(name string) Request[Page[api.ScanEndpoint]] {
 	return request[Page[api.ScanEndpoint]]("GET", named(name, "/endpoints", "tenants/{tenant}/scans/{scan}"), nil, nil)
 }
 
+// ForgetScanResults: Delete the results that runs no longer confirm.
+func ForgetScanResults(name string, body api.ForgetScanResults) Request[Empty] {
+	return request[Empty]("POST", named(name, ":forget", "tenants/{tenant}/scans/{scan}"), body, nil)
+}
+
 // RunScan: Run a scan as a job.
 func RunScan(name string) Request[api.Job] {
 	return request[api.Job]("POST", named(name, ":run", "tenants/{tenant}/scans/{scan}"), nil, nil)

@@ -2079,6 +2079,11 @@ func (m Methods) ListScanEndpoints(ctx context.Context, tenant, scan string, opt
 	return callPages[ScanEndpoint](ctx, m, "GET", fillPath("/v1/tenants/%s/scans/%s/endpoints", tenant, scan), nil, opts)
 }
 
+// ForgetScanResults: Delete the results that runs no longer confirm.
+func (m Methods) ForgetScanResults(ctx context.Context, tenant, scan string, body ForgetScanResults, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/scans/%s:forget", tenant, scan), body, opts)
+}
+
 // RunScan: Run a scan as a job.
 func (m Methods) RunScan(ctx context.Context, tenant, scan string, opts ...option.Option) (*Job, error) {
 	return callJSON[Job](ctx, m, "POST", fillPath("/v1/tenants/%s/scans/%s:run", tenant, scan), nil, opts)

@@ -359,6 +359,13 @@ type Assessment struct {
 	Time       time.Time       `json:"time,omitzero"` // when it began; absent if the tenant has not been assessed yet
 }
 
+type Attestation struct {
+	Actor      string    `json:"actor"`
+	AttestTime time.Time `json:"attestTime"`
+	Evidence   string    `json:"evidence"` // what the person checked, and where the records are
+	ExpireTime time.Time `json:"expireTime"`
+}
+
 type AuditAction struct {
 	Description string `json:"description"`
 	Name        string `json:"name"`
@@ -890,11 +897,13 @@ type ConfirmWebauthnRequest struct {
 }
 
 type ControlResult struct {
-	ID     string   `json:"id"`
-	Manual string   `json:"manual,omitzero"` // what CSM cannot know; such a control is never met
-	Result string   `json:"result"`          // (known values: met, not-met, unknown)
-	Rules  []string `json:"rules"`           // IDs of the rules that give evidence
-	Title  string   `json:"title"`
+	Attestation *Attestation `json:"attestation,omitzero"` // of the manual part, also after it has expired
+	ID          string       `json:"id"`
+	Manual      string       `json:"manual,omitzero"` // what CSM cannot know; a person must attest it
+	Reason      string       `json:"reason,omitzero"` // why the control is not met or unknown
+	Result      string       `json:"result"`          // (known values: met, not-met, unknown)
+	Rules       []string     `json:"rules"`           // IDs of the rules that give evidence
+	Title       string       `json:"title"`
 }
 
 type Controller struct {
@@ -1409,6 +1418,10 @@ type ForecastScore struct {
 	WarningDays        float64 `json:"warningDays,omitzero"` // median time from a true warning to the due time
 }
 
+type ForgetScanResults struct {
+	Hosts []string `json:"hosts,omitzero"` // names, addresses or ADDRESS:PORT; default: all
+}
+
 type FoundCertificate struct {
 	Algorithm     string    `json:"algorithm"`
 	Entry         string    `json:"entry,omitzero"` // alias inside a store, index inside a PEM file
@@ -1613,7 +1626,9 @@ type Instance struct {
 }
 
 type InventoryEndpoint struct {
-	ClientAuth       string   `json:"clientAuth,omitzero"` // absent if no client certificate is asked for (known values: requested, required)
+	AllKeyTypes      bool     `json:"allKeyTypes,omitzero"` // the port has no further certificate for another type of key
+	AllSuites        bool     `json:"allSuites,omitzero"`   // the port accepts no further suite and no further version
+	ClientAuth       string   `json:"clientAuth,omitzero"`  // absent if no client certificate is asked for (known values: requested, required)
 	Connections      int64    `json:"connections"`
 	Encryption       string   `json:"encryption"`                // (known values: tls, optional, plaintext, unknown)
 	Exhaustive       bool     `json:"exhaustive,omitzero"`       // the port accepts no further weak suite and no further version below TLS 1.2
@@ -1623,6 +1638,7 @@ type InventoryEndpoint struct {
 	Service          string   `json:"service,omitzero"`          // (known values: cql, internode, jmx)
 	ServiceConfirmed bool     `json:"serviceConfirmed,omitzero"` // the service answered; otherwise the port number names it
 	Suite            string   `json:"suite,omitzero"`            // chosen in the first handshake
+	Suites           []string `json:"suites,omitzero"`           // suites that the port accepted, in any version
 	WeakSuites       []string `json:"weakSuites,omitzero"`       // accepted suites without authenticated encryption or forward secrecy
 }
 
@@ -2289,13 +2305,13 @@ type NewRoleBody struct {
 }
 
 type NewScan struct {
-	Deep    *bool    `json:"deep,omitzero"`  // list all old versions and weak suites, with up to 40 connections to an open port
+	Deep    *bool    `json:"deep,omitzero"`  // list all versions, suites and certificates, with up to 128 connections to an open port
 	Every   *string  `json:"every,omitzero"` // time between two runs; default: no schedule
 	ID      string   `json:"id"`
 	Owner   *string  `json:"owner,omitzero"`   // owns the certificates that no application claims
 	Ports   []string `json:"ports,omitzero"`   // like 443, 8440-8449 or 19042/cql; default: those of HTTPS and Cassandra
 	Rate    *int64   `json:"rate,omitzero"`    // connections per second; default 50
-	Targets []string `json:"targets"`          // ranges, addresses and DNS names
+	Targets []string `json:"targets"`          // ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
 	Timeout *string  `json:"timeout,omitzero"` // for each connection; default 5s
 }
 
@@ -3091,23 +3107,26 @@ type Risk struct {
 }
 
 type RiskFinding struct {
-	Advice     string            `json:"advice,omitzero"`   // what a person can do
-	Assigned   bool              `json:"assigned,omitzero"` // a person has set the owner
-	CreateTime time.Time         `json:"createTime"`
-	Evidence   string            `json:"evidence"`           // the values that the rule read
-	Exception  *FindingException `json:"exception,omitzero"` // the exception, also after it has expired
-	Label      string            `json:"label"`              // the subject's name for people
-	Level      string            `json:"level"`              // medium from 25, high from 50, critical from 75 (known values: low, medium, high, critical)
-	Name       string            `json:"name"`
-	Owner      string            `json:"owner,omitzero"`
-	Reasons    []RiskReason      `json:"reasons"`
-	Remedy     *ProposedStep     `json:"remedy,omitzero"` // what CSM can do
-	Resource   string            `json:"resource"`        // the subject
-	Revision   int64             `json:"revision"`
-	Risk       int64             `json:"risk"` // from 1 to 100: the sum of the reasons' points
-	Rule       string            `json:"rule"`
-	State      string            `json:"state"` // (known values: open, accepted)
-	Title      string            `json:"title"` // what the rule requires
+	Advice      string            `json:"advice,omitzero"`   // what a person can do
+	Assigned    bool              `json:"assigned,omitzero"` // a person has set the owner
+	CreateTime  time.Time         `json:"createTime"`
+	Evidence    string            `json:"evidence"`           // the values that the rule read
+	Exception   *FindingException `json:"exception,omitzero"` // the exception, also after it has expired
+	Label       string            `json:"label"`              // the subject's name for people
+	Level       string            `json:"level"`              // medium from 25, high from 50, critical from 75 (known values: low, medium, high, critical)
+	Name        string            `json:"name"`
+	ObserveTime time.Time         `json:"observeTime,omitzero"` // when the source last confirmed it, within an hour
+	Owner       string            `json:"owner,omitzero"`
+	Problem     string            `json:"problem"` // what is wrong
+	Reasons     []RiskReason      `json:"reasons"`
+	Remedy      *ProposedStep     `json:"remedy,omitzero"` // what CSM can do
+	Resource    string            `json:"resource"`        // the subject
+	Revision    int64             `json:"revision"`
+	Risk        int64             `json:"risk"` // from 1 to 100: the sum of the reasons' points
+	Rule        string            `json:"rule"`
+	Source      string            `json:"source,omitzero"` // the origin of the evidence
+	State       string            `json:"state"`           // (known values: open, accepted)
+	Title       string            `json:"title"`           // what the rule requires
 }
 
 type RiskReason struct {
@@ -3350,22 +3369,28 @@ type Rule struct {
 }
 
 type RuleEvidence struct {
-	Detail   string `json:"detail"` // the values that the rule read
-	Label    string `json:"label"`  // the subject's name for people
-	Resource string `json:"resource"`
-	Result   string `json:"result"` // (known values: met, not-met, unknown)
+	Detail      string    `json:"detail"`               // the values that the rule read
+	Label       string    `json:"label"`                // the subject's name for people
+	ObserveTime time.Time `json:"observeTime,omitzero"` // when the source last confirmed them; absent if it never did
+	Resource    string    `json:"resource"`
+	Result      string    `json:"result"`          // (known values: met, not-met, unknown)
+	Source      string    `json:"source,omitzero"` // the origin of the values
 }
 
 type RuleResult struct {
-	Evidence []RuleEvidence `json:"evidence"` // a few subjects, the worst results first
-	Excepted int64          `json:"excepted"` // subjects that do not meet the rule and have an exception
-	ID       string         `json:"id"`
-	Result   string         `json:"result"`   // (known values: met, not-met, unknown)
-	Severity string         `json:"severity"` // (known values: low, medium, high, critical)
-	Subject  string         `json:"subject"`  // the kind of thing that the rule assesses
-	Tally    Tally          `json:"tally"`    // counts subjects
-	Title    string         `json:"title"`
-	Unlisted int64          `json:"unlisted"` // subjects that do not meet an enforced rule, beyond the limit of findings
+	Advice          string           `json:"advice,omitzero"` // what a person can do about a failure
+	Evidence        []RuleEvidence   `json:"evidence"`        // a few subjects, the worst results first
+	Excepted        int64            `json:"excepted"`        // subjects that do not meet the rule and have an exception
+	ID              string           `json:"id"`
+	Problem         string           `json:"problem,omitzero"` // the wording of a failure
+	Reason          string           `json:"reason,omitzero"`  // why the rule is unknown or not applicable
+	Result          string           `json:"result"`           // (known values: met, not-met, unknown, not-applicable)
+	Severity        string           `json:"severity"`         // (known values: low, medium, high, critical)
+	Subject         string           `json:"subject"`          // the kind of thing that the rule assesses
+	Tally           Tally            `json:"tally"`            // counts subjects
+	Title           string           `json:"title"`
+	Unlisted        int64            `json:"unlisted"`                 // subjects that do not meet an enforced rule, beyond the limit of findings
+	UnlistedByLevel map[string]int64 `json:"unlistedByLevel,omitzero"` // unlisted, by the level of risk
 }
 
 type RuleVersion struct {
@@ -3393,7 +3418,7 @@ type SSHHost struct {
 
 type Scan struct {
 	CreateTime  time.Time `json:"createTime"`
-	Deep        bool      `json:"deep,omitzero"`  // list all old versions and weak suites, with up to 40 connections to an open port
+	Deep        bool      `json:"deep,omitzero"`  // list all versions, suites and certificates, with up to 128 connections to an open port
 	Every       string    `json:"every,omitzero"` // time between two runs; default: no schedule
 	Hosts       int64     `json:"hosts"`          // addresses and names in the targets
 	Name        string    `json:"name"`
@@ -3402,7 +3427,7 @@ type Scan struct {
 	Ports       []string  `json:"ports,omitzero"`   // like 443, 8440-8449 or 19042/cql; default: those of HTTPS and Cassandra
 	Rate        int64     `json:"rate,omitzero"`    // connections per second; default 50
 	Runs        []ScanRun `json:"runs"`             // the last ten, newest first
-	Targets     []string  `json:"targets"`          // ranges, addresses and DNS names
+	Targets     []string  `json:"targets"`          // ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
 	Timeout     string    `json:"timeout,omitzero"` // for each connection; default 5s
 }
 
@@ -3413,23 +3438,29 @@ type ScanCertificate struct {
 }
 
 type ScanEndpoint struct {
-	Address          string            `json:"address"`
-	Certificates     []ScanCertificate `json:"certificates"`        // the chain, in the server's order
-	ClientAuth       string            `json:"clientAuth,omitzero"` // absent if no client certificate is asked for (known values: requested, required)
-	Connections      int64             `json:"connections"`
-	Encryption       string            `json:"encryption"`           // (known values: tls, optional, plaintext, unknown)
-	Exhaustive       bool              `json:"exhaustive,omitzero"`  // the port accepts no further weak suite and no further version below TLS 1.2
-	Host             string            `json:"host"`                 // the address or DNS name that the scan lists
-	KeyExchange      string            `json:"keyExchange,omitzero"` // chosen in the first handshake
-	Name             string            `json:"name"`
-	Problem          string            `json:"problem,omitzero"`   // why the result is incomplete
-	Protocols        []string          `json:"protocols,omitzero"` // versions that the port accepted, newest first
-	SeenTime         time.Time         `json:"seenTime"`
-	Service          string            `json:"service,omitzero"`          // (known values: cql, internode, jmx)
-	ServiceConfirmed bool              `json:"serviceConfirmed,omitzero"` // the service answered; otherwise the port number names it
-	Since            time.Time         `json:"since"`                     // when the port was first seen open
-	Suite            string            `json:"suite,omitzero"`            // chosen in the first handshake
-	WeakSuites       []string          `json:"weakSuites,omitzero"`       // accepted suites without authenticated encryption or forward secrecy
+	Address           string            `json:"address"`
+	AllKeyTypes       bool              `json:"allKeyTypes,omitzero"`   // the port has no further certificate for another type of key
+	AllSuites         bool              `json:"allSuites,omitzero"`     // the port accepts no further suite and no further version
+	Certificates      []ScanCertificate `json:"certificates"`           // the chain, in the server's order
+	ChainProblems     []string          `json:"chainProblems,omitzero"` // why a client would refuse one of the port's chains now
+	ClientAuth        string            `json:"clientAuth,omitzero"`    // absent if no client certificate is asked for (known values: requested, required)
+	Connections       int64             `json:"connections"`
+	Encryption        string            `json:"encryption"`           // (known values: tls, optional, plaintext, unknown)
+	Exhaustive        bool              `json:"exhaustive,omitzero"`  // the port accepts no further weak suite and no further version below TLS 1.2
+	Host              string            `json:"host"`                 // the address or DNS name that the scan lists
+	KeyExchange       string            `json:"keyExchange,omitzero"` // chosen in the first handshake
+	Missed            string            `json:"missed,omitzero"`      // why no run has confirmed the result since seenTime
+	Name              string            `json:"name"`
+	OtherCertificates []ScanCertificate `json:"otherCertificates,omitzero"` // the port's certificates for other types of keys
+	Problem           string            `json:"problem,omitzero"`           // why the result is incomplete
+	Protocols         []string          `json:"protocols,omitzero"`         // versions that the port accepted, newest first
+	SeenTime          time.Time         `json:"seenTime"`
+	Service           string            `json:"service,omitzero"`          // (known values: cql, internode, jmx)
+	ServiceConfirmed  bool              `json:"serviceConfirmed,omitzero"` // the service answered; otherwise the port number names it
+	Since             time.Time         `json:"since"`                     // when the port was first seen open
+	Suite             string            `json:"suite,omitzero"`            // chosen in the first handshake
+	Suites            []string          `json:"suites,omitzero"`           // suites that the port accepted, in any version
+	WeakSuites        []string          `json:"weakSuites,omitzero"`       // accepted suites without authenticated encryption or forward secrecy
 }
 
 type ScanRange struct {
@@ -3446,27 +3477,30 @@ type ScanRangeKey struct {
 }
 
 type ScanRun struct {
-	ClosedPorts  int64     `json:"closedPorts"` // ports that refused the connection
-	HostsDone    int64     `json:"hostsDone"`   // addresses and names that the run has dealt with
-	Job          string    `json:"job"`
-	ManagedHosts int64     `json:"managedHosts"`        // managed nodes, which are left to their agents
-	NotReached   []string  `json:"notReached,omitzero"` // the targets that the run has not come to
-	OpenPorts    int64     `json:"openPorts"`
-	SilentPorts  int64     `json:"silentPorts"`    // ports without an answer: no such host, no route, or a firewall
-	SkippedHosts int64     `json:"skippedHosts"`   // hosts that are not allowed, or whose name did not resolve
-	Skips        []string  `json:"skips,omitzero"` // the first 50 skipped hosts, each with the reason
-	StartTime    time.Time `json:"startTime"`
-	State        string    `json:"state"` // a partial run skipped hosts (known values: running, complete, partial, interrupted)
-	UpdateTime   time.Time `json:"updateTime"`
+	ClosedPorts     int64     `json:"closedPorts"`              // ports that refused the connection
+	HostsDone       int64     `json:"hostsDone"`                // addresses and names that the run has dealt with
+	IncompletePorts int64     `json:"incompletePorts,omitzero"` // open ports that could not be examined to the end
+	Job             string    `json:"job"`
+	ManagedHosts    int64     `json:"managedHosts"`         // managed nodes, whose Cassandra ports are left to their agents
+	MissedPorts     int64     `json:"missedPorts,omitzero"` // ports with an earlier result that this run could not confirm
+	NotReached      []string  `json:"notReached,omitzero"`  // the first 256 targets that the run has not come to
+	OpenPorts       int64     `json:"openPorts"`
+	Outdated        bool      `json:"outdated,omitzero"` // the scan's targets or ports have changed since
+	SilentPorts     int64     `json:"silentPorts"`       // ports without an answer: no such host, no route, or a firewall
+	SkippedHosts    int64     `json:"skippedHosts"`      // hosts that are not allowed or did not resolve, and listed hosts without any answer
+	Skips           []string  `json:"skips,omitzero"`    // the first 50 skipped hosts, each with the reason
+	StartTime       time.Time `json:"startTime"`
+	State           string    `json:"state"` // a partial run left hosts or ports unexamined (known values: running, complete, partial, interrupted)
+	UpdateTime      time.Time `json:"updateTime"`
 }
 
 type ScanSettings struct {
-	Deep    *bool    `json:"deep,omitzero"`    // list all old versions and weak suites, with up to 40 connections to an open port
+	Deep    *bool    `json:"deep,omitzero"`    // list all versions, suites and certificates, with up to 128 connections to an open port
 	Every   *string  `json:"every,omitzero"`   // time between two runs; default: no schedule
 	Owner   *string  `json:"owner,omitzero"`   // owns the certificates that no application claims
 	Ports   []string `json:"ports,omitzero"`   // like 443, 8440-8449 or 19042/cql; default: those of HTTPS and Cassandra
 	Rate    *int64   `json:"rate,omitzero"`    // connections per second; default 50
-	Targets []string `json:"targets"`          // ranges, addresses and DNS names
+	Targets []string `json:"targets"`          // ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
 	Timeout *string  `json:"timeout,omitzero"` // for each connection; default 5s
 }
 
