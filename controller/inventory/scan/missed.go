@@ -46,10 +46,10 @@ func showsLess(r probe.Result, old Endpoint) bool {
 		r.Problem != "" && len(r.Chains()) < len(old.Chains()))
 }
 
-// carryOver adds the chains of other key types to a result that has not looked for them, while the first certificate is the same.
+// carryOver adds the chains of other key types to a result that has not looked for them.
 func carryOver(r probe.Result, old Endpoint) probe.Result {
-	if !r.AllKeyTypes && len(r.Chains()) == 1 && len(old.Chain) > 0 && slices.Equal(r.Chain[0], old.Chain[0]) {
-		r.OtherChains = old.OtherChains
+	if !r.AllKeyTypes && len(r.Chains()) == 1 {
+		r.OtherChains = slices.DeleteFunc(slices.Clone(old.OtherChains), func(c [][]byte) bool { return slices.Equal(c[0], r.Chain[0]) })
 	}
 	return r
 }

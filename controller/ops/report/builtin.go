@@ -66,11 +66,7 @@ var builtIns = map[string]recipe{
 			return r.ServiceLevels(ctx, o.month(r.Now))
 		}},
 	"cbom": {title: "Inventory as a CycloneDX CBOM", options: []string{"filter"}, permissions: []string{content.ReadInventory},
-		write: func(ctx context.Context, r content.Reader, o ReportOptions, w io.Writer) error {
-			return export.WriteCBOM(w, r.Tenant, r.Now, func(visit func(content.Certificate) error) error {
-				return r.EachCertificate(ctx, o.Filter, visit)
-			})
-		}},
+		write: writeCBOM},
 	"oscal": {title: "Assessment results as OSCAL", options: []string{"profile"}, permissions: []string{content.ReadAssessment},
 		write: func(ctx context.Context, r content.Reader, o ReportOptions, w io.Writer) error {
 			a, err := r.Assessment(ctx, o.Profile)

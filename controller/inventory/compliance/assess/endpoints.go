@@ -136,8 +136,11 @@ func takeScannedChains(names []sighting, take func(*Subject)) {
 			take(&certificate)
 		} else {
 			describeChain(s, n.Host, n.verdict)
-			if !n.AllKeyTypes {
-				s.Unknown = cmp.Or(s.Unknown, n.Problem, "the port may have further certificates; "+needsDeep)
+			if s.Unknown = cmp.Or(s.Unknown, n.Problem); s.Unknown == "" && !n.AllKeyTypes {
+				// A subject of its own lets a repair of the known chain resolve its finding.
+				others := n.subject(catalog.Chain, id+"/other-keys")
+				others.Label, others.Unknown = id, "the port may have further certificates; "+needsDeep
+				take(others)
 			}
 			if n.verdict != nil && n.verdict.Unnamed && named { // the port's names have subjects of their own
 				s.Facts["host"] = ""

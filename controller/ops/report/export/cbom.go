@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -25,8 +26,9 @@ type object = map[string]any
 func timestamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // WriteCBOM writes a CycloneDX 1.7 document with the certificates that each yields, their public keys and algorithms,
-// and the TLS versions of scanned ports. It holds only the algorithms and ports in memory.
-func WriteCBOM(w io.Writer, tenant string, now time.Time, each func(visit func(content.Certificate) error) error) error {
+// and the TLS versions and suites of ports. It holds only the algorithms and ports in memory.
+func WriteCBOM(w io.Writer, tenant string, now time.Time, each func(visit func(content.Certificate) error) error,
+	eachPort func(visit func(inventory.Port) error) error) error {
 	metadata, err := json.Marshal(object{"timestamp": timestamp(now), "lifecycles": []object{{"phase": "operations"}},
 		"tools":     object{"components": []object{{"type": "application", "name": "csm", "version": cli.Version}}},
 		"component": object{"type": "platform", "name": tenant, "description": "The inventory of a CSM tenant"}})
@@ -37,8 +39,11 @@ func WriteCBOM(w io.Writer, tenant string, now time.Time, each func(visit func(c
 		`"components":[`+"\n", uuid.New().URN(), metadata); err != nil {
 		return err
 	}
-	b := &bom{w: w, algorithms: map[string]object{}, protocols: map[string]map[string]bool{}}
+	b := &bom{w: w, algorithms: map[string]object{}, protocols: map[string]*protocol{}}
 	if err := each(b.addCertificate); err != nil {
+		return err
+	}
+	if err := eachPort(b.addPort); err != nil {
 		return err
 	}
 	if err := b.write(b.sharedAssets()...); err != nil {
@@ -53,7 +58,7 @@ type bom struct {
 	separator string
 	// algorithms are components by their reference. protocols holds the ports that accept each TLS version.
 	algorithms map[string]object
-	protocols  map[string]map[string]bool
+	protocols  map[string]*protocol
 }
 
 func (b *bom) write(components ...object) error {
@@ -116,24 +121,15 @@ func (b *bom) addCertificate(c content.Certificate) error {
 		properties = append(properties, object{"name": "csm:owner", "value": owner})
 	}
 	component["properties"] = properties
-	if occurrences := b.addUses(c); len(occurrences) > 0 {
+	if occurrences := occurrencesOf(c); len(occurrences) > 0 {
 		component["evidence"] = object{"occurrences": occurrences}
 	}
 	return b.write(component, asset(keyRef, c.Key, "related-crypto-material", "relatedCryptoMaterialProperties", key))
 }
 
-func (b *bom) addUses(c content.Certificate) (occurrences []object) {
+func occurrencesOf(c content.Certificate) (occurrences []object) {
 	for _, u := range c.Uses {
 		occurrences = append(occurrences, object{"location": u.Location, "additionalContext": string(u.Source) + " " + u.Resource})
-		if u.Endpoint == nil {
-			continue
-		}
-		for _, version := range u.Endpoint.Protocols {
-			if b.protocols[version] == nil {
-				b.protocols[version] = map[string]bool{}
-			}
-			b.protocols[version][u.Location] = true
-		}
 	}
 	return occurrences
 }
@@ -143,14 +139,7 @@ func (b *bom) sharedAssets() (all []object) {
 		all = append(all, b.algorithms[ref])
 	}
 	for _, name := range slices.Sorted(maps.Keys(b.protocols)) {
-		var occurrences []object
-		for _, port := range slices.Sorted(maps.Keys(b.protocols[name])) {
-			occurrences = append(occurrences, object{"location": port})
-		}
-		protocol := asset("protocol/"+name, name, "protocol", "protocolProperties",
-			object{"type": "tls", "version": strings.TrimPrefix(name, "TLS ")})
-		protocol["evidence"] = object{"occurrences": occurrences}
-		all = append(all, protocol)
+		all = append(all, b.protocols[name].asset(name))
 	}
 	return all
 }

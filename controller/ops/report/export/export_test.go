@@ -63,7 +63,7 @@ func TestCBOMIsValidCycloneDX(t *testing.T) {
 	x := must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))))
 	items := []inventory.Item{
 		{SHA256: strings.Repeat("a", 64), Certificate: x, Status: inventory.Unmanaged, Owners: []string{"user:ada"}, Uses: []inventory.Use{
-			{Source: inventory.Network, Location: "192.0.2.1:9042", Endpoint: &probe.Result{Protocols: []string{"TLS 1.2"}}}}},
+			{Source: inventory.Network, Location: "192.0.2.1:9042"}}},
 		{SHA256: strings.Repeat("b", 64), Certificate: x, Status: inventory.Issued, Revoked: true},
 	}
 	validate := validator("bom-1.7.schema.json")
@@ -77,6 +77,9 @@ func TestCBOMIsValidCycloneDX(t *testing.T) {
 				}
 			}
 			return nil
+		}, func(visit func(inventory.Port) error) error {
+			return visit(inventory.Port{Address: "192.0.2.1:9042", Result: probe.Result{Protocols: []string{"TLS 1.3", "TLS 1.2"},
+				Suites: []string{"TLS_AES_128_GCM_SHA256", "TLS_RSA_WITH_RC4_128_SHA"}}})
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -85,7 +88,8 @@ func TestCBOMIsValidCycloneDX(t *testing.T) {
 			t.Fatalf("%d certificates: %v", len(items), err)
 		}
 	}
-	for _, want := range []string{"数据库", `"deactivated"`, `"revoked"`, `"bom-ref":"algorithm/P-256"`, `"bom-ref":"protocol/TLS 1.2"`} {
+	for _, want := range []string{"数据库", `"deactivated"`, `"revoked"`, `"bom-ref":"algorithm/P-256"`, `"bom-ref":"protocol/TLS 1.2"`,
+		`[{"name":"TLS_RSA_WITH_RC4_128_SHA"}],"type":"tls","version":"1.2"`, "possibly more"} {
 		if strings.Count(out.String(), want) == 0 {
 			t.Errorf("%s is missing from %s", want, &out)
 		}
