@@ -158,7 +158,7 @@ func (p *Profile) resolveControls(problems *config.Problems, fullID map[string]s
 		if slices.ContainsFunc(p.Controls[:i], func(earlier Control) bool { return earlier.ID == c.ID }) {
 			problems.Add(key+".id", "an earlier control has this ID", "rename one")
 		}
-		if len(c.Rules) == 0 && c.Manual == "" || len(c.Rules) > maxRulesOfControl {
+		if len(c.Rules) == 0 && c.Manual == "" || !slices.Contains(BuiltInIDs, p.ID()) && len(c.Rules) > maxRulesOfControl {
 			problems.Add(key, fmt.Sprintf("a control names 1 to %d rules", maxRulesOfControl), "or say in manual why CSM cannot assess it")
 		}
 		for k, name := range c.Rules {
