@@ -32,7 +32,9 @@ const columnsFor = (tenant: string, scan: string): Columns<Schemas['ScanEndpoint
   Service: ({ service, serviceConfirmed }) => service && (serviceConfirmed ? service : `${service} (by its port)`),
   Encryption: ({ encryption, protocols, weakSuites, clientAuth, missed, chainProblems }) => (
     <div>
-      <Status tone={missed ? 'idle' : (weakSuites ?? chainProblems) ? 'warn' : tones[encryption]}>{labels[encryption]}</Status>
+      <Status tone={missed ? 'idle' : (weakSuites ?? chainProblems) ? 'warn' : tones[encryption]}>
+        {labels[encryption]}
+      </Status>
       <Note>{[...(protocols ?? []), ...(clientAuth ? [`client certificate ${clientAuth}`] : [])].join(', ')}</Note>
       {weakSuites && <Note>Weak: {weakSuites.join(', ')}</Note>}
     </div>
@@ -40,16 +42,28 @@ const columnsFor = (tenant: string, scan: string): Columns<Schemas['ScanEndpoint
   Certificate: ({ certificates, otherCertificates, chainProblems, problem }) => (
     <div>
       {[...(certificates?.slice(0, 1) ?? []), ...(otherCertificates ?? [])].map(({ sha256, subject }) => (
-        <div key={sha256}><NameLink name={`${tenant}/inventory/${sha256}`}>{subject || sha256.slice(0, 12)}</NameLink></div>
+        <div key={sha256}>
+          <NameLink name={`${tenant}/inventory/${sha256}`}>{subject || sha256.slice(0, 12)}</NameLink>
+        </div>
       ))}
       {problem && <Note>{problem}</Note>}
-      {chainProblems?.map((text) => <Note key={text}>{text}</Note>)}
+      {chainProblems?.map((text) => (
+        <Note key={text}>{text}</Note>
+      ))}
     </div>
   ),
   Expires: ({ certificates }) => certificates?.[0] && <Time value={certificates[0].notAfter} />,
   '': ({ address, missed }) => (
-    <Action operation={api.forgetScanResults} name={scan} label="Forget" title={`Forget ${address}`} small hidden={!missed}
-      body={() => ({ hosts: [address] })} command={() => ['scan', 'forget', lastId(scan), address]} />
+    <Action
+      operation={api.forgetScanResults}
+      name={scan}
+      label="Forget"
+      title={`Forget ${address}`}
+      small
+      hidden={!missed}
+      body={() => ({ hosts: [address] })}
+      command={() => ['scan', 'forget', lastId(scan), address]}
+    />
   ),
 })
 
