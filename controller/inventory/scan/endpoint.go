@@ -61,10 +61,9 @@ func readEndpoints(ctx context.Context, store state.Viewer, scan, where string, 
 			WHERE scan = ? AND `+where, append([]any{scan}, args...)...)
 		for i := 0; i < len(all) && err == nil; i++ {
 			var served [][]byte
-			if served, err = state.Collect(ctx, q, state.Bytes, `SELECT der FROM served_certificates
-				CROSS JOIN served_bodies USING (sha256) WHERE `+sameEndpoint+` ORDER BY position`, scan, all[i].Host, all[i].Address); err == nil {
-				all[i].setChains(served)
-			}
+			served, err = state.Collect(ctx, q, state.Bytes, `SELECT der FROM served_certificates
+				CROSS JOIN served_bodies USING (sha256) WHERE `+sameEndpoint+` ORDER BY position`, scan, all[i].Host, all[i].Address)
+			all[i].setChains(served)
 		}
 		return all, err
 	})

@@ -73,7 +73,8 @@ func (v *Validator) checkPath(ctx context.Context, chain []*validation.Certifica
 	q := validation.Query{Target: chain[0], Chain: chain[1:], Anchors: v.anchors, At: v.now, Purpose: validation.Server,
 		Revocation: validation.NoRevocation, Alternative: validation.IgnoreAlternative, Limits: limits}
 	r := validation.Verify(ctx, q)
-	if slices.ContainsFunc(r.Failed(), func(c validation.Check) bool { return c.Name == "issuer" || c.Name == "signature" || c.Name == "work" }) {
+	unanchored := func(c validation.Check) bool { return c.Name == "issuer" || c.Name == "signature" || c.Name == "work" }
+	if slices.ContainsFunc(r.Failed(), unanchored) {
 		// A path without an anchor gets only some of the checks, so the last certificate that the port sent stands in for one.
 		top := r.Path[len(r.Path)-1]
 		if !slices.Contains(chain, top) {

@@ -96,6 +96,9 @@ func endpoints(a *cli.App) *cobra.Command {
 
 func notesOf(s *cli.Session, e api.ScanEndpoint) string {
 	var notes []string
+	if !strings.Contains(e.Address, e.Host) {
+		notes = append(notes, "as "+e.Host)
+	}
 	if e.Missed != "" {
 		notes = append(notes, "last seen "+s.Ago(e.SeenTime)+": "+e.Missed)
 	}
