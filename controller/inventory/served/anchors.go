@@ -19,7 +19,8 @@ func NewValidator(ctx context.Context, store state.Viewer, tenant string, now ti
 		WHERE a.tenant = ?1 AND a.state <> 'retired' AND i.kind = 'root'
 		UNION SELECT coalesce((SELECT der FROM found_bodies WHERE sha256 = f.sha256), (SELECT der FROM certificates WHERE sha256 = f.sha256))
 		FROM found_certificates f
-		WHERE f.node > 'tenants/' || ?1 || '/imports/' AND f.node < 'tenants/' || ?1 || '/imports0' AND f.subject = f.issuer_subject`, tenant)
+		WHERE f.node > 'tenants/' || ?1 || '/imports/' AND f.node < 'tenants/' || ?1 || '/imports0'
+		AND f.subject = f.issuer_subject`, tenant)
 	return (&Validator{anchors: publicRoots(), now: now}).Trusting(ders), err
 }
 

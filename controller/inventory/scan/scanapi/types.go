@@ -97,7 +97,8 @@ type ScanEndpoint struct {
 
 	OtherCertificates []ScanCertificate `json:"otherCertificates,omitempty" doc:"the port's certificates for other types of keys"`
 	ChainProblems     []string          `json:"chainProblems,omitempty" doc:"why a client would refuse one of the port's chains now"`
-	Missed            string            `json:"missed,omitempty" example:"the port did not answer" doc:"why no run has confirmed the result since seenTime"`
+
+	Missed string `json:"missed,omitempty" example:"the port did not answer" doc:"why no run has confirmed the result since seenTime"`
 }
 
 // ScanCertificate is a certificate that a port sent.

@@ -8,14 +8,15 @@ import (
 
 func TestFilesAreReadAsPeopleWriteThem(t *testing.T) {
 	for file, want := range map[string]string{
-		"# ours\r\nDB.example.:19042/cql # old\r\n\r\n10.2.0.0/24":                          "db.example:19042/cql 10.2.0.0/24",
-		"https://ada:secret@a.example/x?y#z\nldaps://[2001:db8::1]":                         "a.example:443 [2001:db8::1]:636",
-		"2001:db8::1\nbücher.example\n_db.example":                                          "2001:db8::1 xn--bcher-kva.example _db.example",
-		"10.2.0.7 a.example b.example":                                                      "a.example@10.2.0.7 b.example@10.2.0.7",
-		"a.example:443:10.2.0.7\na.example@[2001:db8::1]:1":                                 "a.example@10.2.0.7:443 a.example@[2001:db8::1]:1",
-		"a.example 443 8443\n10.2.0.1, 10.2.0.2":                                            "a.example:443 a.example:8443 10.2.0.1 10.2.0.2",
-		"db1\nserver\ndb2":                                                                  "db1 server db2",
-		"\xff\xfed\x00b\x00":                                                                "db",
+		"# ours\r\nDB.example.:19042/cql # old\r\n\r\n10.2.0.0/24":  "db.example:19042/cql 10.2.0.0/24",
+		"https://ada:secret@a.example/x?y#z\nldaps://[2001:db8::1]": "a.example:443 [2001:db8::1]:636",
+		"2001:db8::1\nbücher.example\n_db.example":                  "2001:db8::1 xn--bcher-kva.example _db.example",
+		"10.2.0.7 a.example b.example":                              "a.example@10.2.0.7 b.example@10.2.0.7",
+		"a.example:443:10.2.0.7\na.example@[2001:db8::1]:1":         "a.example@10.2.0.7:443 a.example@[2001:db8::1]:1",
+		"a.example 443 8443\n10.2.0.1, 10.2.0.2":                    "a.example:443 a.example:8443 10.2.0.1 10.2.0.2",
+		"db1\nserver\ndb2":                                          "db1 server db2",
+		"\xff\xfed\x00b\x00":                                        "db",
+
 		"Our servers\nOwner;IP address;Port;SNI\n\"Ada;\nBob\";10.2.0.7;443;a.example\n;;;": "a.example@10.2.0.7:443",
 	} {
 		if got, err := ParseFile([]byte(file)); fmt.Sprint(got) != "["+want+"]" {
