@@ -8,7 +8,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -87,4 +87,6 @@ type Use struct {
 	Since, SeenTime time.Time
 	// Endpoint describes the port of a Network use.
 	Endpoint *probe.Result
+	// Missed says why the scan's last run could not confirm a Network use.
+	Missed string
 }

@@ -6074,6 +6074,20 @@ components:
         - falseAlarms
         - falseAlarmsPerWeek
       type: object
+    ForgetScanResults:
+      additionalProperties: false
+      properties:
+        hosts:
+          description: 'names, addresses or ADDRESS:PORT; default: all'
+          examples:
+            - - 10.2.0.7
+          items:
+            type: string
+          maxItems: 256
+          type:
+            - array
+            - "null"
+      type: object
     FoundCertificate:
       additionalProperties: false
       properties:
@@ -6735,6 +6749,12 @@ components:
     InventoryEndpoint:
       additionalProperties: false
       properties:
+        allKeyTypes:
+          description: the port has no further certificate for another type of key
+          type: boolean
+        allSuites:
+          description: the port accepts no further suite and no further version
+          type: boolean
         clientAuth:
           description: absent if no client certificate is asked for
           enum:
@@ -6789,6 +6809,13 @@ components:
           examples:
             - TLS_AES_128_GCM_SHA256
           type: string
+        suites:
+          description: suites that the port accepted, in any version
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         weakSuites:
           description: accepted suites without authenticated encryption or forward secrecy
           items:
@@ -9387,7 +9414,7 @@ components:
       additionalProperties: false
       properties:
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -9423,12 +9450,12 @@ components:
           minimum: 0
           type: integer
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -15664,7 +15691,7 @@ components:
           format: date-time
           type: string
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -15715,12 +15742,12 @@ components:
             - array
             - "null"
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -15761,10 +15788,23 @@ components:
           examples:
             - 10.2.0.7:9042
           type: string
+        allKeyTypes:
+          description: the port has no further certificate for another type of key
+          type: boolean
+        allSuites:
+          description: the port accepts no further suite and no further version
+          type: boolean
         certificates:
           description: the chain, in the server's order
           items:
             $ref: '#/components/schemas/ScanCertificate'
+          type:
+            - array
+            - "null"
+        chainProblems:
+          description: why a client would refuse one of the port's chains now
+          items:
+            type: string
           type:
             - array
             - "null"
@@ -15799,10 +15839,22 @@ components:
           examples:
             - X25519MLKEM768
           type: string
+        missed:
+          description: why no run has confirmed the result since seenTime
+          examples:
+            - the port did not answer
+          type: string
         name:
           examples:
             - tenants/default/scans/office/endpoints/db.example.com@10.2.0.7:9042
           type: string
+        otherCertificates:
+          description: the port's certificates for other types of keys
+          items:
+            $ref: '#/components/schemas/ScanCertificate'
+          type:
+            - array
+            - "null"
         problem:
           description: why the result is incomplete
           examples:
@@ -15838,6 +15890,13 @@ components:
           examples:
             - TLS_AES_128_GCM_SHA256
           type: string
+        suites:
+          description: suites that the port accepted, in any version
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         weakSuites:
           description: accepted suites without authenticated encryption or forward secrecy
           items:
@@ -15915,16 +15974,24 @@ components:
           description: addresses and names that the run has dealt with
           format: int64
           type: integer
+        incompletePorts:
+          description: open ports that could not be examined to the end
+          format: int64
+          type: integer
         job:
           examples:
             - tenants/default/jobs/scan-1842
           type: string
         managedHosts:
-          description: managed nodes, which are left to their agents
+          description: managed nodes, whose Cassandra ports are left to their agents
+          format: int64
+          type: integer
+        missedPorts:
+          description: ports with an earlier result that this run could not confirm
           format: int64
           type: integer
         notReached:
-          description: the targets that the run has not come to
+          description: the first 256 targets that the run has not come to
           items:
             type: string
           type:
@@ -15933,12 +16000,15 @@ components:
         openPorts:
           format: int64
           type: integer
+        outdated:
+          description: the scan's targets or ports have changed since
+          type: boolean
         silentPorts:
           description: 'ports without an answer: no such host, no route, or a firewall'
           format: int64
           type: integer
         skippedHosts:
-          description: hosts that are not allowed, or whose name did not resolve
+          description: hosts that are not allowed or did not resolve, and listed hosts without any answer
           format: int64
           type: integer
         skips:
@@ -15952,7 +16022,7 @@ components:
           format: date-time
           type: string
         state:
-          description: a partial run skipped hosts
+          description: a partial run left hosts or ports unexamined
           enum:
             - running
             - complete
@@ -15978,7 +16048,7 @@ components:
       additionalProperties: false
       properties:
         deep:
-          description: list all old versions and weak suites, with up to 40 connections to an open port
+          description: list all versions, suites and certificates, with up to 128 connections to an open port
           type: boolean
         every:
           description: 'time between two runs; default: no schedule'
@@ -16009,12 +16079,12 @@ components:
           minimum: 0
           type: integer
         targets:
-          description: ranges, addresses and DNS names
+          description: ranges, hosts, HOST:PORT, URLs, NAME@ADDRESS
           examples:
             - - 10.2.0.0/24
           items:
             type: string
-          maxItems: 256
+          maxItems: 10000
           type:
             - array
             - "null"
@@ -39144,6 +39214,62 @@ paths:
       tags:
         - scans
       x-csm-permission: scan:get
+  /v1/tenants/{tenant}/scans/{scan}:forget:
+    post:
+      operationId: forgetScanResults
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/scan'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ForgetScanResults'
+        required: true
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Delete the results that runs no longer confirm
+      tags:
+        - scans
+      x-csm-permission: scan:delete
   /v1/tenants/{tenant}/scans/{scan}:run:
     post:
       operationId: runScan
@@ -39195,7 +39321,7 @@ paths:
       x-csm-permission: scan:run
   /v1/tenants/{tenant}/scans/{scan}:update:
     post:
-      description: Other targets delete its runs and results.
+      description: Its runs and results stay.
       operationId: updateScan
       parameters:
         - $ref: '#/components/parameters/tenant'
