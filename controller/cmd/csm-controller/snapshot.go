@@ -22,7 +22,7 @@ import (
 type openers struct{ share, identity string }
 
 func (o *openers) flags(c *cobra.Command) {
-	c.Flags().StringVar(&o.share, "recovery-share", "", "file with the recovery share that init created")
+	c.Flags().StringVar(&o.share, "recovery-share", "", "file with the recovery share that was in force when the backup was made")
 	c.Flags().StringVar(&o.identity, "identity", "", "file with an age identity, for backups with backup.recipients")
 }
 
@@ -61,9 +61,23 @@ func (o *openers) secret() (keyring.Secret, error) {
 	return keyring.NewSecret(b), err
 }
 
+// keys returns the identities and the share that were given.
+func (o *openers) keys() ([]age.Identity, error) {
+	keys, err := o.identities()
+	if err != nil || o.share == "" {
+		return keys, err
+	}
+	share, err := o.secret()
+	if err != nil {
+		return nil, err
+	}
+	kek, err := keyring.OpenRecovery(share)
+	return append(keys, backup.Key(kek)), err
+}
+
 func snapshotCommand() *cobra.Command {
 	group := &cobra.Command{Use: "snapshot", Short: "List, inspect or restore backups"}
-	group.AddCommand(snapshotList(), snapshotInspect(), snapshotRestore())
+	group.AddCommand(snapshotList(), snapshotInspect(), snapshotRestore(), snapshotRestoreArchive())
 	return group
 }
 
@@ -75,20 +89,9 @@ func snapshotInspect() *cobra.Command {
 			"test in a temporary folder. It needs no controller. FILE may be s3://BUCKET/KEY, with the section s3 of the configuration.",
 		Example: "  csm-controller snapshot inspect /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys, err := o.identities()
+			keys, err := o.keys()
 			if err != nil {
 				return err
-			}
-			if o.share != "" {
-				share, err := o.secret()
-				if err != nil {
-					return err
-				}
-				kek, err := keyring.OpenRecovery(share)
-				if err != nil {
-					return err
-				}
-				keys = append(keys, backup.Key(kek))
 			}
 			cfg, err := load(cmd)
 			if err != nil && s3.IsLocation(args[0]) { // a local file needs no configuration
@@ -116,6 +119,10 @@ func describeBackup(res recovery.Inspection) (p cli.Pairs) {
 	p.Add("newest entry", "%d (term %d)", res.Index, res.Term)
 	p.Add("size", "%d bytes, checksum right", res.Size)
 	p.Add("opens for", "%s", strings.Join(res.Opens, ", "))
+	p.Add("recovery share", "%.16s", res.Keys[keyring.RecoveryRecipient])
+	if len(res.Omits) > 0 {
+		p.Add("does not hold", "%s", strings.Join(res.Omits, ", "))
+	}
 	if res.Archive != "" {
 		p.Add("archive in", "%s", res.Archive)
 	}

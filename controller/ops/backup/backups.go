@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -53,6 +54,8 @@ type Options struct {
 	Archive *archive.Archive
 	// ArchiveBucket is the archive's further copy, or nil.
 	ArchiveBucket *archivebucket.Store
+	// Omits returns the Description.Omits of a state. It may be nil.
+	Omits func(context.Context, state.Querier) ([]string, error)
 }
 
 // Backups makes, verifies and lists the backups of one controller.
@@ -71,6 +74,8 @@ type Backups struct {
 	slot chan struct{}
 	// handover is what a request passes to the first attempt of its job, together with the slot.
 	handover atomic.Pointer[prepared]
+	// observed is the result of the last CheckFiles, by ID.
+	observed atomic.Pointer[map[string]observation]
 	life     context.Context
 	stop     context.CancelFunc
 }
@@ -81,6 +86,7 @@ func New(store Store, log state.Log, kek *keyring.KEK, who func(ctx context.Cont
 	clock clockwork.Clock, logger *slog.Logger, o Options) *Backups {
 	b := &Backups{Options: o, store: store, log: log, kek: kek, who: who, leads: leads, clock: clock, logger: logger}
 	b.slot = make(chan struct{}, 1)
+	b.observed.Store(&map[string]observation{})
 	b.life, b.stop = context.WithCancel(context.Background())
 	if o.Bucket != nil {
 		b.dest = &bucket{store: o.Bucket, access: o.S3, system: o.SystemID, spool: filepath.Join(o.Scratch, "backup-upload"), logger: logger}
@@ -102,15 +108,42 @@ func (b *Backups) CheckEnabled() error {
 		Do("set backup.to in its controller.yaml, for example file:///var/backups/csm, and start it again")
 }
 
+// Records returns the backups recorded in the state, newest first. It reads no file.
+func (b *Backups) Records(ctx context.Context) ([]Backup, error) {
+	holders, err := b.who(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return state.Read(ctx, b.store, func(ctx context.Context, q state.Querier) ([]Backup, error) {
+		shared, err := readDescriptions(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		all, err := list(ctx, q)
+		for i, k := range all {
+			d, known := shared[k.ID]
+			if !known {
+				d = (*b.observed.Load())[k.ID].file.Header.Description
+			}
+			all[i].compareKeys(d, holders)
+		}
+		return all, err
+	})
+}
+
 // listTimeout keeps the list of backups available while the store is not.
 const listTimeout = 5 * time.Second
 
 // List returns the backups recorded in the state, newest first, followed by any unrecorded ones in this controller's
 // destination. After a restore, those are newer than the state.
 func (b *Backups) List(ctx context.Context) ([]Backup, error) {
-	out, err := state.Read(ctx, b.store, list)
+	out, err := b.Records(ctx)
 	if err != nil || !b.Enabled() {
 		return out, err
+	}
+	holders, err := b.who(ctx)
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
@@ -123,11 +156,12 @@ func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 		position[k.ID] = i
 	}
 	for _, f := range files {
-		if i, recorded := position[f.Header.ID]; recorded {
-			out[i].Lock = f.Lock
-		} else {
-			out = append(out, found(f))
+		i, recorded := position[f.Header.ID]
+		if !recorded {
+			i, out = len(out), append(out, found(f))
 		}
+		out[i].Lock = f.Lock
+		out[i].compareKeys(f.Header.Description, holders)
 	}
 	return out, nil
 }
@@ -135,7 +169,7 @@ func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 func found(f File) Backup {
 	return Backup{ID: f.Header.ID, State: Ready, Controller: f.Header.Controller, Location: f.Path, Index: f.Header.Index,
 		Term: f.Header.Term,
-		Size: f.Size, Version: f.Header.Version, Created: f.Header.Created, Lock: f.Lock}
+		Size: f.Size, Version: f.Header.Version, Created: f.Header.Created}
 }
 
 // Get returns a backup by its ID.
@@ -152,17 +186,13 @@ func (b *Backups) Get(ctx context.Context, id string) (Backup, error) {
 	return Backup{}, noBackup(id)
 }
 
-// LastVerified returns when a backup was last verified, or zero if none was. It works on any controller.
-func (b *Backups) LastVerified(ctx context.Context) (at time.Time, err error) {
-	err = b.store.View(ctx, func(ctx context.Context, q state.Querier) error {
-		var ms int64
-		if err := q.QueryRowContext(ctx, `SELECT coalesce(max(verified_ms), 0) FROM backups`).Scan(&ms); err != nil || ms == 0 {
-			return err
-		}
-		at = time.UnixMilli(ms).UTC()
-		return nil
-	})
-	return at, err
+// LastVerified returns when the newest usable backup was verified, or zero if there is none. It works on any controller.
+func (b *Backups) LastVerified(ctx context.Context) (time.Time, error) {
+	all, err := state.Read(ctx, b.store, list)
+	if i := slices.IndexFunc(all, Backup.Usable); i >= 0 {
+		return all[i].Verified, nil
+	}
+	return time.Time{}, err
 }
 
 // Open opens a ready backup with this controller's key.
@@ -171,7 +201,20 @@ func (b *Backups) Open(ctx context.Context, id string) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := b.checkOpens(f); err != nil {
+		return nil, err
+	}
 	return f.Open(ctx, Key(b.kek))
+}
+
+// checkOpens keeps a replaced key from being reported as a defect of the backup.
+func (b *Backups) checkOpens(f File) error {
+	keys := slices.Collect(maps.Values(f.Header.Keys))
+	if len(keys) == 0 || b.kek.Sealed() || slices.ContainsFunc(keys, b.kek.Opens) {
+		return nil
+	}
+	return fault.New(fault.Refused, "backup-needs-share", "backup %s is older than the key of %s", f.Header.ID, b.Controller).
+		Do("verify it with `csm-controller snapshot inspect %s --recovery-share FILE`, or run `csm backup create`", f.Path)
 }
 
 // here returns a backup and its file, if this controller can read it.
@@ -182,6 +225,10 @@ func (b *Backups) here(ctx context.Context, id string) (Backup, File, error) {
 	k, err := b.Get(ctx, id)
 	if err != nil {
 		return k, File{}, err
+	}
+	if k.Lost() {
+		return k, File{}, fault.New(fault.NotFound, "backup-gone", "backup %s is lost: %s", id, k.Problem).
+			Do("put an intact copy there and wait a minute, or run `csm backup create`")
 	}
 	if k.State != Ready {
 		return k, File{}, fault.New(fault.Refused, "backup-not-ready", "the backup %s is %s", id, k.State).
@@ -195,9 +242,9 @@ func (b *Backups) here(ctx context.Context, id string) (Backup, File, error) {
 		if i := slices.IndexFunc(files, func(f File) bool { return f.Header.ID == id }); i >= 0 {
 			return k, files[i], nil
 		}
-		if b.Bucket != nil && k.Location == b.dest.location(id) {
+		if (b.Bucket != nil || k.Controller == b.Controller) && k.Location == b.dest.location(id) {
 			return k, File{}, fault.New(fault.NotFound, "backup-gone", "%s was deleted or is no longer a backup", k.Location).
-				Do("check who else writes to the bucket, and its lifecycle rules; then run `csm backup create`")
+				Do("check the mount or the bucket's lifecycle rules, and what else writes there; then run `csm backup create`")
 		}
 	}
 	return k, File{}, fault.New(fault.Unavailable, "backup-elsewhere", "%s cannot read the file of backup %s", b.Controller, id).

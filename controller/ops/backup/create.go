@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -112,6 +113,11 @@ func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (w 
 	if err != nil {
 		return Written{}, err
 	}
+	if b.Omits != nil {
+		if p.order.Omits, err = b.Omits(ctx, p.pinned.Querier()); err != nil {
+			return Written{}, err
+		}
+	}
 	if b.Archive != nil {
 		if p.order.Segments, err = archive.Segments(ctx, p.pinned.Querier(), archive.Query{}); err != nil {
 			return Written{}, err
@@ -146,8 +152,8 @@ func (w *progressWriter) Write(b []byte) (int, error) {
 
 // Verify starts verifying a backup on this controller and returns at once. Backup.Verified is updated on success.
 func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) {
-	k, _, err := b.here(ctx, id)
-	if err != nil {
+	k, file, err := b.here(ctx, id)
+	if err := cmp.Or(err, b.checkOpens(file)); err != nil {
 		return k, err
 	}
 	if !b.tryAcquire() {
@@ -164,6 +170,9 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 	if k.State != Ready {
 		return err
 	}
+	if err := b.checkOpens(file); err != nil {
+		return err
+	}
 	record, began := k.command(), b.clock.Now()
 	var report Report
 	if err == nil {
@@ -171,10 +180,13 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 		report, err = file.Verify(ctx, b.Scratch, b.Migrations, Key(b.kek))
 	}
 	if err != nil {
-		record.Problem = clip.Bytes("not verified: "+err.Error(), maxProblem)
+		record.Problem = clip.Bytes(notVerified+err.Error(), maxProblem)
 		b.logger.Error("failed to verify a backup", "backup", id, "error", err)
 	} else {
 		record.Verified = true
+		if err := b.shareDescription(ctx, file.Header); err != nil {
+			b.logger.Warn("failed to record the description of a backup; will retry", "backup", id, "error", err)
+		}
 		b.logger.Info("backup verified", "backup", id, "took", b.clock.Since(began))
 	}
 	if record.Verified && len(report.Lacks) > 0 { // everything else can be restored, so the backup counts as verified

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -20,6 +21,8 @@ type File struct {
 	Size   int64
 	Lock   s3.Retention
 
+	// modified is set by the listing of a folder.
+	modified time.Time
 	// access reaches the bucket that Header.Archive names.
 	access s3.Config
 	bucket *s3.Bucket
@@ -115,8 +118,14 @@ func (f File) Inspect(ctx context.Context, whole bool) (h Header, size int64, er
 	if err != nil {
 		return h, 0, err
 	}
-	if h, _, err = readHeader(f.Path, b); err != nil || !whole {
+	if h, _, err = readHeader(f.Path, b); err != nil {
 		return h, c.size, err
+	}
+	if h.Keys, err = readKeys(b); err != nil {
+		return h, c.size, broken(f.Path, err)
+	}
+	if !whole {
+		return h, c.size, nil
 	}
 	if _, err := io.Copy(io.Discard, b); err != nil {
 		return h, 0, unreadable(f.Path, err)

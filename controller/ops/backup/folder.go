@@ -60,6 +60,9 @@ func (d folder) files(ctx context.Context) (out []File, err error) {
 	for _, e := range entries {
 		if e.Type().IsRegular() && strings.HasSuffix(e.Name(), Extension) && !strings.HasPrefix(e.Name(), ".") {
 			f := File{Path: filepath.Join(d.path, e.Name()), access: d.access}
+			if info, err := e.Info(); err == nil {
+				f.modified = info.ModTime()
+			}
 			if f.Header, f.Size, err = f.Inspect(ctx, false); err == nil {
 				out = append(out, f)
 			}

@@ -47,6 +47,7 @@ type Header struct {
 	Segments int `json:"segments,omitempty"`
 	// Archive is the s3:// location of the segments that the backup leaves out.
 	Archive string `json:"archive,omitempty"`
+	Description
 }
 
 func (h Header) magic() string {

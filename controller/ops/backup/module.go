@@ -4,6 +4,8 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
@@ -19,6 +21,9 @@ const (
 	Ready   = "ready"
 	Failed  = "failed"
 )
+
+// idLayout is the time at the start of a backup's ID.
+const idLayout = "20060102t150405z"
 
 // keepFailed is how many failed backups stay in the list.
 const keepFailed = 20
@@ -41,16 +46,19 @@ CREATE TABLE backups (
 	revision INTEGER NOT NULL
 ) STRICT, WITHOUT ROWID;`
 
-// Module is the tables and commands of this package; migrations 700 to 799.
+// Module is the tables and commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name:       "backup",
-		Migrations: []state.Migration{{Number: 700, SQL: schema}},
+		Name: "backup",
+		Migrations: []state.Migration{{Number: 700, SQL: schema},
+			{Number: descriptionSchema, SQL: descriptionTable, Opens: "every controller shows which recovery share a backup needs"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, record)
 			state.Handle(r, forget)
+			state.HandleSince(r, descriptionSchema, describe)
+			r.Routine(&clusterv1.DescribeBackup{})
 		},
-		SystemTables: "backups",
+		SystemTables: "backups backup_descriptions",
 	}
 }
 
@@ -72,6 +80,10 @@ type Backup struct {
 	Revision          uint64
 	// Lock is what the bucket reports. It is not part of the state.
 	Lock s3.Retention
+	// Description is empty until a controller has read the file. OldShare and OldControllerKey say that the recovery share,
+	// or the key of its writer, was replaced after the backup.
+	Description
+	OldShare, OldControllerKey bool
 }
 
 // command returns the command that records the backup as it is.
@@ -167,8 +179,14 @@ func list(ctx context.Context, q state.Querier) ([]Backup, error) {
 		if err != nil {
 			return nil, err
 		}
+		// A file that was found after a restore is recorded when it is verified. Its ID tells its true age.
+		stamp, _, _ := strings.Cut(b.ID, "-")
+		if written, err := time.Parse(idLayout, stamp); err == nil && b.Created.Sub(written) > time.Hour {
+			b.Created = written
+		}
 		out = append(out, b)
 	}
+	slices.SortStableFunc(out, func(a, b Backup) int { return b.Created.Compare(a.Created) })
 	return out, rows.Err()
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 
@@ -64,8 +65,8 @@ func (f File) Open(ctx context.Context, keys ...age.Identity) (r *Reader, err er
 	switch {
 	case errors.As(err, &noMatch):
 		return nil, fault.New(fault.Refused, "wrong-key", "%s was not made for the key that was given", path).
-			Do("it opens for: %s. Of a recovery share take the one that was written down when this system was made",
-				strings.Join(h.Opens, ", "))
+			Do("it opens for: %s. If the recovery share was replaced, use the one that was in force at %s",
+				strings.Join(h.Opens, ", "), h.Created.Format(time.RFC3339))
 	case err != nil:
 		return nil, broken(path, err)
 	}

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -40,23 +41,34 @@ func (b *Backups) Run(ctx context.Context) error {
 
 func (b *Backups) onSchedule(ctx context.Context) {
 	// The records usually decide, which saves a request to the store.
-	if recorded, err := state.Read(ctx, b.store, list); err != nil || !due(recorded, b.Every, b.clock.Now()) {
+	if recorded, err := b.Records(ctx); err != nil || !due(recorded, b.Every, b.clock.Now()) {
 		return
 	}
 	if all, err := b.List(ctx); err != nil || !due(all, b.Every, b.clock.Now()) {
 		return
 	}
-	if _, err := b.begin(ctx, scheduler, "every "+b.Every.String(), true); err != nil {
+	reason := "every " + b.Every.String()
+	if b.Every == 0 {
+		reason = "the recovery share was replaced"
+	}
+	if _, err := b.begin(ctx, scheduler, reason, true); err != nil {
 		b.logger.Warn("failed to start a scheduled backup", "error", err)
 	}
 }
 
 // due reports whether a scheduled backup should start: the last good one is old enough, none is running, and none
 // failed recently. Manual backups count too, because only the age of the newest one matters.
+//
+// A backup for replaced keys does not count. Without a schedule, only a new recovery share makes a backup due.
 func due(all []Backup, every time.Duration, now time.Time) bool {
-	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, every)}
-	return every > 0 && !slices.ContainsFunc(all, func(k Backup) bool {
-		return schedule.Interval(pause[k.State]).Next(k.Created).After(now)
+	ready := slices.DeleteFunc(slices.Clone(all), func(k Backup) bool { return k.State != Ready })
+	if every == 0 && (len(ready) == 0 || slices.ContainsFunc(ready, func(k Backup) bool { return !k.OldShare })) {
+		return false
+	}
+	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, cmp.Or(every, again))}
+	return !slices.ContainsFunc(all, func(k Backup) bool {
+		replaced := k.State == Ready && (k.OldShare || k.OldControllerKey)
+		return !replaced && schedule.Interval(pause[k.State]).Next(k.Created).After(now)
 	})
 }
 
@@ -104,7 +116,7 @@ func surplus(files []File, keep int, records []Backup) []File {
 	}
 	var verified, whole string
 	for _, f := range files {
-		if k := byID[f.Header.ID]; !k.Verified.IsZero() {
+		if k := byID[f.Header.ID]; k.Usable() {
 			if verified = k.ID; k.Problem == "" {
 				whole = k.ID
 			}

@@ -14,6 +14,10 @@ func TestWhenABackupIsDue(t *testing.T) {
 		want  bool
 	}{
 		"never by schedule":          {nil, 0, false},
+		"a new share, no schedule":   {[]Backup{{State: Ready, Created: now, OldShare: true}}, 0, true},
+		"a new share, backed up":     {[]Backup{ago(Ready, time.Hour), {State: Ready, OldShare: true}}, 0, false},
+		"a new share, failed":        {[]Backup{ago(Failed, time.Minute), {State: Ready, OldShare: true}}, 0, false},
+		"a new controller key":       {[]Backup{{State: Ready, Created: now, OldControllerKey: true}}, time.Hour, true},
 		"the first":                  {nil, time.Hour, true},
 		"young enough":               {[]Backup{ago(Ready, 59*time.Minute)}, time.Hour, false},
 		"old enough":                 {[]Backup{ago(Ready, 61*time.Minute)}, time.Hour, true},

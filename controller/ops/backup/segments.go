@@ -130,7 +130,29 @@ func lacking(ids []string) string {
 	return fmt.Sprintf("lacks %d archive segments of which no copy is in reach, such as %s", len(ids), ids[0])
 }
 
-// RecoverSegments copies segments from this controller's backups into a store, newest backup first.
+// RestoreArchive copies the segments of which a store has no intact copy into it, and returns their IDs. Afterwards, Lacks
+// lists those that neither has.
+func (r *Reader) RestoreArchive(ctx context.Context, into archive.Store) (restored []string, err error) {
+	intact := func(id string) bool {
+		_, err := archive.ReadVerified(ctx, into, id)
+		return err == nil
+	}
+	take := func(ctx context.Context, id string, file []byte) error {
+		if intact(id) {
+			return nil
+		}
+		restored = append(restored, id)
+		return into.Put(ctx, id, file)
+	}
+	if err := r.readSegments(ctx, take); err != nil {
+		return nil, err
+	}
+	r.Lacks = slices.DeleteFunc(r.Lacks, intact)
+	err = r.fetchSegments(ctx, take)
+	return restored, err
+}
+
+// RecoverSegments copies segments from the backups that this controller's key opens into a store, newest backup first.
 func (b *Backups) RecoverSegments(ctx context.Context, ids []string, into archive.Store) error {
 	if !b.Enabled() {
 		return nil
@@ -146,7 +168,7 @@ func (b *Backups) RecoverSegments(ctx context.Context, ids []string, into archiv
 		return into.Put(ctx, id, file)
 	}
 	for _, f := range slices.Backward(files) {
-		if len(wanted) == 0 || f.Header.Segments == 0 || ctx.Err() != nil {
+		if len(wanted) == 0 || f.Header.Segments == 0 || ctx.Err() != nil || b.checkOpens(f) != nil {
 			continue
 		}
 		r, openErr := f.Open(ctx, Key(b.kek))

@@ -32,6 +32,9 @@ type Source interface {
 
 // Order says what to write and for whom.
 type Order struct {
+	// Omits is Description.Omits.
+	Omits []string
+
 	// ID is the backup's ID; see name. Folder is the destination and must exist.
 	ID         string
 	Folder     string
@@ -65,6 +68,7 @@ func Write(src Source, o Order) (w Written, err error) {
 		StateFormat: info.Format, Migrations: src.Migrations(), Version: o.Version, Created: o.Now.UTC().Truncate(time.Second),
 		Controller: o.Controller}
 	w.Header.Segments, w.Header.Archive = len(o.Segments), o.Archive
+	w.Header.Omits = o.Omits
 	recipients := slices.Clone(o.Further)
 	for _, h := range o.Holders {
 		recipients = append(recipients, holder(h))
@@ -113,7 +117,7 @@ func partialPath(folder, id string) string { return filepath.Join(folder, "."+id
 
 // name returns a backup ID that sorts by time. The index distinguishes backups of different systems or controllers.
 func name(now time.Time, index uint64) string {
-	return fmt.Sprintf("%s-%d", strings.ToLower(now.UTC().Format("20060102t150405z")), index)
+	return fmt.Sprintf("%s-%d", strings.ToLower(now.UTC().Format(idLayout)), index)
 }
 
 func fill(out io.Writer, src Source, o Order, h Header, recipients []age.Recipient) error {

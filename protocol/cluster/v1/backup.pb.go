@@ -364,6 +364,60 @@ func (x *ForgetBackup) GetId() string {
 	return ""
 }
 
+// DescribeBackup stores what a backup's file says of itself, for the controllers that cannot read it. Replies Empty.
+type DescribeBackup struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// JSON that Apply stores unread.
+	Description   []byte `protobuf:"bytes,2,opt,name=description,proto3" json:"description,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeBackup) Reset() {
+	*x = DescribeBackup{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeBackup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeBackup) ProtoMessage() {}
+
+func (x *DescribeBackup) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeBackup.ProtoReflect.Descriptor instead.
+func (*DescribeBackup) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *DescribeBackup) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *DescribeBackup) GetDescription() []byte {
+	if x != nil {
+		return x.Description
+	}
+	return nil
+}
+
 var File_cluster_v1_backup_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_backup_proto_rawDesc = "" +
@@ -394,7 +448,10 @@ const file_cluster_v1_backup_proto_rawDesc = "" +
 	"\bverified\x18\v \x01(\bR\bverified\x12 \n" +
 	"\aversion\x18\f \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\"&\n" +
 	"\fForgetBackup\x12\x16\n" +
-	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02idBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\"T\n" +
+	"\x0eDescribeBackup\x12\x16\n" +
+	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12*\n" +
+	"\vdescription\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\vdescriptionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_backup_proto_rawDescOnce sync.Once
@@ -408,17 +465,18 @@ func file_cluster_v1_backup_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_backup_proto_rawDescData
 }
 
-var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_cluster_v1_backup_proto_goTypes = []any{
-	(*BeginEra)(nil),     // 0: csm.cluster.v1.BeginEra
-	(*EraReply)(nil),     // 1: csm.cluster.v1.EraReply
-	(*RaiseTargets)(nil), // 2: csm.cluster.v1.RaiseTargets
-	(*RecordBackup)(nil), // 3: csm.cluster.v1.RecordBackup
-	(*ForgetBackup)(nil), // 4: csm.cluster.v1.ForgetBackup
-	(*Member)(nil),       // 5: csm.cluster.v1.Member
+	(*BeginEra)(nil),       // 0: csm.cluster.v1.BeginEra
+	(*EraReply)(nil),       // 1: csm.cluster.v1.EraReply
+	(*RaiseTargets)(nil),   // 2: csm.cluster.v1.RaiseTargets
+	(*RecordBackup)(nil),   // 3: csm.cluster.v1.RecordBackup
+	(*ForgetBackup)(nil),   // 4: csm.cluster.v1.ForgetBackup
+	(*DescribeBackup)(nil), // 5: csm.cluster.v1.DescribeBackup
+	(*Member)(nil),         // 6: csm.cluster.v1.Member
 }
 var file_cluster_v1_backup_proto_depIdxs = []int32{
-	5, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
+	6, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
@@ -438,7 +496,7 @@ func file_cluster_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_backup_proto_rawDesc), len(file_cluster_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,6 +1,9 @@
 package keyringcli
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring/pair"
@@ -10,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const recoveryName = "system/keks/recovery"
@@ -41,7 +45,8 @@ func recoveryCheck(a *cli.App) *cobra.Command {
 			}
 		}
 		return fault.New(fault.Refused, "wrong-recovery-share", "this share does not open the system as it is now").
-			Do("it may open backups from before it was replaced; look for the newest share")
+			Do("look for the newest share; this one, %.16s, opens the backups that name it in `csm backup list`",
+				pair.Fingerprint(p.Public()))
 	})
 }
 
@@ -78,6 +83,17 @@ func recoveryReplace(a *cli.App) *cobra.Command {
 			return nil
 		}
 		return s.Print(ui.View{Object: map[string]any{"file": out},
-			Text: "the new recovery share is in " + out + ": carry it away from this machine\n"})
+			Text: "the new recovery share is in " + out + ": carry it away from this machine\n", Note: backupsOfOldShare(s)})
 	})
+}
+
+// backupsOfOldShare returns no error, because the share is replaced already.
+func backupsOfOldShare(s *cli.Session) string {
+	all, _, _, err := cli.List(s, op.ListBackups(), 0)
+	all = slices.DeleteFunc(all, func(b api.Backup) bool { return !b.OldShare || b.State != "ready" })
+	if err != nil || len(all) == 0 {
+		return "keep the old share for all earlier backups, and make a new backup with `csm backup create --wait`"
+	}
+	return fmt.Sprintf("keep the old share: backup %s and all before it (%d in total) do not open with the new one. "+
+		"The leader now writes a new backup; `csm backup list` shows when it is verified", resource.Last(all[len(all)-1].Name), len(all))
 }

@@ -25,8 +25,9 @@ func Feature(d Deps) feature.Feature {
 		Routes:      d.routes,
 		Conditions:  d.conditions,
 		Metrics:     []feature.Metrics{d.metrics()},
-		Loops:       []feature.Loop{{Name: "make backups", Run: d.Backups.Run}},
-		Jobs:        d.Backups.JobKinds(),
+		Loops: []feature.Loop{{Name: "make backups", Run: d.Backups.Run},
+			{Name: "check backup files", Every: backup.CheckEvery, Run: d.Backups.CheckFiles}},
+		Jobs: d.Backups.JobKinds(),
 	}
 }
 

@@ -21,7 +21,7 @@ type Backup struct {
 	ETag       string      `json:"etag"`
 	Revision   uint64      `json:"revision"`
 	CreateTime time.Time   `json:"createTime"`
-	State      string      `json:"state" enum:"running,ready,failed"`
+	State      string      `json:"state" enum:"running,ready,failed" doc:"also failed while its file is missing or damaged"`
 	Controller string      `json:"controller" doc:"that wrote it"`
 	Location   string      `json:"location" doc:"file on that controller, or on what it mounts, or s3://BUCKET/KEY"`
 	Index      uint64      `json:"index" doc:"of the newest entry in it"`
@@ -32,6 +32,8 @@ type Backup struct {
 	VerifyTime time.Time   `json:"verifyTime,omitzero" doc:"when it was last decrypted, restored for a trial and read to its end"`
 	Problem    string      `json:"problem,omitempty"`
 	Lock       *BackupLock `json:"lock,omitempty" doc:"object lock that keeps the file from being deleted now"`
+	OldShare   bool        `json:"oldShare,omitempty" doc:"the recovery share was replaced after it, so a restore needs an earlier one"`
+	Notes      []string    `json:"notes,omitempty" doc:"which key a restore needs, and what the backup does not hold"`
 }
 
 // BackupLock is an active object lock, as the bucket reported it within the last hour.
@@ -53,7 +55,7 @@ func (s *api) backupOf(b backup.Backup) Backup {
 		CreateTime: b.Created, State: b.State, Controller: b.Controller,
 		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version,
 		Scheduled:  b.Scheduled,
-		VerifyTime: b.Verified, Problem: b.Problem, Lock: s.lockOf(b)}
+		VerifyTime: b.Verified, Problem: b.Problem, Lock: s.lockOf(b), OldShare: b.OldShare, Notes: b.Notes()}
 }
 
 func (s *api) list(ctx context.Context, in *struct{ rest.List }) (*rest.PageOutput[Backup], error) {

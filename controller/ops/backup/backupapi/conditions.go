@@ -2,8 +2,10 @@ package backupapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -14,12 +16,17 @@ const (
 	oldBackup     = 7 * 24 * time.Hour
 )
 
-// conditions reports a missing or old backup.
+// conditions reports a missing, lost or old backup.
 func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
-	last, err := d.Backups.LastVerified(ctx)
+	all, err := d.Backups.Records(ctx)
 	if err != nil {
 		return nil, err
 	}
+	var newest backup.Backup
+	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {
+		newest = all[i]
+	}
+	last := newest.Created
 	limit, now := oldBackup, d.Env.Clock.Now()
 	if d.Backups.Every > 0 {
 		limit = missedBackups * d.Backups.Every
@@ -30,6 +37,15 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
 		c.Remedy = "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and " +
 			"restart it"
+	case newest.Lost():
+		c.Type, c.Message = "backup-unusable", "the newest backup is lost: "+newest.Problem
+		c.Remedy = "check the mount or the bucket's lifecycle rules, and what else writes there; then run `csm backup create`"
+		if !slices.ContainsFunc(all, backup.Backup.Usable) {
+			c.Severity, c.Message = health.Error, c.Message+"; no verified backup is left"
+		}
+	case newest.OldShare:
+		c.Type, c.Message = "backup-unusable", "no verified backup opens with the current recovery share"
+		c.Remedy = "keep the previous share, and run `csm backup create`"
 	case last.IsZero():
 		c.Message, c.Remedy = "there is no verified backup yet", "run `csm backup create`"
 	case now.Sub(last) > limit:

@@ -9,7 +9,7 @@ import (
 )
 
 var lastVerified = feature.Desc("csm_backup_last_verified_timestamp_seconds",
-	"When a backup was last read back whole, anywhere in the system; 0 when that never happened.")
+	"When the newest backup whose file is intact was verified, anywhere in the system; 0 if there is none.")
 
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{lastVerified}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -52,6 +53,12 @@ func table(s *cli.Session, items []api.Backup) *ui.Table {
 			t.Rows[i] = slices.Insert(t.Rows[i], beforeProblem, lockText(b.Lock))
 		}
 	}
+	if slices.ContainsFunc(items, func(b api.Backup) bool { return len(b.Notes) > 0 }) {
+		t.Columns = append(t.Columns, ui.Column{Name: "NOTES"})
+		for i, b := range items {
+			t.Rows[i] = append(t.Rows[i], strings.Join(b.Notes, "; "))
+		}
+	}
 	return t
 }
 
@@ -86,7 +93,8 @@ func create(a *cli.App) *cobra.Command {
 func verify(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "verify BACKUP", Short: "Verify a backup: decrypt it and restore it as a test",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: cli.Complete(a, cli.InSystem(op.ListBackups)),
-		Long:    "The controller that answers must be able to read the file. No recovery share is needed: each controller can open the backups of its system.",
+		Long: "The controller that answers must be able to read the file. If its key is newer than the backup, use\n" +
+			"`csm-controller snapshot inspect` with the recovery share.",
 		Example: "  csm backup verify 20261122t043000z-1842 --wait"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		b, raw, err := cli.Send(s, op.VerifyBackup(resource.Backup(resource.Last(args[0]))))

@@ -14,6 +14,7 @@ var runbooks = map[string]string{
 	"agent-away":        "agent-not-heard",
 	"agent-suspended":   "identity-conflict",
 	"backup-old":        "backup-old",
+	"backup-unusable":   "backup-old",
 	"controller-moved":  "controller-moved",
 	"copied-state":      "identity-conflict",
 	"crl-late":          "revocation-late",

@@ -1,6 +1,6 @@
 import { DatabaseBackup, Plus } from 'lucide-react'
 import { api, type Schemas, useList } from '@/api'
-import { isSet } from '@/text/format'
+import { capitalize, isSet } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { type Columns, ListTable } from '@/ui/DataTable'
@@ -28,7 +28,7 @@ const columns: Columns<Schemas['Backup']> = {
       <Note>{location.startsWith('s3://') ? location.split('/', 3).join('/') : 'Folder'}</Note>
     </>
   ),
-  State: ({ state, problem }) => (
+  State: ({ state, problem, notes }) => (
     <div>
       <Status state={state} tone={state === 'ready' && problem ? 'warn' : undefined} />
       {problem && (
@@ -36,6 +36,9 @@ const columns: Columns<Schemas['Backup']> = {
           <Prose text={problem} />
         </Note>
       )}
+      {notes?.map((note) => (
+        <Note key={note}>{capitalize(note)}</Note>
+      ))}
     </div>
   ),
   Created: ({ createTime, controller }) => (

@@ -1,0 +1,98 @@
+package backup_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// backUp returns a verified backup.
+func (f *fixture) backUp(b *backup.Backups) backup.Backup {
+	f.t.Helper()
+	k, err := b.Create(f.t.Context(), "ann", "")
+	f.must(err)
+	all, err := b.Jobs.List(f.t.Context(), "")
+	f.must(err)
+	_, err = b.Jobs.Wait(f.t.Context(), all[0].Name)
+	f.must(err)
+	return k
+}
+
+// checked returns the newest record after two checks.
+func (f *fixture) checked(b *backup.Backups) backup.Backup {
+	f.t.Helper()
+	f.must(errors.Join(b.CheckFiles(f.t.Context()), b.CheckFiles(f.t.Context())))
+	all, err := b.Records(f.t.Context())
+	f.must(err)
+	return all[0]
+}
+
+func TestABackupIsJudgedByItsFile(t *testing.T) {
+	f := newFixture(t)
+	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder})
+	path := f.backUp(b).Location
+	intact, err := os.ReadFile(path)
+	f.must(err)
+	for name, harm := range map[string]func() error{
+		"deleted":   func() error { return os.Remove(path) },
+		"truncated": func() error { return os.Truncate(path, int64(len(intact)-1)) },
+		"rotten": func() error {
+			info, err := os.Stat(path)
+			f.must(err)
+			rotten := bytes.Clone(intact)
+			rotten[len(rotten)/2]++
+			f.log.Clock.Advance(25 * time.Hour)
+			return errors.Join(os.WriteFile(path, rotten, 0o600), os.Chtimes(path, info.ModTime(), info.ModTime()))
+		},
+	} {
+		f.checked(b)
+		f.must(harm())
+		k := f.checked(b)
+		if at, err := b.LastVerified(t.Context()); !k.Lost() || !at.IsZero() || err != nil {
+			t.Errorf("%s: %+v, verified at %s, %v", name, k, at, err)
+		}
+		f.must(errors.Join(os.WriteFile(path, intact, 0o600), os.Chtimes(path, time.Time{}, time.Unix(int64(k.Revision), 0))))
+		if k := f.checked(b); !k.Usable() || k.Problem != "" {
+			t.Errorf("%s and put back: %+v", name, k)
+		}
+	}
+}
+
+func TestABackupInAnotherFolderIsLostOnlyWithItsController(t *testing.T) {
+	f := newFixture(t)
+	f.backUp(f.controller("csm1", f.log, backup.Options{Folder: f.folder}))
+	leader := f.controller("csm2", f.log, backup.Options{Folder: t.TempDir()})
+	if k := f.checked(leader); !k.Usable() {
+		t.Errorf("while its writer is a member: %+v", k)
+	}
+	f.holders[0].Name = "csm2"
+	if k := f.checked(leader); !k.Lost() {
+		t.Errorf("after its writer has left: %+v", k)
+	}
+}
+
+func TestEveryControllerKnowsWhichKeyABackupNeeds(t *testing.T) {
+	f, next := newFixture(t), newFixture(t)
+	id := f.backUp(f.controller("csm1", f.log, backup.Options{Folder: f.folder})).ID
+	f.kek, f.holders[0] = next.kek, next.holders[0]
+	writer := f.controller("csm1", f.log, backup.Options{Folder: f.folder})
+	if _, err := writer.Verify(t.Context(), id, "ann"); !fault.HasReason(err, "backup-needs-share") {
+		t.Errorf("verifying with a new key: %v", err)
+	}
+	if k := f.checked(writer); !k.Usable() || !k.OldControllerKey || k.OldShare {
+		t.Errorf("after a rotation: %+v", k)
+	}
+	f.holders[1] = next.holders[1]
+	k := f.checked(f.controller("csm2", f.log, backup.Options{}))
+	if !strings.Contains(fmt.Sprint(k.Notes()), keyring.Fingerprint(f.recovery.Public())[:16]) {
+		t.Errorf("the notes do not name the earlier share: %q", k.Notes())
+	}
+}
