@@ -124,7 +124,7 @@ func newMatcher(f Filter) *matcher {
 	m.NamePrefix, m.NameContains = strings.ToLower(f.NamePrefix), strings.ToLower(f.NameContains)
 	m.key, _ = hex.DecodeString(f.Key)
 	if f.Serial != "" {
-		m.serials, _ = parseSerial(f.Serial)
+		m.serials, _ = ParseSerial(f.Serial)
 	}
 	return m
 }

@@ -50,6 +50,8 @@ type archiveSearch struct {
 	// after is where the previous page ended, or nil. limit is the length of the result of merge.
 	after *position
 	limit int
+	// skipRing is Earlier.SkipRing.
+	skipRing bool
 
 	segments []archive.Segment
 }
@@ -77,6 +79,7 @@ func (s *archiveSearch) selectSegments(ctx context.Context, q state.Querier, inS
 		}
 	}
 	s.segments, err = archive.Segments(ctx, q, query)
+	s.segments = slices.DeleteFunc(s.segments, func(segment archive.Segment) bool { return s.skipRing && segment.InLedger })
 	return err
 }
 

@@ -83,7 +83,7 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	w.equal("c.store", f.Store)
 	w.equal("c.template", f.Template)
 	if f.Serial != "" {
-		serials, err := parseSerial(f.Serial)
+		serials, err := ParseSerial(f.Serial)
 		if err != nil {
 			return nil, err
 		}

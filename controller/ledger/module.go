@@ -24,6 +24,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			{Number: RevokedCAs, Opens: "a security event when a CA is revoked, and no rotation to a revoked CA"},
 			{Number: sharedBodies, SQL: dropSharedBodies, Opens: "certificates that agents find are not stored a second time"},
 			{Number: Inheritance, Opens: "import of a CA with its revocation list"},
+			{Number: SerialRevocations, Opens: "revocation of certificates that were issued after a restored backup"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, recorder(guards))
@@ -33,6 +34,8 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			state.HandleSince(r, BlocksByTenant, blockKey)
 			r.Audit(&clusterv1.BlockKey{}, KeyBlocked)
 			state.HandleSince(r, Inheritance, inherit)
+			state.HandleSince(r, SerialRevocations, revokeSerials)
+			r.Audit(&clusterv1.RevokeSerials{}, SerialRevoked)
 			state.Handle(r, upsertFound)
 		},
 		TenantData: []state.TenantData{

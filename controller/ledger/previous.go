@@ -20,6 +20,8 @@ type Earlier struct {
 	Key []byte
 	// Before is Certificate.Recorded of the given certificate, or 0 if it is not recorded yet.
 	Before uint64
+	// SkipRing leaves out the archived certificates that are on Cassandra.
+	SkipRing bool
 }
 
 func (e Earlier) bounds() []any {
@@ -38,7 +40,7 @@ const earlier = `c.tenant = ? AND c.seq < ? AND c.request IS NOT ? AND c.templat
 // inArchive returns a search for the earlier certificates that f selects, newest first.
 func (e Earlier) inArchive(l *Replicated, f Filter, also func(*archived) bool) archiveSearch {
 	f.Tenant, f.System = e.Tenant, e.Tenant == ""
-	return archiveSearch{ledger: l, filter: f, limit: 1, also: func(c *archived) bool {
+	return archiveSearch{ledger: l, filter: f, limit: 1, skipRing: e.SkipRing, also: func(c *archived) bool {
 		return (e.Before == 0 || c.record.Key < e.Before) && c.Template != "probe" && (also == nil || also(c))
 	}}
 }

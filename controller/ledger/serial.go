@@ -25,9 +25,9 @@ func plainHex(s string) (digits string, marked bool) {
 	return strings.NewReplacer(":", "", "-", "", " ", "").Replace(s), marked
 }
 
-// parseSerial returns the serials that s can mean, as bytes without leading zeros. A string of decimal digits yields
+// ParseSerial returns the serials that s can mean, as bytes without leading zeros. A string of decimal digits yields
 // both its hex and its decimal reading.
-func parseSerial(s string) ([][]byte, error) {
+func ParseSerial(s string) ([][]byte, error) {
 	bad := fault.New(fault.Invalid, "bad-serial", "%.80q is not a serial number", s).
 		Do("write it in hex, as `openssl x509 -noout -serial` prints it, or in decimal")
 	if len(s) > maxSerialText {

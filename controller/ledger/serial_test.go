@@ -16,7 +16,7 @@ func TestASerialIsReadAsToolsPrintIt(t *testing.T) {
 		"0a-1b-2c-3d-4e-5f-60-71-82-93-a4-b5-c6-d7-e8-f9-01-02-03-04",
 		"Serial Number: 0a:1b:2c:3d:4e:5f:60:71:82:93:a4:b5:c6:d7:e8:f9:01:02:03:04",
 		" 00" + want + "\n", "57695881630579109672551728465758925132509872900"} {
-		got, err := parseSerial(s)
+		got, err := ParseSerial(s)
 		if err != nil || len(got) != 1 || hex.EncodeToString(got[0]) != want {
 			t.Errorf("%q is read as %x, %v", s, got, err)
 		}
@@ -24,11 +24,11 @@ func TestASerialIsReadAsToolsPrintIt(t *testing.T) {
 }
 
 func TestDigitsAloneMayBeHexOrDecimal(t *testing.T) {
-	got, err := parseSerial("4096")
+	got, err := ParseSerial("4096")
 	if err != nil || len(got) != 2 || hex.EncodeToString(got[0]) != "4096" || hex.EncodeToString(got[1]) != "1000" {
 		t.Errorf("%x, %v", got, err)
 	}
-	if got, err = parseSerial("0x4096"); err != nil || len(got) != 1 || hex.EncodeToString(got[0]) != "4096" {
+	if got, err = ParseSerial("0x4096"); err != nil || len(got) != 1 || hex.EncodeToString(got[0]) != "4096" {
 		t.Errorf("%x, %v", got, err)
 	}
 }
@@ -36,7 +36,7 @@ func TestDigitsAloneMayBeHexOrDecimal(t *testing.T) {
 func TestWhatIsNoSerialIsRefused(t *testing.T) {
 	for _, s := range []string{"", " ", "xyz", "0x", "serial=", "12.5", strings.Repeat("f", 41), strings.Repeat("9", 49),
 		strings.Repeat("1", 200)} {
-		if got, err := parseSerial(s); !fault.HasReason(err, "bad-serial") {
+		if got, err := ParseSerial(s); !fault.HasReason(err, "bad-serial") {
 			t.Errorf("%q is read as %x, %v", s, got, err)
 		}
 	}

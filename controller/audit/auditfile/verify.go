@@ -13,6 +13,8 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
 
 // maxLine bounds a line of an export. The largest event lists 4,096 changed resources.
@@ -53,7 +55,10 @@ func finding(reason, format string, args ...any) error {
 
 // Verify reads an export once, in constant memory. It checks that the records are exactly those that the signed
 // checkpoint commits to, and that the log begins with each of the trusted checkpoints.
-func Verify(export io.Reader, trust Trust) (Report, error) {
+func Verify(export io.Reader, trust Trust) (Report, error) { return Read(export, trust, nil) }
+
+// Read is Verify that also passes each event to visit, which may be nil. Trust the events only once Read has succeeded.
+func Read(export io.Reader, trust Trust, visit func(events.Event)) (Report, error) {
 	in := bufio.NewScanner(export)
 	in.Buffer(make([]byte, 64<<10), maxLine)
 	in.Split(wholeLines)
@@ -64,7 +69,7 @@ func Verify(export io.Reader, trust Trust) (Report, error) {
 	if len(line) == 0 {
 		return Report{}, errors.New("it is empty")
 	}
-	v := &verifier{trust: trust}
+	v := &verifier{trust: trust, visit: visit}
 	if v.Signed, err = trust.openHeader(line); err != nil {
 		return Report{}, err
 	}
@@ -170,6 +175,7 @@ func Forked(earlier Checkpoint) error {
 type verifier struct {
 	Report
 	trust Trust
+	visit func(events.Event)
 	// earlier holds the trusted checkpoints that are not yet reached. forked is the first one that did not match.
 	earlier []Checkpoint
 	forked  error
@@ -192,6 +198,13 @@ func (v *verifier) add(line []byte) error {
 		v.Withheld++
 	default:
 		v.First, v.Last = cmp.Or(v.First, r.Time), r.Time
+		if v.visit != nil {
+			e, err := r.Event()
+			if err != nil {
+				return finding("audit-damaged", "line %d: %v", v.size+2, err)
+			}
+			v.visit(e)
+		}
 	}
 	hash := r.Hash
 	for n := v.size; n%2 == 1; n /= 2 {

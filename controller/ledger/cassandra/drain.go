@@ -1,13 +1,16 @@
 package cassandra
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Drain copies the outbox to Cassandra until it has caught up. It calls progress, which may be nil, with the number of
@@ -124,9 +127,13 @@ func (s *Store) copyRows(ctx context.Context, rows []outbox.Row) (verified []uin
 
 func (s *Store) sendRevocations(ctx context.Context) (moved bool, err error) {
 	ack := &clusterv1.AcknowledgeRevocations{}
+	var era members.Era
 	rows, err := state.Read(ctx, s.State, func(ctx context.Context, q state.Querier) (rows []outbox.Row, err error) {
 		status, err := outbox.ReadStatus(ctx, q)
 		if err != nil {
+			return nil, err
+		}
+		if era, err = members.LastEra(ctx, q); err != nil {
 			return nil, err
 		}
 		ack.After = status.RevocationsThrough
@@ -135,12 +142,23 @@ func (s *Store) sendRevocations(ctx context.Context) (moved bool, err error) {
 		}
 		return withoutBound(ctx, q, rows)
 	})
-	if err != nil || ack.Through == 0 {
+	if err != nil {
 		return false, err
+	}
+	// The cursor passes a restore only after the state has taken what the keyspace knows, so that happens once.
+	var left error
+	if ack.After < era.Index && (ack.Through == 0 || ack.Through >= era.Index) {
+		if _, left = s.takeRevocations(ctx); left != nil && !fault.HasReason(left, ReasonRevocationMissing) {
+			return false, left
+		}
+		ack.Through = max(ack.Through, era.Index)
+	}
+	if ack.Through == 0 {
+		return false, nil
 	}
 	if err := each(ctx, rows, s.writeRevocation); err != nil {
 		return false, err
 	}
 	_, err = s.Log.Propose(ctx, state.Proposal{Command: ack, Actor: "system"})
-	return true, err
+	return true, cmp.Or(err, left)
 }

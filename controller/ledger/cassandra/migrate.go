@@ -1,9 +1,12 @@
 package cassandra
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -20,13 +23,22 @@ type Task struct {
 	To outbox.Phase `json:"to,omitempty"`
 	// AbandonMissing lets a migration to the embedded kind give up the bodies that Cassandra has lost.
 	AbandonMissing bool `json:"abandonMissing,omitempty"`
+	// RingLost extends AbandonMissing to all that is out of reach. It is set if no controller could use the keyspace when
+	// the operator confirmed, so an outage during an ordinary migration gives up nothing.
+	RingLost bool `json:"ringLost,omitempty"`
+}
+
+// givesUp reports whether the migration goes on without a segment that it failed to read.
+func (t Task) givesUp(err error) bool {
+	lost := errors.Is(err, archive.ErrMissing) || errors.Is(err, archive.ErrDamaged)
+	return t.AbandonMissing && fault.HasReason(err, archive.Unreadable) && (lost || t.RingLost)
 }
 
 // Migrator runs the jobs. Each step follows from the phase and the cursor in the state, so a job resumes anywhere.
 type Migrator struct {
 	*Store
 	// MoveHistory moves archive segments and audit events to where the phase says that they belong. It may be nil.
-	MoveHistory func(ctx context.Context, report func(done, total int64)) error
+	MoveHistory func(ctx context.Context, report func(done, total int64), giveUp func(error) bool) error
 }
 
 // Run is the jobs.Kind.Run of JobKind.
@@ -39,9 +51,12 @@ func (m Migrator) Run(ctx context.Context, run *jobs.Run) (any, error) {
 	case outbox.Cassandra:
 		return m.toCassandra(ctx, run)
 	case outbox.Embedded:
-		return m.toEmbedded(ctx, run, task.AbandonMissing)
+		return m.toEmbedded(ctx, run, task)
 	}
-	return m.verify(ctx, run)
+	revoked, left := m.takeRevocations(ctx)
+	result, err := m.verify(ctx, run)
+	result.Revoked = revoked
+	return result, cmp.Or(err, left)
 }
 
 // begin enters the migration to a kind. It reports false if the ledger has that kind already.
@@ -62,11 +77,12 @@ func (m Migrator) setPhase(ctx context.Context, run *jobs.Run, p outbox.Phase) e
 	return err
 }
 
-func (m Migrator) moveHistory(ctx context.Context, run *jobs.Run) error {
+func (m Migrator) moveHistory(ctx context.Context, run *jobs.Run, task Task) error {
 	if m.MoveHistory == nil {
 		return nil
 	}
-	return m.MoveHistory(ctx, func(done, total int64) { run.Report(done, total, "moving audit events and the archive") })
+	return m.MoveHistory(ctx, func(done, total int64) { run.Report(done, total, "moving audit events and the archive") },
+		task.givesUp)
 }
 
 func (m Migrator) toCassandra(ctx context.Context, run *jobs.Run) (any, error) {
@@ -83,7 +99,7 @@ func (m Migrator) toCassandra(ctx context.Context, run *jobs.Run) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.moveHistory(ctx, run); err != nil {
+	if err := m.moveHistory(ctx, run, Task{}); err != nil {
 		return nil, err
 	}
 	// The outbox has no limit until the last step, and must not be full right after it.
@@ -115,7 +131,7 @@ type Restoration struct {
 	Abandoned int64 `json:"abandoned"`
 }
 
-func (m Migrator) toEmbedded(ctx context.Context, run *jobs.Run, abandon bool) (any, error) {
+func (m Migrator) toEmbedded(ctx context.Context, run *jobs.Run, task Task) (any, error) {
 	if due, err := m.begin(ctx, run, outbox.Embedded); err != nil || !due {
 		return nil, err
 	}
@@ -126,11 +142,11 @@ func (m Migrator) toEmbedded(ctx context.Context, run *jobs.Run, abandon bool) (
 	var result Restoration
 	for more := true; more; {
 		run.Report(result.Restored, max(total, result.Restored), "returning certificates")
-		if more, err = m.restoreBatch(ctx, run, abandon, &result); err != nil {
+		if more, err = m.restoreBatch(ctx, run, task, &result); err != nil {
 			return nil, err
 		}
 	}
-	if err := m.moveHistory(ctx, run); err != nil {
+	if err := m.moveHistory(ctx, run, task); err != nil {
 		return nil, err
 	}
 	return result, m.setPhase(ctx, run, outbox.Embedded)
@@ -140,7 +156,7 @@ func (m Migrator) toEmbedded(ctx context.Context, run *jobs.Run, abandon bool) (
 const restoreBytes = state.MaxCommand - 32<<10
 
 // restoreBatch returns the newest bodies before the cursor to the state, and reports whether older ones may be left.
-func (m Migrator) restoreBatch(ctx context.Context, run *jobs.Run, abandon bool, result *Restoration) (bool, error) {
+func (m Migrator) restoreBatch(ctx context.Context, run *jobs.Run, task Task, result *Restoration) (bool, error) {
 	cmd := &clusterv1.RestoreCertificateBodies{Lease: run.Lease()}
 	var released []outbox.Row
 	err := m.State.View(ctx, func(ctx context.Context, q state.Querier) error {
@@ -161,11 +177,11 @@ func (m Migrator) restoreBatch(ctx context.Context, run *jobs.Run, abandon bool,
 		return false, err
 	}
 	found, err := m.read(ctx, sumsOf(released))
-	if err != nil {
+	if givenUp := task.RingLost && m.Keyspace.Ready() != nil; err != nil && !givenUp {
 		return false, err
 	}
 	addBodies(cmd, released, found)
-	if cmd.Abandoned > 0 && !abandon {
+	if cmd.Abandoned > 0 && !task.AbandonMissing {
 		return false, errMissing(int64(cmd.Abandoned))
 	}
 	result.Restored, result.Abandoned = result.Restored+int64(len(cmd.Der)), result.Abandoned+int64(cmd.Abandoned)

@@ -15,6 +15,8 @@ type Verification struct {
 	Verified  int64 `json:"verified"`
 	Rewritten int64 `json:"rewritten"`
 	Missing   int64 `json:"missing"`
+	// Revoked counts the revocations that a restored state took from Cassandra.
+	Revoked int64 `json:"revoked,omitempty"`
 }
 
 // checkpointEvery is the number of batches between two checkpoints of a verification.

@@ -45,6 +45,9 @@ func judge(l Ledger, configured string, last jobs.Job, now time.Time) []health.C
 	} else if last.State == jobs.Failed && last.Fault.Reason == cassandra.ReasonIncomplete {
 		add(cassandra.ReasonIncomplete, health.Error, last.EndTime, last.Fault.Message, restore)
 	}
+	if last.State == jobs.Failed && last.Fault.Reason == cassandra.ReasonRevocationMissing {
+		add(cassandra.ReasonRevocationMissing, health.Error, last.EndTime, last.Fault.Message, last.Fault.Remedy)
+	}
 	if i := with(outbox.NotConfigured); i >= 0 {
 		add("ledger-controller-unconfigured", health.Error, l.Controllers[i].SinceTime,
 			"the controller "+l.Controllers[i].Controller+" has no address of Cassandra, and cannot read certificates",

@@ -28,7 +28,7 @@ type Deps struct {
 	Keyspace *keyspace.Keyspace
 	Keyring  *keyring.Keyring
 	// MoveHistory is cassandra.Migrator.MoveHistory.
-	MoveHistory func(ctx context.Context, report func(done, total int64)) error
+	MoveHistory func(ctx context.Context, report func(done, total int64), giveUp func(error) bool) error
 }
 
 type service struct {
@@ -45,8 +45,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Permissions: rest.Permissions{permissionGet: rest.Readers, permissionMigrate: rest.Operator},
 		Events:      outbox.Events(),
 		Routes:      s.routes,
-		Jobs: []jobs.Kind{{Name: cassandra.JobKind, Permission: permissionMigrate, Run: s.migrator.Run,
-			CanRun: func(jobs.Job) bool { return s.config.Configured() && d.Keyring.Unsealed() }}},
+		Jobs:        []jobs.Kind{{Name: cassandra.JobKind, Permission: permissionMigrate, Run: s.migrator.Run, CanRun: s.canRun}},
 		Loops: []feature.Loop{
 			{Name: "report access to the ledger", Every: 2 * time.Second, Run: s.reportAccess},
 			{Name: "drain the ledger's outbox", Leader: true, Every: time.Second, Run: s.drain},
@@ -55,6 +54,11 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{s.metrics()},
 	}
+}
+
+func (s service) canRun(job jobs.Job) bool {
+	var task cassandra.Task
+	return s.migrator.Keys.Unsealed() && (s.config.Configured() || job.Params(&task) == nil && task.RingLost)
 }
 
 func (s service) status(ctx context.Context) (outbox.Status, error) {
@@ -113,10 +117,13 @@ func (s service) drain(ctx context.Context) error {
 	if status.Phase != outbox.Cassandra || s.migrator.Keyspace.Ready() != nil || !s.migrator.Keys.Unsealed() {
 		return nil
 	}
-	if err := s.migrator.Drain(ctx, nil); !fault.HasReason(err, cassandra.ReasonIncomplete) {
-		return err
+	switch err = s.migrator.Drain(ctx, nil); {
+	case fault.HasReason(err, cassandra.ReasonIncomplete):
+		return nil
+	case fault.HasReason(err, cassandra.ReasonRevocationMissing): // the job fails in the same way, which raises a condition
+		_, err = s.start(ctx, cassandra.Task{}, "the state was restored")
 	}
-	return nil
+	return err
 }
 
 // startFirstMigration follows `kind: cassandra` in a system whose ledger was never migrated, once all controllers can

@@ -49,7 +49,7 @@ type LedgerAccess struct {
 // LedgerMigration asks for another kind of ledger.
 type LedgerMigration struct {
 	To             string `json:"to" enum:"embedded,cassandra" example:"cassandra"`
-	AbandonMissing bool   `json:"abandonMissing,omitempty" doc:"to embedded only: give up the certificate bodies that Cassandra has lost"`
+	AbandonMissing bool   `json:"abandonMissing,omitempty" doc:"to embedded only: give up what Cassandra has lost, or the whole ring"`
 	Reason         string `json:"reason,omitempty" maxLength:"1024" example:"the state outgrew its disk" doc:"required with abandonMissing"`
 }
 
@@ -74,10 +74,10 @@ func (s service) routes(a *rest.API) {
 		})
 	rest.Handle(a, operation("migrateLedger", http.MethodPost, ":migrate", "Start a job that moves the ledger to or from Cassandra"),
 		permissionMigrate, func(ctx context.Context, in *migrateRequest) (*rest.One[jobsapi.Job], error) {
-			if _, err := s.checkMigration(ctx, in.Body); err != nil {
+			_, task, err := s.checkMigration(ctx, in.Body)
+			if err != nil {
 				return nil, err
 			}
-			task := cassandra.Task{To: outbox.Phase(in.Body.To), AbandonMissing: in.Body.AbandonMissing}
 			return jobsapi.One(s.start(ctx, task, in.Body.Reason))
 		})
 	rest.Handle(a, operation("verifyLedger", http.MethodPost, ":verify", "Start a job that checks every certificate on Cassandra"),
@@ -121,9 +121,11 @@ func (s service) describe(ctx context.Context) (Ledger, error) {
 	return l, err
 }
 
-func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.Status, error) {
+func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.Status, cassandra.Task, error) {
 	status, err := s.status(ctx)
 	to := outbox.Phase(m.To)
+	task := cassandra.Task{To: to, AbandonMissing: m.AbandonMissing}
+	unusable := s.migrator.Keyspace.Ready()
 	switch {
 	case err != nil:
 	case m.AbandonMissing && to != outbox.Embedded:
@@ -135,27 +137,48 @@ func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.
 		err = fault.New(fault.Conflict, "ledger-has-kind", "the ledger's kind is %s already", to).Do("see `csm ledger status`")
 	case to == outbox.Cassandra && status.Phase == outbox.Embedded:
 		err = s.checkAllHaveAccess(ctx)
+	case unusable == nil || to == outbox.Cassandra:
+		err = unusable
+	case m.AbandonMissing:
+		task.RingLost, err = true, s.checkNoneHasAccess(ctx)
 	default:
-		err = s.migrator.Keyspace.Ready()
+		f := fault.From(unusable)
+		err = f.Do("%s; if the ring is lost for good, add --abandon-missing", f.Remedy)
 	}
-	return status, err
+	return status, task, err
+}
+
+// checkNoneHasAccess keeps the problem of one controller from being taken for the loss of the ring.
+func (s service) checkNoneHasAccess(ctx context.Context) error {
+	all, err := s.access(ctx, s.controllers()...)
+	for _, a := range all {
+		if a.Problem == "" || a.Problem == cassandra.ReasonIncomplete {
+			return fault.New(fault.Refused, "ledger-not-lost", "the controller %s last reported that it reaches the ring", a.Controller).
+				Do("send the command to that controller with --server; if it is down, start or remove it")
+		}
+	}
+	return err
 }
 
 func (s service) describeMigration(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	m := rest.BodyOf[LedgerMigration](c)
-	status, err := s.checkMigration(ctx, m)
+	status, task, err := s.checkMigration(ctx, m)
 	if err != nil {
 		return err
 	}
-	p.Version = fmt.Sprint(status.Phase, m.To, m.AbandonMissing)
+	p.Version = fmt.Sprint(status.Phase, m.To, m.AbandonMissing, task.RingLost)
 	if outbox.Phase(m.To) == outbox.Cassandra {
 		p.Add("certificates, audit events and the archive move to the keyspace %s", s.config.Keyspace)
 		p.Add("backups of CSM no longer hold the bodies of application certificates; back up the keyspace too")
 		return nil
 	}
 	p.Add("certificates and the archive return to the controllers, whose disks must have room for them")
+	if task.RingLost {
+		p.Add("no controller can use the keyspace, so ALL that only Cassandra holds counts as lost; if the ring can return, wait")
+	}
 	if m.AbandonMissing {
-		p.Add("certificates that Cassandra has lost can never be exported again; they can still be listed and revoked")
+		p.Add("lost certificates can never be exported again; they can be revoked, and stay in lists, reports and expiry alerts")
+		p.Add("lost segments of the audit log and the archive are taken from backups; `csm status` names those that none holds")
 		p.Grave = true
 	}
 	return nil

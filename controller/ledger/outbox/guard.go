@@ -11,11 +11,17 @@ import (
 // ReasonFull is the reason of the fault that refuses a certificate because the outbox is full.
 const ReasonFull = "outbox-full"
 
+// ownCertificates is the alteration since which the certificates of the API port and of gateways pass a full outbox.
+const ownCertificates = 9662
+
+// Essential reports whether a certificate is for a node, a system identity or a controller's login. The ring that holds the
+// ledger may need these in order to return, so they never wait for it.
+func Essential(c *clusterv1.RecordCertificate, actor string) bool {
+	return c.Tenant == "" || c.Node != "" || c.Identity != "" || actor == "system"
+}
+
 // Guard is a ledger.Guard. It counts the certificates that enter the outbox, and refuses those of applications when it
 // is full.
-//
-// Certificates of nodes, of system identities and of the controllers' own logins always pass. The ring that holds the
-// ledger may need them in order to return, and the outbox cannot drain before it does.
 func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	onCassandra, err := state.Recall(a, "ledger on Cassandra", func() (bool, error) {
 		s, err := ReadStatus(a.Context(), a.Querier())
@@ -24,7 +30,7 @@ func Guard(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	if err != nil || !onCassandra {
 		return err
 	}
-	essential := c.Tenant == "" || c.Node != "" || c.Identity != "" || a.Envelope.GetActor() == "system"
+	essential := Essential(c, a.Envelope.GetActor()) || c.Own && a.InForce(ownCertificates)
 	admitted, err := state.Affected(a.Exec(`UPDATE outbox SET waiting = waiting + 1 WHERE ? OR waiting < max_waiting`, essential))
 	if err != nil || admitted > 0 {
 		return err

@@ -90,6 +90,8 @@ func Module() state.Module {
 	return state.Module{
 		Name:       "outbox",
 		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "Apache Cassandra as the store of certificates"}},
+		Alterations: []state.Alteration{{Number: ownCertificates,
+			Opens: "the API port and gateways renew their certificates while the ledger's outbox is full"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, setPhase)
 			state.HandleSince(r, Schema, setLimit)

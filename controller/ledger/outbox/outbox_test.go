@@ -141,6 +141,9 @@ func TestAFullOutboxRefusesOnlyApplications(t *testing.T) {
 	f.must(f.propose("system", f.next(5)))
 	f.record(application())
 	f.refused(f.propose("ada", application()), outbox.ReasonFull)
+	ofAPIPort := application()
+	ofAPIPort.Own = true
+	f.record(ofAPIPort)
 }
 
 func TestOnlyVerifiedBodiesOfApplicationsLeave(t *testing.T) {

@@ -112,7 +112,7 @@ func (s *Issued) renew(ctx context.Context, names certificate.Names) error {
 	}
 	ctx = approval.Exempt(ctx) // the key stays in the controller
 	issued, err := s.Issue(ctx, issuance.Request{Actor: s.Actor, Reason: "certificate of the API port", Tenant: s.tenant(),
-		Authority: s.Config.authority(), Region: s.Region, Template: "server", CSR: csr, Names: names})
+		Authority: s.Config.authority(), Region: s.Region, Template: "server", CSR: csr, Names: names, Own: true})
 	if err != nil {
 		return err
 	}

@@ -76,6 +76,8 @@ type Request struct {
 	OnlyCommonName bool
 	// ServerOnly leaves out the template's other usages, so that the certificate cannot log in anywhere.
 	ServerOnly bool
+	// Own marks a certificate that CSM itself serves. It never waits for the ledger's ring.
+	Own bool
 	// Examined, if not nil, is called once the request has passed its checks. The remaining steps may wait for the
 	// signer or the log.
 	Examined func()

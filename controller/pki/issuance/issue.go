@@ -176,7 +176,7 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason,
 		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
-			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task}}
+			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task, Own: r.Own}}
 	if r.FromCSR {
 		if err := s.addNodeIdentity(ctx, &o); err != nil {
 			return order{}, err

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -41,11 +42,11 @@ func (s *Issuance) Replay(ctx context.Context, b *rules.Book, c *ledger.Certific
 	if err != nil || len(key) != 32 {
 		return out, fault.New(fault.Internal, "bad-record", "the key of %s cannot be read", c.Name)
 	}
-	leaf, err := c.Parsed()
+	leaf, err := s.options.Facts.Ledger.ParsedOrOutline(ctx, c)
 	if err != nil {
 		return out, err
 	}
-	base, names := c.Template, c.Names
+	base, names := c.Template, certificate.OfCertificate(leaf)
 	names.Wildcards = true                           // the certificate may come from ACME
 	if made := b.Template(c.Template); made != nil { // names from the template were not requested
 		names = made.Asked(names, template.VariablesOf(c.Tenant, c.Issuer, c.Node))

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
@@ -156,7 +157,7 @@ func (s *Issuance) loadFacts(ctx context.Context, b *rules.Book, o *order, in *p
 		key = sum[:]
 	}
 	e := ledger.Earlier{Tenant: c.Tenant, Scope: c.Scope, RequestID: c.RequestId, Node: c.Node, Store: c.Store,
-		CommonName: in.Subject.CommonName, Key: key, Before: o.before}
+		CommonName: in.Subject.CommonName, Key: key, Before: o.before, SkipRing: c.Own || outbox.Essential(c, o.actor)}
 	if b.Uses("key") && facts.Ledger != nil {
 		if in.Key.Certificates, err = facts.Ledger.KeyUses(ctx, e); err != nil {
 			return err

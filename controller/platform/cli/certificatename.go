@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -19,26 +20,17 @@ func (s *Session) CertificateName(arg string) (string, error) {
 	if len(digits) == 64 {
 		return resource.Certificate(s.Target.Tenant, digits), nil
 	}
-	var names []string
-	if digits != "" {
-		items, _, _, err := List(s, op.SearchCertificates(s.TenantName(), op.SearchCertificatesQuery{Query: digits}), 50)
-		if err != nil {
-			return "", err
-		}
-		for _, c := range items {
-			if strings.HasPrefix(resource.Last(c.Name), digits) {
-				names = append(names, c.Name)
-			}
+	names, err := s.matchCertificates(op.SearchCertificates(s.TenantName(), op.SearchCertificatesQuery{Query: digits}), "", digits, arg)
+	if ArchiveUnavailable(err) {
+		// Active certificates are found without the archive.
+		const active = "state=active AND "
+		byPrefix := op.ListCertificates(s.TenantName()).Filter(active + "sha256=" + strconv.Quote(digits))
+		if names, _ = s.matchCertificates(byPrefix, active, digits, arg); len(names) > 0 {
+			err = nil
 		}
 	}
-	if len(names) == 0 {
-		items, _, _, err := List(s, op.ListCertificates(s.TenantName()).Filter("serial="+strconv.Quote(arg)), 50)
-		if err != nil && !fault.HasReason(err, "bad-serial") {
-			return "", err
-		}
-		for _, c := range items {
-			names = append(names, c.Name)
-		}
+	if err != nil {
+		return "", err
 	}
 	switch len(names) {
 	case 1:
@@ -50,4 +42,33 @@ func (s *Session) CertificateName(arg string) (string, error) {
 	}
 	return "", fault.New(fault.Invalid, "ambiguous", "%d certificates are meant by %.64q", len(names), arg).
 		Do("write the whole fingerprint")
+}
+
+// ArchiveUnavailable reports whether a search failed because the ledger's ring or an archive segment is out of reach.
+func ArchiveUnavailable(err error) bool {
+	return fault.HasReason(err, "segment-unreadable") || err != nil && strings.HasPrefix(fault.From(err).Reason, "ledger-")
+}
+
+// matchCertificates returns the results of search whose fingerprints begin with digits, or else those with the serial.
+func (s *Session) matchCertificates(search op.Request[op.Page[api.Certificate]], filter, digits, serial string) ([]string, error) {
+	var names []string
+	if digits != "" {
+		items, _, _, err := List(s, search, 50)
+		for _, c := range items {
+			if strings.HasPrefix(resource.Last(c.Name), digits) {
+				names = append(names, c.Name)
+			}
+		}
+		if err != nil || len(names) > 0 {
+			return names, err
+		}
+	}
+	items, _, _, err := List(s, op.ListCertificates(s.TenantName()).Filter(filter+"serial="+strconv.Quote(serial)), 50)
+	if fault.HasReason(err, "bad-serial") {
+		return nil, nil
+	}
+	for _, c := range items {
+		names = append(names, c.Name)
+	}
+	return names, err
 }

@@ -81,6 +81,10 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 			names = append(names, ledger.Name(c.Tenant, sum))
 		}
 		return g.ofRevocation(ctx, resource.Tenant(c.Tenant), names, ledger.Reason(c.Reason))
+	case *clusterv1.RevokeSerials:
+		if !c.FromKeyspace {
+			return g.ofSerials(ctx, c)
+		}
 	case *clusterv1.RevokeBundle:
 		b, err := g.bundle(ctx, c.Name)
 		return when(!b.Temporary(), plan.Revoke, tenantOf(c.Name), "bundle:revoke accessReview:decide"), err
@@ -153,6 +157,19 @@ func (g guard) ofRevocation(ctx context.Context, tenant string, names []string, 
 			out = append(out, e)
 		}
 		return append(out, always(plan.Revoke, tenant, "certificate:revoke")...), nil
+	})
+}
+
+// ofSerials takes an unrecorded certificate for that of a CA if its issuer signs CAs. Apply refuses a recorded CA.
+func (g guard) ofSerials(ctx context.Context, c *clusterv1.RevokeSerials) ([]effect, error) {
+	return state.Read(ctx, g.store, func(ctx context.Context, q state.Querier) ([]effect, error) {
+		out := always(plan.Revoke, resource.Tenant(c.Tenant), "certificate:revoke")
+		above, err := state.Collect(ctx, q, state.Text, `SELECT name FROM issuers WHERE kind <> ?`, string(authority.Issuing))
+		for _, issuer := range above {
+			named := slices.ContainsFunc(c.Revocations, func(r *clusterv1.SerialRevocation) bool { return r.Issuer == issuer })
+			out = append(out, when(named, "", issuer, "issuer:retire")...)
+		}
+		return out, err
 	})
 }
 

@@ -51,7 +51,7 @@ func guarded(ca []byte) map[string][]proto.Message {
 		plan.RetireRoot: append(revocations, &clusterv1.SetIssuerState{Issuer: root},
 			&clusterv1.StartRotation{Cluster: cluster, Emergency: true},
 			&clusterv1.RetireRotation{Name: tenant + "/trustDomains/prod/rotations/r"}),
-		plan.Revoke: append(revocations, &clusterv1.RevokeBundle{Name: orders}),
+		plan.Revoke: append(revocations, &clusterv1.RevokeBundle{Name: orders}, &clusterv1.RevokeSerials{Tenant: "default"}),
 		plan.ExportKey: {&clusterv1.TakeKey{Tenant: "default"}, &clusterv1.LinkBundleVersion{Name: orders, Number: 1},
 			&clusterv1.DownloadBundleVersion{Name: orders, Number: 1}},
 		plan.GrantRole: {&clusterv1.GrantRole{Scope: cluster}, &clusterv1.SetRole{Name: tenant + "/roles/r", Revision: 1},

@@ -119,7 +119,9 @@ type RecordCertificate struct {
 	// Revision of the tenant's templates and policies that the signer decided by; 0: the tenant has none. Apply refuses when it is not the newest.
 	Rules uint64 `protobuf:"varint,91,opt,name=rules,proto3" json:"rules,omitempty"`
 	// Set for an application's certificate of a tenant that is bound to regions. der, subject and names are then empty.
-	Sealed        *SealedCertificate `protobuf:"bytes,134,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	Sealed *SealedCertificate `protobuf:"bytes,134,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	// CSM itself serves this certificate, so it passes a full outbox. Read since schema 9662.
+	Own           bool `protobuf:"varint,130,opt,name=own,proto3" json:"own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -341,6 +343,13 @@ func (x *RecordCertificate) GetSealed() *SealedCertificate {
 		return x.Sealed
 	}
 	return nil
+}
+
+func (x *RecordCertificate) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
 }
 
 // RecordedCertificate is what counts: on a repeat it is the certificate recorded first.
@@ -945,7 +954,7 @@ const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"\x17cluster/v1/ledger.proto\x12\x0ecsm.cluster.v1\x1a\x17cluster/v1/sealed.proto\x1a\x18options/v1/options.proto\"L\n" +
 	"\x0fCertificateName\x12\x1a\n" +
 	"\x04kind\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\bR\x04kind\x12\x1d\n" +
-	"\x05value\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x05value\"\xd4\a\n" +
+	"\x05value\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x10R\x05value\"\xe7\a\n" +
 	"\x11RecordCertificate\x12%\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\trequestId\x12\x1d\n" +
@@ -979,7 +988,8 @@ const file_cluster_v1_ledger_proto_rawDesc = "" +
 	"signedAtMs\x12\x1a\n" +
 	"\x04task\x18Z \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04task\x12\x14\n" +
 	"\x05rules\x18[ \x01(\x04R\x05rules\x12:\n" +
-	"\x06sealed\x18\x86\x01 \x01(\v2!.csm.cluster.v1.SealedCertificateR\x06sealed\"\xbe\x01\n" +
+	"\x06sealed\x18\x86\x01 \x01(\v2!.csm.cluster.v1.SealedCertificateR\x06sealed\x12\x11\n" +
+	"\x03own\x18\x82\x01 \x01(\bR\x03own\"\xbe\x01\n" +
 	"\x13RecordedCertificate\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12\x1a\n" +
 	"\x03der\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\x03der\x12\x1f\n" +

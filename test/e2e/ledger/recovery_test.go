@@ -70,6 +70,8 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	backup := s.backUp()
 	s.issueMany(5)
 	s.await("empty")
+	s.prints("csm certificate revoke --yes --why keyCompromise "+s.issued[22].Name, 0)
+	s.prints("csm ledger verify --wait", 0) // returns when the revocation is on Cassandra
 
 	s.restore(backup)
 	s.issued = s.issued[:20]
@@ -77,6 +79,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.await("empty")
 	s.findAll()
 	s.prints("csm ledger verify --wait", 0)
+	s.prints("csm audit search --action certificate.revoke-serial -o json", 0, "keyCompromise")
 
 	must(t, node.Exec(t.Context(), "TRUNCATE csm.certificates"))
 	s.await("has lost rows")
@@ -88,6 +91,8 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	hash := regexp.MustCompile(`--plan (\w+)`).FindStringSubmatch(s.Run(t, abandon+" --dry-run"))[1]
 	s.prints(abandon+" --wait --plan "+hash, 0)
 	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
+	s.prints("csm inventory list app1.ledger", 0, "incomplete")
+	s.prints("csm tenant export default", 8, "25 valid certificates")
 	s.prints("csm audit search --action ledger.abandon-bodies", 0, "ledger.abandon-bodies")
 }
 
@@ -118,4 +123,21 @@ func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 		}))
 		s.findAll()
 	}
+}
+
+func TestALostRingIsGivenUp(t *testing.T) {
+	fullTier(t)
+	node := startNode(t)
+	s := newSite(t, connectionTo(node), "eu-west")
+	s.issueMany(5)
+	s.fillAuditBlock()
+	s.awaitConnected()
+	s.follow("Migrate", "succeeded")
+	must(t, node.Node.Stop(t.Context()))
+	s.await("ledger-unreachable")
+	s.prints("csm inventory list app1.ledger", 0, "incomplete")
+	const abandon = "csm ledger migrate --to embedded --abandon-missing --reason lost"
+	hash := regexp.MustCompile(`--plan (\w+)`).FindStringSubmatch(s.Run(t, abandon+" --dry-run"))[1]
+	s.prints(abandon+" --wait --plan "+hash, 0, "succeeded")
+	s.prints("csm inventory list app1.ledger", 0, "incomplete")
 }

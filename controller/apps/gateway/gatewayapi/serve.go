@@ -60,5 +60,5 @@ func (s *service) certify(ctx context.Context, name string, csr []byte, actor st
 func metadataRequest(g gateway.Gateway, ring gateway.Ring, csr []byte, actor string) issuance.Request {
 	return issuance.Request{Actor: actor, Reason: "metadata service of gateway " + gateway.ShortName(g.Name),
 		Tenant: resource.Segment(g.Name, "tenants"), Authority: ring.ServedAuthority(), Region: ring.Region, Template: "server",
-		ServerOnly: true, CSR: csr, Names: certificate.Names{DNS: []string{g.Host}}}
+		ServerOnly: true, Own: true, CSR: csr, Names: certificate.Names{DNS: []string{g.Host}}}
 }

@@ -116,7 +116,7 @@ func (f *fixture) progress() audit.Progress {
 	return p
 }
 
-func (f *fixture) migrate() error { return f.mover.Migrate(f.t.Context(), func(int64, int64) {}) }
+func (f *fixture) migrate() error { return f.mover.Migrate(f.t.Context(), func(int64, int64) {}, nil) }
 
 // moveOut takes the first four blocks out of the state, in the way of the fixture's kind.
 func (f *fixture) moveOut() {

@@ -36,6 +36,9 @@ type Mover struct {
 	Archive     *archive.Archive
 	Events      archive.Source
 	ToCassandra Direction
+
+	// giveUp is set during Migrate.
+	giveUp func(error) bool
 }
 
 // work is what a Mover has left to do.
@@ -95,7 +98,11 @@ func (m Mover) Maintain(ctx context.Context) error {
 
 // Migrate moves all segments, and the audit events that can leave the state now. It then reads every segment in its new
 // place. It keeps nothing between calls, so a job can repeat it after a crash. report counts records.
-func (m Mover) Migrate(ctx context.Context, report func(done, total int64)) error {
+//
+// If giveUp, which may be nil, accepts the error of reading a segment, only its catalog entry moves. The controllers then
+// repair it from their backups, or report it as lost.
+func (m Mover) Migrate(ctx context.Context, report func(done, total int64), giveUp func(error) bool) error {
+	m.giveUp = giveUp
 	w, err := m.work(ctx, endOfTime)
 	if err != nil {
 		return err
@@ -122,11 +129,11 @@ func (m Mover) verify(ctx context.Context) error {
 	return err
 }
 
-// file returns nil for a segment that has left the catalog meanwhile.
+// file returns nil for a segment that has left the catalog meanwhile, or is given up.
 func (m Mover) file(ctx context.Context, id string) ([]byte, error) {
 	file, err := m.Archive.File(ctx, id)
 	if err != nil {
-		if _, gone := m.Archive.Get(ctx, id); fault.Is(gone, fault.NotFound) {
+		if _, gone := m.Archive.Get(ctx, id); fault.Is(gone, fault.NotFound) || m.giveUp != nil && m.giveUp(err) {
 			return nil, nil
 		}
 	}

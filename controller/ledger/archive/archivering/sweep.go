@@ -42,6 +42,11 @@ func (s Store) Sweep(ctx context.Context, a *archive.Archive, linearize func(con
 		switch inherited := o.Modified.Before(era.Begun); {
 		case inherited && isKnown:
 			err = s.touch(ctx, o.ID, era.Begun)
+		case isKnown && !segment.InLedger && !segment.Shredded && !hasCopy(ctx, a, o.ID):
+			// The ring was given up and has returned, so this may be the only copy.
+			if file, unread := archive.ReadVerified(ctx, s, o.ID); unread == nil {
+				err = a.Store.Put(ctx, o.ID, file)
+			}
 		case !inherited && !segment.InLedger && s.Clock.Since(o.Modified) > orphanAge:
 			err = a.Ledger.Delete(ctx, o.ID) // also deletes a copy in a bucket
 		}
@@ -50,4 +55,9 @@ func (s Store) Sweep(ctx context.Context, a *archive.Archive, linearize func(con
 		}
 	}
 	return nil
+}
+
+func hasCopy(ctx context.Context, a *archive.Archive, id string) bool {
+	_, err := a.File(ctx, id)
+	return err == nil
 }

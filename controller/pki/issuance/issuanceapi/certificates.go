@@ -169,6 +169,7 @@ func (s *api) certificates() {
 	s.exporting()
 	s.revoking()
 	s.revokingMany()
+	s.revokingSerials()
 	s.found()
 	s.importing()
 }

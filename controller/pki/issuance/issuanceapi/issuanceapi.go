@@ -40,7 +40,7 @@ type api struct {
 // Feature is what a controller runs of it.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: d.keyLoops(), Events: []events.Type{foundImported}}
+		Loops: d.keyLoops(), Events: []events.Type{foundImported, ledger.SerialRevoked}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -10,25 +10,34 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
+const ifUnknown = "if it is newer than a restored backup, give its file, or its serial number and --issuer"
+
 func certificateRevoke(a *cli.App) *cobra.Command {
 	var why, key, issuer string
-	c := &cobra.Command{Use: "revoke [CERTIFICATE]", Short: "Revoke a certificate, or all certificates of a key or an issuer",
-		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.CertificateNames),
+	var from []string
+	c := &cobra.Command{Use: "revoke [CERTIFICATE|FILE]", Short: "Revoke a certificate, or all certificates of a key or an issuer",
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: a.CompleteWith(a.CertificateNames),
 		Long: "CERTIFICATE is a fingerprint or its beginning, or a serial number in any common format.\n" +
+			"A certificate's FILE, or its serial number with --issuer, also works if CSM does not know it, as after a restore.\n" +
+			"--from repeats the revocations in saved revocation lists, or in a file of `csm audit export`.\n" +
 			"--public-key revokes every certificate of a key. With --why keyCompromise CSM issues no new certificate for that key.\n" +
-			"--issuer revokes all unexpired certificates of an issuer; it needs the hash that --dry-run prints.\n" +
+			"--issuer alone revokes all unexpired certificates of an issuer; it needs the hash that --dry-run prints.\n" +
 			"Revoking a CA stops it and all CAs below it. That needs the permission issuer:retire, and the hash too.\n" +
 			"If the certificate is already revoked, a more serious reason replaces the old one.\n" +
 			"Cassandra does not check revocation lists by default: a revoked certificate still connects until it expires or the CA is replaced.",
 		Example: "  csm certificate revoke 9f2c01ab --why keyCompromise --yes\n  csm certificate revoke --public-key leaked.crt --why keyCompromise --yes\n" +
-			"  csm certificate revoke --issuer main/eu-west-1 --why cACompromise --dry-run"}
+			"  csm certificate revoke --issuer main/eu-west-1 --why cACompromise --dry-run\n" +
+			"  csm certificate revoke 0x5f3a9c --issuer main/eu-west-1 --yes\n  csm certificate revoke --from saved/*.crl --yes"}
 	c.Flags().StringVar(&why, "why", "unspecified",
 		"unspecified, keyCompromise, cACompromise, affiliationChanged, superseded, cessationOfOperation or privilegeWithdrawn")
 	c.Flags().StringVar(&key, "public-key", "",
 		"revoke all certificates of this key: its SHA-256, or a PEM file with a certificate, request or public key")
-	c.Flags().StringVar(&issuer, "issuer", "", "revoke all certificates of this issuer: CA/ISSUER")
+	c.Flags().StringVar(&issuer, "issuer", "", "CA/ISSUER of the serial number; without a serial, revoke all its certificates")
+	c.Flags().StringArrayVar(&from, "from", nil, "revocation list or audit export; the arguments are further files")
 	// A script that passes its login and an empty certificate name must not revoke the certificates of its own key.
-	a.KeyAlias(c, "public-key", func(_ string, args []string) bool { return len(args) == 0 && issuer == "" && !a.KeyMatchesCert() })
+	a.KeyAlias(c, "public-key", func(_ string, args []string) bool {
+		return len(args)+len(from) == 0 && issuer == "" && !a.KeyMatchesCert()
+	})
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		chosen := len(args)
 		for _, flag := range []string{key, issuer} {
@@ -37,6 +46,13 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 			}
 		}
 		switch {
+		case len(from) > 0 && (key+issuer != "" || c.Flags().Changed("why")):
+			return fault.New(fault.Invalid, "usage", "--from takes the certificates and reasons from its files").
+				Do("leave out --why, --public-key and --issuer")
+		case len(from) > 0:
+			return revokeFrom(s, append(from, args...))
+		case len(args) == 1 && issuer != "" && key == "":
+			return revokeSerials(s, []api.SerialRevocation{{Issuer: issuer, Serial: args[0], Reason: why}}, nil)
 		case chosen != 1:
 			return fault.New(fault.Invalid, "usage", "name one certificate, --public-key or --issuer").
 				Do("see `csm certificate revoke --help`")
@@ -44,8 +60,14 @@ func certificateRevoke(a *cli.App) *cobra.Command {
 			return revokeKey(s, key, why)
 		case issuer != "":
 			return revokeIssuer(s, issuer, why)
+		case namesFile(args[0]):
+			return revokeFile(s, args[0], why)
 		}
-		return revokeOne(s, args[0], why)
+		err := revokeOne(s, args[0], why)
+		if fault.HasReason(err, "no-certificate") {
+			return fault.From(err).Do("see `csm certificate search`; " + ifUnknown)
+		}
+		return err
 	})
 }
 

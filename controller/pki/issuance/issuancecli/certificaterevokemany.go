@@ -40,7 +40,7 @@ func revokeMany(s *cli.Session, what string, body api.RevokeManyBody) error {
 	}
 	if plan.Matching == 0 {
 		return fault.New(fault.NotFound, "nothing-to-revoke", "%s has no certificate that can be revoked for this reason", what).
-			Do("`csm certificate list` shows what there is, and what is revoked already")
+			Do("`csm certificate list` shows whether a certificate is revoked already; " + ifUnknown)
 	}
 	if err := cli.ConfirmRequest(s, request); err != nil {
 		return err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -35,7 +34,15 @@ func certificateShow(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return cli.PrintGet(s, op.GetCertificate(name), func(_ *cli.Session, v api.Certificate) ui.View { return ui.View{Text: v.PEM} })
+		v, raw, err := cli.Get(s, op.GetCertificate(name))
+		if err != nil {
+			return err
+		}
+		if v.Withheld {
+			return fault.New(fault.Refused, "certificate-withheld", "the content of this certificate was shredded or lost").
+				Do("`csm certificate get` shows what is known of it; it can still be revoked")
+		}
+		return s.Print(ui.View{Object: raw, Text: v.PEM})
 	}).RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		if !namesFile(args[0]) {

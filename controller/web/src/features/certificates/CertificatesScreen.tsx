@@ -13,6 +13,7 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { type Certificate, namesOf, titleOf, useApplicationOf } from './describe'
+import { RevokeSerial } from './Revoke'
 
 function filterOf({ state, cluster, authority, expires }: Filters): string {
   const equal = Object.entries({ state, cluster, authority }).flatMap(([field, value]) =>
@@ -50,7 +51,11 @@ export default function CertificatesScreen() {
       />
     )
   return (
-    <Page title="Certificates" description="Everything that this tenant's authorities have issued.">
+    <Page
+      title="Certificates"
+      description="Everything that this tenant's authorities have issued."
+      actions={<RevokeSerial tenant={tenant} />}
+    >
       <Section>
         <FilterRow tenant={tenant} authority={filters.authority} />
         <ListTable

@@ -38,3 +38,31 @@ export function Revoke({ certificate, owner, small }: { certificate: Certificate
     />
   )
 }
+
+export function RevokeSerial({ tenant }: { tenant: string }) {
+  return (
+    <Action
+      operation={api.revokeSerials}
+      name={tenant}
+      label="Add to revocation list"
+      icon={Ban}
+      danger
+      description="Revokes a certificate that is not listed here, such as one that is newer than a restored backup."
+      fields={[
+        { key: 'issuer', label: 'Issuer', placeholder: 'main/eu-west-1', required: true },
+        { key: 'serial', label: 'Serial number', placeholder: '0x5f3a9c', required: true },
+        { key: 'cause', label: 'Cause', choices: causes },
+        optionalReasonField,
+      ]}
+      body={({ issuer, serial, cause }) => ({ revocations: [{ issuer, serial, reason: cause }] })}
+      command={({ issuer, serial, cause, reason }) => [
+        'certificate',
+        'revoke',
+        serial || 'SERIAL',
+        ['--issuer', issuer],
+        ['--why', cause],
+        ['--reason', reason],
+      ]}
+    />
+  )
+}
