@@ -2500,6 +2500,16 @@ components:
           description: object lock that keeps the file from being deleted now
         name:
           type: string
+        notes:
+          description: which key a restore needs, and what the backup does not hold
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        oldShare:
+          description: the recovery share was replaced after it, so a restore needs an earlier one
+          type: boolean
         problem:
           type: string
         revision:
@@ -2515,6 +2525,7 @@ components:
           format: int64
           type: integer
         state:
+          description: also failed while its file is missing or damaged
           enum:
             - running
             - ready
@@ -6702,6 +6713,9 @@ components:
           type: string
         keyAlgorithm:
           type: string
+        missing:
+          description: what is not known of it, and why
+          type: string
         name:
           examples:
             - tenants/default/inventory/9f2c01ab
@@ -7735,7 +7749,7 @@ components:
       additionalProperties: false
       properties:
         abandonMissing:
-          description: 'to embedded only: give up the certificate bodies that Cassandra has lost'
+          description: 'to embedded only: give up what Cassandra has lost, or the whole ring'
           type: boolean
         reason:
           description: required with abandonMissing
@@ -14070,6 +14084,20 @@ components:
           maxLength: 64
           type: string
       type: object
+    RevokeSerialsBody:
+      additionalProperties: false
+      properties:
+        revocations:
+          items:
+            $ref: '#/components/schemas/SerialRevocation'
+          maxItems: 250
+          minItems: 1
+          type:
+            - array
+            - "null"
+      required:
+        - revocations
+      type: object
     RevokedMany:
       additionalProperties: false
       properties:
@@ -14097,6 +14125,22 @@ components:
         - revoked
         - regraded
         - more
+        - notice
+      type: object
+    RevokedSerials:
+      additionalProperties: false
+      properties:
+        notice:
+          description: what a revocation does not do
+          type: string
+        outcomes:
+          items:
+            $ref: '#/components/schemas/SerialOutcome'
+          type:
+            - array
+            - "null"
+      required:
+        - outcomes
         - notice
       type: object
     RewrapVaultsRequest:
@@ -15884,6 +15928,59 @@ components:
           type: string
       required:
         - reason
+      type: object
+    SerialOutcome:
+      additionalProperties: false
+      properties:
+        certificate:
+          description: absent if the ledger does not know it
+          type: string
+        outcome:
+          description: revoked includes a graver reason
+          enum:
+            - revoked
+            - unchanged
+            - skipped
+          type: string
+        problem:
+          description: why it was skipped
+          type: string
+      required:
+        - outcome
+      type: object
+    SerialRevocation:
+      additionalProperties: false
+      properties:
+        issuer:
+          description: CA/ISSUER, or the full name
+          examples:
+            - main/eu-west-1
+          maxLength: 512
+          type: string
+        keySha256:
+          description: the key that keyCompromise blocks, if the ledger lacks it
+          maxLength: 64
+          type: string
+        reason:
+          description: as in revokeCertificate
+          examples:
+            - keyCompromise
+          maxLength: 64
+          type: string
+        revokeTime:
+          description: when it was first revoked; now by default
+          format: date-time
+          type: string
+        serial:
+          description: in hex or decimal
+          examples:
+            - "0x5f3a9c"
+          maxLength: 128
+          type: string
+        sha256:
+          description: finds a recorded certificate without issuer and serial
+          maxLength: 64
+          type: string
       type: object
     ServiceLevel:
       additionalProperties: false
@@ -38823,6 +38920,65 @@ paths:
       tags:
         - scans
       x-csm-permission: scan:update
+  /v1/tenants/{tenant}/serials:revoke:
+    post:
+      description: It skips the recorded certificates of CAs, and serials of unknown issuers. It fails if it skips all.
+      operationId: revokeSerials
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/CSM-Approval'
+      requestBody:
+        content:
+          application/json:
+            example:
+              revocations:
+                - {}
+            schema:
+              $ref: '#/components/schemas/RevokeSerialsBody'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RevokedSerials'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Revoke certificates by issuer and serial, even if the ledger does not know them
+      tags:
+        - certificates
+      x-csm-permission: certificate:revoke
   /v1/tenants/{tenant}/serviceLevels:
     get:
       operationId: getServiceLevels

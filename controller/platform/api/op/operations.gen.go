@@ -2187,6 +2187,11 @@ func UpdateScan(name string, body api.ScanSettings) Request[api.Scan] {
 	return request[api.Scan]("POST", named(name, ":update", "tenants/{tenant}/scans/{scan}"), body, nil)
 }
 
+// RevokeSerials: Revoke certificates by issuer and serial, even if the ledger does not know them.
+func RevokeSerials(name string, body api.RevokeSerialsBody) Request[api.RevokedSerials] {
+	return request[api.RevokedSerials]("POST", named(name, "/serials:revoke", "tenants/{tenant}"), body, nil)
+}
+
 // GetServiceLevelsQuery holds the query parameters of GetServiceLevels.
 type GetServiceLevelsQuery struct {
 	Month     string  `query:"month"`
