@@ -1,6 +1,7 @@
 package inventory
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"crypto/x509"
@@ -37,7 +38,8 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
-	f.Log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), access.Module(), f.rows.Module())
+	f.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+		f.rows.Module())
 	key, template := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), &x509.Certificate{SerialNumber: big.NewInt(1)}
 	var err error
 	if f.der, err = x509.CreateCertificate(nil, template, template, key.Public(), key); err != nil {
@@ -204,5 +206,34 @@ func TestPagesHoldEachCertificateOnceInOrderOfExpiry(t *testing.T) {
 	}
 	if _, _, err := Page(t.Context(), f.Store, Query{}, 1, "not a token"); !fault.HasReason(err, "bad-page-token") {
 		t.Error(err)
+	}
+}
+
+// lostBodies is a ledger whose ring was given up.
+type lostBodies struct{}
+
+func (lostBodies) Fill(_ context.Context, missing []*ledger.Certificate) error {
+	for _, c := range missing {
+		c.Withheld = true
+	}
+	return nil
+}
+
+func TestACertificateWithoutItsBodyIsListedFromTheState(t *testing.T) {
+	t.Parallel()
+	const subject = `CN=orders,OU=a+OU=b,O=Acme\, Inc.`
+	f := newFixture(t)
+	f.der = []byte{}
+	f.add("lost", day, issued("seq", "7", "subject", subject, "algorithm", "P-384"))
+	f.rows.Insert(t, f.Log, "certificate_name_tail", statetest.Row{"seq": 7, "kind": "dns", "value": "b.example"})
+	f.rows.Insert(t, f.Log, "certificate_names", statetest.Row{"id": 1, "kind": "dns", "value": "a.example"})
+	f.rows.Insert(t, f.Log, "certificate_name_uses", statetest.Row{"name": 1, "seq": 7})
+	all := f.list(Query{Bodies: lostBodies{}})
+	if len(all) != 1 || all[0].Outline == nil || all[0].Outline.Algorithm != "P-384" {
+		t.Fatalf("the inventory holds %+v", all)
+	}
+	c := all[0].Certificate
+	if c.Subject.String() != subject || c.NotAfter.UnixMilli() != f.notAfter || fmt.Sprint(c.DNSNames) != "[a.example b.example]" {
+		t.Errorf("got %s for %v until %s", c.Subject, c.DNSNames, c.NotAfter)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/probe"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -46,7 +47,9 @@ type Item struct {
 	Tenant, SHA256 string
 	// Certificate is never nil.
 	Certificate *x509.Certificate
-	Status      Status
+	// Outline is set if the certificate's body is lost or out of reach. Certificate then holds only what the state knows.
+	Outline *ledger.Outline
+	Status  Status
 
 	// Issuer, Cluster and Node are full names from the ledger. These fields are empty for an Unmanaged item.
 	Issuer, Cluster, Node, Template string
@@ -63,6 +66,9 @@ type Item struct {
 	// Uses is empty for a certificate that CSM issued and has not seen anywhere.
 	Uses []Use
 }
+
+// BodyMissing tells users what an item with an Outline lacks.
+const BodyMissing = "the public key, signature and extensions, because the ledger's ring has lost the certificate or is down"
 
 // Name returns the item's full name.
 func (i Item) Name() string { return resource.Tenant(i.Tenant) + "/inventory/" + i.SHA256 }

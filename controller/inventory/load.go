@@ -60,7 +60,7 @@ func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err 
 	return out, nil
 }
 
-// complete adds the certificates and their applications. It drops the entries whose bodies the ledger withholds.
+// complete adds the certificates and their applications. It drops sealed ones that this controller cannot open.
 func complete(ctx context.Context, store state.Viewer, bodies ledger.BodySource, entries []*entry) (out []*entry, err error) {
 	missing := map[*entry]*ledger.Certificate{}
 	for _, e := range entries {
@@ -73,8 +73,15 @@ func complete(ctx context.Context, store state.Viewer, bodies ledger.BodySource,
 			return nil, err
 		}
 	}
+	outlines, err := ledger.Outlines(ctx, store, slices.Collect(maps.Values(missing))...)
+	if err != nil {
+		return nil, err
+	}
 	for _, e := range entries {
 		if c := missing[e]; c != nil {
+			if o, ok := outlines[c.Name]; ok {
+				e.Outline, e.Certificate, out = &o, o.Certificate, append(out, e)
+			}
 			if e.der, e.Sealed = c.DER, c.Sealed; c.Withheld {
 				continue
 			}

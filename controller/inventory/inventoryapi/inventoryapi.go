@@ -90,7 +90,7 @@ func (s api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[Invent
 	ctx = partial.AllowAcross(ctx, in.Tenant)
 	each := func(i inventory.Item) InventoryItem { return itemOf(i, usesInList) }
 	return rest.Paged(ctx, s.API, in.List, each, func(token string) ([]inventory.Item, string, error) {
-		return inventory.Page(ctx, s.store, q, in.Size(), token)
+		return inventory.Page(ledger.OptionalBodies(ctx), s.store, q, in.Size(), token)
 	})
 }
 
@@ -103,7 +103,7 @@ func (s api) get(ctx context.Context, in *getRequest) (*rest.Body[InventoryItem]
 	if err != nil || len(sum) != 32 {
 		return nil, fault.New(fault.Invalid, "bad-fingerprint", "%q is not a SHA-256 fingerprint", in.SHA256).Do("give 64 hex digits")
 	}
-	item, err := inventory.Get(ctx, s.store, s.bodies, in.Tenant, sum)
+	item, err := inventory.Get(ledger.OptionalBodies(ctx), s.store, s.bodies, in.Tenant, sum)
 	// A caller with a narrow role gets the same answer whether the certificate exists or not.
 	if name := rest.Target(ctx); !reach.Covers(name) && (fault.Is(err, fault.NotFound) || err == nil && !narrow(reach, &item)) {
 		err = rest.Refusal(ctx, getPermission, name)
@@ -112,7 +112,9 @@ func (s api) get(ctx context.Context, in *getRequest) (*rest.Body[InventoryItem]
 		return nil, err
 	}
 	v := itemOf(item, len(item.Uses))
-	v.PEM = string(certificate.EncodePEM(item.Certificate))
+	if item.Outline == nil {
+		v.PEM = string(certificate.EncodePEM(item.Certificate))
+	}
 	return &rest.Body[InventoryItem]{Body: v}, nil
 }
 
@@ -127,7 +129,7 @@ func (s api) calendar(ctx context.Context, in *calendarRequest) (*rest.Body[Expi
 	}
 	q.Before = q.From.AddDate(0, 1, 0)
 	ctx = partial.AllowAcross(ctx, in.Tenant)
-	err = inventory.Each(ctx, s.store, q, func(i inventory.Item) error {
+	err = inventory.Each(ledger.OptionalBodies(ctx), s.store, q, func(i inventory.Item) error {
 		if !i.Idle() {
 			out.count(i)
 		}

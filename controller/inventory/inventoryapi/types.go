@@ -24,6 +24,7 @@ type InventoryItem struct {
 	UseCount int            `json:"useCount" example:"3"`
 	Uses     []InventoryUse `json:"uses" doc:"a list shows the first 20"`
 	PEM      string         `json:"pem,omitempty" doc:"not in lists"`
+	Missing  string         `json:"missing,omitempty" doc:"what is not known of it, and why"`
 }
 
 // InventoryUse is one place where a certificate is.
@@ -48,6 +49,9 @@ func itemOf(i inventory.Item, maxUses int) InventoryItem {
 	v := InventoryItem{Name: i.Name(), Description: certificate.Describe(i.Certificate), Status: string(i.Status),
 		Revoked: i.Revoked, Cluster: i.Cluster, Application: i.Application, Owners: i.Owners,
 		Since: i.IssueTime, UseCount: len(i.Uses), Uses: []InventoryUse{}}
+	if i.Outline != nil {
+		v.SHA256, v.KeyAlgorithm, v.Missing = i.SHA256, i.Outline.Algorithm, inventory.BodyMissing
+	}
 	if i.Status != inventory.Unmanaged {
 		v.Certificate = resource.Certificate(i.Tenant, i.SHA256)
 	}

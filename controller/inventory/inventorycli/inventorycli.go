@@ -33,6 +33,9 @@ func statusOf(i api.InventoryItem) string {
 	if i.Revoked {
 		return i.Status + ", revoked"
 	}
+	if i.Missing != "" {
+		return i.Status + ", incomplete"
+	}
 	return i.Status
 }
 
@@ -115,6 +118,9 @@ func get(a *cli.App) *cobra.Command {
 			{"names", strings.Join(slices.Concat(i.DNS, i.IPs, i.URIs), ", ")}, {"expires", s.At(i.NotAfter)},
 			{"status", statusOf(i)}, {"owner", ownerOf(i)}} {
 			p.Add(pair[0], "%s", pair[1])
+		}
+		if i.Missing != "" {
+			p.Add("missing", "%s", i.Missing)
 		}
 		for _, u := range i.Uses {
 			p.Add(u.Source, "%s since %s", placeOf(u), s.At(u.Since))

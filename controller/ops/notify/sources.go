@@ -119,9 +119,16 @@ func (o Ownership) Owners(ctx context.Context, name string) (owners []string, er
 }
 
 func (o Ownership) applicationOf(ctx context.Context, name string) (string, error) {
-	c, err := o.Ledger.Get(partial.Allow(ctx), name)
-	if err != nil || c.Node != "" || c.Withheld {
+	c, err := o.Ledger.Get(ledger.OptionalBodies(partial.Allow(ctx)), name)
+	if err != nil || c.Node != "" {
 		return "", err
+	}
+	if c.Withheld {
+		outlines, err := ledger.Outlines(ctx, o.Store, c)
+		if err != nil || len(outlines) == 0 {
+			return "", err
+		}
+		return o.Application(ctx, c.Tenant, outlines[name].Certificate)
 	}
 	leaf, err := x509.ParseCertificate(c.DER)
 	if err != nil {

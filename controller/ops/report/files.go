@@ -53,6 +53,15 @@ func (s *Reports) Files(ctx context.Context, tenant string) ([]ReportFile, error
 	return state.Select(ctx, s.Store, scanJSON[ReportFile], `SELECT body FROM report_files WHERE tenant = ? ORDER BY revision DESC`, tenant)
 }
 
+// Lost reports whether a file went with its controller. It asks no other controller.
+func (s *Reports) Lost(f ReportFile) bool {
+	if f.Controller != s.Controller {
+		return !slices.Contains(s.Quorum.Peers(), f.Controller)
+	}
+	_, err := os.Stat(filepath.Join(s.folder(), f.SHA256))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 // File returns a file's description by its full name.
 func (s *Reports) File(ctx context.Context, name string) (ReportFile, error) {
 	f, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (ReportFile, error) {
@@ -116,6 +125,10 @@ func (s *Reports) load(ctx context.Context, f ReportFile) (data []byte, err erro
 	}
 	if err == nil && digest(data) != f.SHA256 {
 		err = errors.New("the file does not match its hash")
+	}
+	if err != nil && (fault.HasReason(fault.FromGRPC(err), "no-report-file") || s.Lost(f)) {
+		return nil, fault.New(fault.NotFound, "report-file-lost", "%s was lost with the disk of controller %s",
+			resource.Last(f.Name), f.Controller).Do("run the report again; backups hold no report files")
 	}
 	if err != nil {
 		return nil, fault.New(fault.Unavailable, "report-file-unavailable", "failed to read %s from controller %s: %v",

@@ -48,6 +48,7 @@ type peer struct {
 }
 
 func (p peer) Dial(context.Context, string) (grpc.ClientConnInterface, error) { return p.conn, nil }
+func (p peer) Peers() []string                                                { return []string{"csm1"} }
 func (p peer) Linearize(context.Context) error                                { return nil }
 
 func TestAFileComesFromItsControllerUntilNewerOnesReplaceIt(t *testing.T) {
@@ -88,8 +89,11 @@ func TestAFileComesFromItsControllerUntilNewerOnesReplaceIt(t *testing.T) {
 		f.Name += "x"
 		record(f.Name, "other")
 	}
-	if _, err := reader.load(t.Context(), f); !fault.Is(err, fault.Unavailable) {
+	if _, err := reader.load(t.Context(), f); !fault.HasReason(err, "report-file-lost") {
 		t.Errorf("the oldest file is still on disk: %v", err)
+	}
+	if reader.Lost(f) || !writer.Lost(f) || !reader.Lost(ReportFile{Controller: "removed"}) {
+		t.Error("a file is lost if its controller has left or knows that it is gone")
 	}
 	if kept := must(writer.Files(t.Context(), "default")); len(kept) != FilesKept {
 		t.Errorf("%d files are kept", len(kept))

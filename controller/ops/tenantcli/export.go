@@ -44,8 +44,11 @@ func export(a *cli.App) *cobra.Command {
 			e.File, e.Counts["authorities"], e.Counts["clusters"], e.Counts["certificates"])}); err != nil || len(e.Missing) == 0 {
 			return err
 		}
-		return fault.New(fault.Partial, "export-incomplete", "the export lacks %s", strings.Join(e.Missing, "; ")).
-			Do("run it again as an administrator or auditor of the tenant")
+		remedy := "run it again as an administrator or auditor of the tenant"
+		if e.withheld > 0 || e.lacksArchive {
+			remedy = "correct what `csm status` says about the ledger or the archive, and export again; abandoned content cannot return"
+		}
+		return fault.New(fault.Partial, "export-incomplete", "the export lacks %s", strings.Join(e.Missing, "; ")).Do("%s", remedy)
 	})
 }
 
@@ -60,6 +63,9 @@ type exporter struct {
 	zip    *zip.Writer
 	// items holds the IDs in each collection that has collections below it, and the IDs of the valid certificates.
 	items map[string][]string
+	// withheld counts the valid certificates whose content the controller cannot supply.
+	withheld     int
+	lacksArchive bool
 }
 
 // writeFile removes the file again if it fails, so that an incomplete file is never mistaken for an export.
@@ -108,10 +114,11 @@ func (e *exporter) writeParts(parts []api.ExportPart, manifest []byte) error {
 	return e.skipUnreadable("certificates.pem", e.writeCertificates())
 }
 
-// skipUnreadable notes a part that the controller refuses. Any other error ends the export.
+// skipUnreadable notes a part that the controller refuses, or whose archive it cannot read. Any other error ends the export.
 func (e *exporter) skipUnreadable(path string, err error) error {
+	e.lacksArchive = e.lacksArchive || cli.ArchiveUnavailable(err)
 	if fault.Is(err, fault.Refused) || fault.Is(err, fault.NotFound) || fault.Is(err, fault.Invalid) ||
-		fault.HasReason(err, "not-upgraded") {
+		fault.HasReason(err, "not-upgraded") || cli.ArchiveUnavailable(err) {
 		e.Missing = append(e.Missing, path+" ("+fault.From(err).Message+")")
 		return nil
 	}
@@ -163,8 +170,15 @@ func (e *exporter) writePart(path string, paged bool) error {
 
 func (e *exporter) remember(path string, item json.RawMessage) {
 	e.Counts[path]++
-	var v struct{ Name, State string }
+	var v struct {
+		Name, State string
+		Withheld    bool
+	}
 	_ = json.Unmarshal(item, &v) // an item without a name has nothing below it
+	if path == "certificates" && v.State == "active" && v.Withheld {
+		e.withheld++
+		return
+	}
 	_, isParent := e.items[path]
 	if id := resource.Last(v.Name); v.Name != "" && (path == "certificates" && v.State == "active" || path != "certificates" && isParent) {
 		e.items[path] = append(e.items[path], id)
@@ -176,6 +190,9 @@ func (e *exporter) writeCertificates() error {
 	w, err := e.create("certificates.pem")
 	if err != nil {
 		return err
+	}
+	if e.withheld > 0 {
+		e.Missing = append(e.Missing, fmt.Sprintf("the PEM of %d valid certificates, marked withheld in certificates.jsonl", e.withheld))
 	}
 	valid := e.items["certificates"]
 	for i, id := range valid {

@@ -63,6 +63,12 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	f["age"], f["lifetime"], f["remaining"] = now.Sub(c.NotBefore), c.NotAfter.Sub(c.NotBefore), c.NotAfter.Sub(now)
 	f["managed"], f["revoked"] = managed, i.Revoked
 	addKeyFacts(f, c)
+	if i.Outline != nil {
+		f["self_signed"], f["key_algorithm"] = false, i.Outline.Algorithm
+		for _, unknown := range []string{"hybrid", "signature", "dns", "ips", "uris"} {
+			delete(f, unknown)
+		}
+	}
 	if s.Hidden = nil; i.Sealed {
 		s.Hidden = nameFacts
 	}

@@ -63,7 +63,7 @@ func (r *Remedies) command(ctx context.Context, f compliance.RiskFinding) (*clus
 	case compliance.Renew:
 		c.Scope = resource.Parent(c.Target)
 	case compliance.Revoke:
-		cert, err := r.Ledger.Get(partial.Allow(ctx), c.Target)
+		cert, err := r.Ledger.Get(ledger.OptionalBodies(partial.Allow(ctx)), c.Target)
 		if err != nil {
 			return nil, err
 		}

@@ -66,6 +66,22 @@ func inLedger(columns ...string) source {
 	}
 }
 
+// withoutBody records the certificate as a ledger holds it whose ring was given up.
+func withoutBody(s *sources) {
+	inLedger("seq", fmt.Sprint(s.serial), "der", "")(s)
+	for _, name := range s.leaf.DNSNames {
+		s.rows.Insert(s.t, s.Log, "certificate_name_tail", statetest.Row{"seq": s.serial, "kind": "dns", "value": name})
+	}
+}
+
+// Fill implements ledger.BodySource, and finds no body.
+func (*sources) Fill(_ context.Context, all []*ledger.Certificate) error {
+	for _, c := range all {
+		c.Withheld = len(c.DER) == 0
+	}
+	return nil
+}
+
 func inStoreOf(node string) source {
 	return func(s *sources) {
 		s.rows.Insert(s.t, s.Log, "stores", statetest.Row{"name": node + "/stores/node", "node": node, "leaf_sha256": s.sum,
@@ -98,6 +114,8 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 		"not due":                       {[]source{later, active}, ""},
 		"issued":                        {[]source{due, active}, ofTenant},
 		"issued to an application":      {[]source{leaf(3*day, "shop"), active}, "certificate-expires default/applications/shop 1"},
+		"its body is lost":              {[]source{leaf(3*day, "shop"), withoutBody}, "certificate-expires default/applications/shop 1"},
+		"lost, and renewed":             {[]source{due, withoutBody, later, active}, ""},
 		"renewed":                       {[]source{due, active, later, active}, ""},
 		"renewed with fewer names":      {[]source{due, active, leaf(90*day, "a"), active}, ofTenant},
 		"renewed in another tenant":     {[]source{due, active, later, inLedger("tenant", "acme")}, ofTenant},
@@ -125,7 +143,8 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &sources{t: t}
-			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), Module(), s.rows.Module())
+			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), Module(),
+				s.rows.Module())
 			for node, agent := range map[string]string{n1: "active", n2: "suspended", removed: "revoked"} {
 				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node, "cluster": prod})
 				s.rows.Insert(t, s.Log, "agents", statetest.Row{"uid": node, "state": agent})
@@ -142,7 +161,7 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 
 // alerts runs the tracker, and returns the type, the resource and the number of certificates of each alert.
 func (s *sources) alerts() string {
-	tracker := ExpiryTracker{Store: s.Store, Log: s.Log, Clock: s.Clock,
+	tracker := ExpiryTracker{Store: s.Store, Log: s.Log, Clock: s.Clock, Bodies: s,
 		Application: func(_ context.Context, tenant string, c *x509.Certificate) (string, error) {
 			if slices.Contains(c.DNSNames, "shop") {
 				return "tenants/" + tenant + "/applications/shop", nil

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"crypto/x509"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
@@ -36,15 +38,11 @@ func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate
 			due = append(due, r)
 		}
 	}
-	err = t.eachBody(ctx, due, func(r issuedRow, body *ledger.Certificate) error {
-		leaf, err := body.Parsed()
-		if err != nil {
-			return err
-		}
+	err = t.eachBody(ctx, due, func(r issuedRow, leaf *x509.Certificate, sealed bool) error {
 		application, err := t.Application(ctx, r.tenant, leaf)
 		c := Certificate{Type: IssuedExpiry, Group: cmp.Or(application, resource.Tenant(r.tenant)), SHA256: [32]byte(r.sha256),
 			NotBefore: state.Time(r.notBefore), NotAfter: state.Time(r.notAfter), Label: ledger.LabelOf(r.sha256)}
-		if !body.Sealed { // an alert replicates everywhere
+		if !sealed { // an alert replicates everywhere
 			c.Label = leaf.Subject.String() + " " + certificate.OfCertificate(leaf).String()
 		}
 		out = append(out, c)
@@ -94,21 +92,23 @@ func (t *ExpiryTracker) addLineages(ctx context.Context, rows []issuedRow, to ma
 			unknown = append(unknown, r)
 		}
 	}
-	return t.eachBody(ctx, unknown, func(r issuedRow, body *ledger.Certificate) error {
-		leaf, err := body.Parsed()
-		if err != nil {
-			return err
-		}
+	return t.eachBody(ctx, unknown, func(r issuedRow, leaf *x509.Certificate, _ bool) error {
 		names := certificate.OfCertificate(leaf)
-		all := slices.Sorted(slices.Values(slices.Concat(names.DNS, names.IPStrings(), names.URIs)))
+		// An outline must have the lineage of its body, so letter case and a repeated common name do not count.
+		all := slices.Concat(names.DNS, names.IPStrings(), names.URIs, []string{leaf.Subject.CommonName})
+		for i := range all {
+			all[i] = strings.ToLower(all[i])
+		}
+		all = slices.Compact(slices.Sorted(slices.Values(all)))
 		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", r.tenant, leaf.Subject.CommonName, all))
 		to[r.seq] = lineage(sum[:16])
 		return nil
 	})
 }
 
-// eachBody visits the rows with their bodies. It skips those of a tenant whose key was shredded.
-func (t *ExpiryTracker) eachBody(ctx context.Context, rows []issuedRow, visit func(issuedRow, *ledger.Certificate) error) error {
+// eachBody visits the rows with their bodies, or else their outlines. It skips sealed ones whose key was shredded.
+func (t *ExpiryTracker) eachBody(ctx context.Context, rows []issuedRow,
+	visit func(r issuedRow, leaf *x509.Certificate, sealed bool) error) error {
 	for some := range slices.Chunk(rows, scanPage) {
 		bodies := make([]*ledger.Certificate, len(some))
 		err := t.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
@@ -119,11 +119,19 @@ func (t *ExpiryTracker) eachBody(ctx context.Context, rows []issuedRow, visit fu
 			return err
 		})
 		if err == nil && t.Bodies != nil {
-			err = t.Bodies.Fill(ctx, bodies)
+			err = t.Bodies.Fill(ledger.OptionalBodies(ctx), bodies)
+		}
+		var outlines map[string]ledger.Outline
+		if err == nil {
+			outlines, err = ledger.Outlines(ctx, t.Store, bodies...)
 		}
 		for i := 0; i < len(some) && err == nil; i++ {
+			leaf := outlines[bodies[i].Name].Certificate
 			if !bodies[i].Withheld {
-				err = visit(some[i], bodies[i])
+				leaf, err = bodies[i].Parsed()
+			}
+			if leaf != nil && err == nil {
+				err = visit(some[i], leaf, bodies[i].Sealed)
 			}
 		}
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -31,6 +32,8 @@ const (
 	classical   = "classical"
 	hybrid      = "hybrid"
 	postQuantum = "post-quantum"
+	// unknownQuantum is the class of a certificate whose body is missing.
+	unknownQuantum = "unknown"
 )
 
 // Certificate is an item of the inventory as reports describe it.
@@ -54,6 +57,10 @@ func Describe(item inventory.Item, now time.Time) Certificate {
 		c.State = expired
 	case x.NotAfter.Before(now.Add(expiringDays * day)):
 		c.State = expiring
+	}
+	if item.Outline != nil {
+		c.Key, c.Quantum = item.Outline.Algorithm, unknownQuantum
+		return c
 	}
 	// A post-quantum key under a classical signature can be replaced by forging that signature.
 	if _, ok := key.(*algorithm.PublicKey); ok && (strings.HasPrefix(c.Signature, "ML-") || strings.HasPrefix(c.Signature, "SLH-")) {
@@ -97,7 +104,7 @@ var certificateFields = []ReportField{
 	field("management", "Management", document.Text, string(inventory.Managed), string(inventory.Issued), string(inventory.Unmanaged)),
 	field("key", "Key", document.Text),
 	field("signature", "Signature", document.Text),
-	field("quantum", "Quantum", document.Status, classical, hybrid, postQuantum),
+	field("quantum", "Quantum", document.Status, classical, hybrid, postQuantum, unknownQuantum),
 	field("owners", "Owners", document.Text),
 	field("cluster", "Cluster", document.Text),
 	field("application", "Application", document.Text),
@@ -122,6 +129,7 @@ func (r Reader) EachCertificate(ctx context.Context, filter string, visit func(C
 	if err != nil {
 		return err
 	}
+	ctx = ledger.OptionalBodies(ctx)
 	return inventory.Each(ctx, r.Store, inventory.Query{Tenant: r.Tenant, Bodies: r.Bodies, Now: r.Now}, func(item inventory.Item) error {
 		if item.Idle() {
 			return nil
@@ -147,6 +155,14 @@ func certificateTable(empty string, shown ...string) *document.ReportTable {
 		t.Columns = append(t.Columns, f.ReportColumn)
 	}
 	return t
+}
+
+// incompleteNote returns the paragraph about so many certificates whose body is missing, if there are any.
+func incompleteNote(n int) []string {
+	if n == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Incomplete certificates: %d. Each lacks %s.", n, inventory.BodyMissing)}
 }
 
 func filterNote(filter string) string {

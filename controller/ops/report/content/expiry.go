@@ -14,7 +14,7 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 	table := certificateTable(fmt.Sprintf("No certificate expires within %d days.", days),
 		"subject", "state", "notAfter", "daysLeft", "management", "owners", "places")
 	chart, step := expiryChart(r.Now, days)
-	var past, week, unattended int
+	var past, week, unattended, incomplete int
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
 		left := c.Certificate.NotAfter.Sub(r.Now)
 		if left >= time.Duration(days)*day {
@@ -29,6 +29,9 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 		if c.Status == inventory.Unmanaged {
 			unattended++
 		}
+		if c.Outline != nil {
+			incomplete++
+		}
 		series := map[inventory.Status]int{inventory.Issued: 1, inventory.Unmanaged: 2}[c.Status]
 		chart.Series[series].Values[bar]++
 		return addBounded(table, c.row(r.Now))
@@ -40,7 +43,7 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 		Sections: []document.ReportSection{
 			{Chart: chart, Figures: []document.ReportFigure{figure("Expired and in use", past, document.Bad),
 				figure("Expire within 7 days", week, document.Warning), figure("Expire in this period", len(table.Rows)-past, ""),
-				figure("Unmanaged", unattended, document.Warning)}},
+				figure("Unmanaged", unattended, document.Warning)}, Text: incompleteNote(incomplete)},
 			{Title: "By date of expiry", Table: table, Text: []string{"Managed certificates belong to nodes, CAs and CSM itself. " +
 				"Issued ones come from CSM, but their holders renew them. Unmanaged ones come from other CAs."}},
 		}}, err

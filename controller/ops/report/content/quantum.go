@@ -31,10 +31,10 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 				exchangeAt[u.Location] = cmp.Or(u.Endpoint.KeyExchange, "unknown")
 			}
 		}
-		if c.Quantum != classical {
+		if c.Quantum != classical && c.Quantum != unknownQuantum {
 			return nil
 		}
-		if c.Certificate.NotAfter.Year() > deprecatedAfter {
+		if c.Quantum == classical && c.Certificate.NotAfter.Year() > deprecatedAfter {
 			late++
 		}
 		return addBounded(table, c.row(r.Now))
@@ -54,10 +54,11 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 		Figures: []document.ReportFigure{figure("Classical certificates", classes[classical], ""),
 			figure("Of these, valid after 2030", late, document.Warning), figure("Hybrid", classes[hybrid], ""),
 			figure("Post-quantum", classes[postQuantum], document.Good)},
-		Text: []string{"NIST IR 8547 deprecates RSA and elliptic curves of 112 bits, such as RSA-2048, after " +
-			document.Format(deprecatedAfter, "") + ". It disallows every size after " + document.Format(disallowedAfter, "") + ".",
-			"A hybrid certificate also carries a post-quantum signature. Cassandra verifies only the classical one, " +
-				"so a hybrid certificate does not protect a ring yet."},
+		Text: append(incompleteNote(classes[unknownQuantum]),
+			"NIST IR 8547 deprecates RSA and elliptic curves of 112 bits, such as RSA-2048, after "+
+				document.Format(deprecatedAfter, "")+". It disallows every size after "+document.Format(disallowedAfter, "")+".",
+			"A hybrid certificate also carries a post-quantum signature. Cassandra verifies only the classical one, "+
+				"so a hybrid certificate does not protect a ring yet."),
 	}
 	sections := []document.ReportSection{summary}
 	if len(keys) > 0 {

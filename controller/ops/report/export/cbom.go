@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -112,6 +113,9 @@ func (b *bom) addCertificate(c content.Certificate) error {
 		"fingerprint": object{"alg": "SHA-256", "content": c.SHA256}, "certificateState": []object{{"state": state}},
 		"relatedCryptographicAssets": []object{b.algorithm(c.Signature, "signature"), {"type": "publicKey", "ref": keyRef}}})
 	properties := []object{{"name": "csm:management", "value": c.Status}, {"name": "csm:quantum", "value": c.Quantum}}
+	if c.Outline != nil {
+		properties = append(properties, object{"name": "csm:missing", "value": inventory.BodyMissing})
+	}
 	for _, owner := range c.Owners {
 		properties = append(properties, object{"name": "csm:owner", "value": owner})
 	}

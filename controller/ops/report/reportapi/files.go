@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"mime"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -42,6 +43,7 @@ func (s *api) listFiles(ctx context.Context, in *struct {
 	rest.List
 }) (*rest.PageOutput[report.ReportFile], error) {
 	all, err := s.reports.Files(ctx, in.Tenant)
+	all = slices.DeleteFunc(all, s.reports.Lost)
 	err = cmp.Or(rest.PlainList(in.List, "report files"), s.checkTenant(ctx, in.Tenant), err)
 	return rest.Listed(ctx, s.API, in.List, all, err, func(f report.ReportFile) report.ReportFile { return f }, newestFirst)
 }

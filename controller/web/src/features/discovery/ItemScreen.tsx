@@ -24,6 +24,7 @@ export default function ItemScreen() {
                   Names: [...(item.dns ?? []), ...(item.ips ?? []), ...(item.uris ?? [])].join(', '),
                   Issuer: item.issuer,
                   Key: item.keyAlgorithm,
+                  ...(item.missing && { Missing: capitalize(item.missing) }),
                   Expires: <Time value={item.notAfter} />,
                   'SHA-256': item.certificate ? (
                     <NameLink name={item.certificate}>{item.sha256}</NameLink>

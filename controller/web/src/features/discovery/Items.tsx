@@ -32,7 +32,12 @@ export function ownerOf({ owners, application, cluster }: Item) {
 
 const columns: Columns<Item> = {
   Certificate: (item) => <NameLink name={item.name}>{titleOf(item)}</NameLink>,
-  Status: (item) => <ItemStatus item={item} />,
+  Status: (item) => (
+    <>
+      <ItemStatus item={item} />
+      {item.missing && <Note>Incomplete</Note>}
+    </>
+  ),
   Owner: ownerOf,
   'Used at': ({ uses, useCount }) => (
     <>
