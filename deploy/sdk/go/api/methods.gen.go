@@ -2089,6 +2089,11 @@ func (m Methods) UpdateScan(ctx context.Context, tenant, scan string, body ScanS
 	return callJSON[Scan](ctx, m, "POST", fillPath("/v1/tenants/%s/scans/%s:update", tenant, scan), body, opts)
 }
 
+// RevokeSerials: Revoke certificates by issuer and serial, even if the ledger does not know them.
+func (m Methods) RevokeSerials(ctx context.Context, tenant string, body RevokeSerialsBody, opts ...option.Option) (*RevokedSerials, error) {
+	return callJSON[RevokedSerials](ctx, m, "POST", fillPath("/v1/tenants/%s/serials:revoke", tenant), body, opts)
+}
+
 // GetServiceLevels: Get a month's availability, error budget and time to renew. For option.Query: month, objective.
 func (m Methods) GetServiceLevels(ctx context.Context, tenant string, opts ...option.Option) (*ServiceLevels, error) {
 	return callJSON[ServiceLevels](ctx, m, "GET", fillPath("/v1/tenants/%s/serviceLevels", tenant), nil, opts)

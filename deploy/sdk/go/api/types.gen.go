@@ -463,12 +463,14 @@ type Backup struct {
 	Location   string      `json:"location"`      // file on that controller, or on what it mounts, or s3://BUCKET/KEY
 	Lock       *BackupLock `json:"lock,omitzero"` // object lock that keeps the file from being deleted now
 	Name       string      `json:"name"`
+	Notes      []string    `json:"notes,omitzero"`    // which key a restore needs, and what the backup does not hold
+	OldShare   bool        `json:"oldShare,omitzero"` // the recovery share was replaced after it, so a restore needs an earlier one
 	Problem    string      `json:"problem,omitzero"`
 	Revision   int64       `json:"revision"`
 	Scheduled  bool        `json:"scheduled"`
 	SHA256     string      `json:"sha256,omitzero"`
 	Size       int64       `json:"size"`  // bytes
-	State      string      `json:"state"` // (known values: running, ready, failed)
+	State      string      `json:"state"` // also failed while its file is missing or damaged (known values: running, ready, failed)
 	UID        string      `json:"uid"`
 	VerifyTime time.Time   `json:"verifyTime,omitzero"` // when it was last decrypted, restored for a trial and read to its end
 	Version    string      `json:"version,omitzero"`    // of the controller that wrote it
@@ -1638,6 +1640,7 @@ type InventoryItem struct {
 	IPs                []string       `json:"ips,omitzero"`
 	Issuer             string         `json:"issuer"`
 	KeyAlgorithm       string         `json:"keyAlgorithm"`
+	Missing            string         `json:"missing,omitzero"` // what is not known of it, and why
 	Name               string         `json:"name"`
 	NotAfter           time.Time      `json:"notAfter"`
 	NotBefore          time.Time      `json:"notBefore"`
@@ -1902,7 +1905,7 @@ type LedgerAccess struct {
 }
 
 type LedgerMigration struct {
-	AbandonMissing *bool   `json:"abandonMissing,omitzero"` // to embedded only: give up the certificate bodies that Cassandra has lost
+	AbandonMissing *bool   `json:"abandonMissing,omitzero"` // to embedded only: give up what Cassandra has lost, or the whole ring
 	Reason         *string `json:"reason,omitzero"`         // required with abandonMissing
 	To             string  `json:"to"`                      // (known values: embedded, cassandra)
 }
@@ -3048,6 +3051,10 @@ type RevokeManyBody struct {
 	Reason    *string `json:"reason,omitzero"`    // as in revokeCertificate
 }
 
+type RevokeSerialsBody struct {
+	Revocations []SerialRevocation `json:"revocations"`
+}
+
 type RevokedMany struct {
 	Matching  int64  `json:"matching,omitzero"` // with validateOnly: how many certificates would be revoked or get a graver reason
 	More      bool   `json:"more"`              // send the same request again: more certificates are left
@@ -3055,6 +3062,11 @@ type RevokedMany struct {
 	Regraded  int64  `json:"regraded"`          // revoked before for a milder reason, which was replaced
 	Revoked   int64  `json:"revoked"`
 	Selection string `json:"selection,omitzero"` // with validateOnly: changes when another certificate is chosen
+}
+
+type RevokedSerials struct {
+	Notice   string          `json:"notice"` // what a revocation does not do
+	Outcomes []SerialOutcome `json:"outcomes"`
 }
 
 type RewrapVaultsRequest struct {
@@ -3497,6 +3509,21 @@ type ScheduleDrillRequest struct {
 	Reason     string  `json:"reason"`
 	Region     *string `json:"region,omitzero"` // that fails
 	Token      *string `json:"token,omitzero"`  // HSM token that is lost, CONTROLLER.TOKEN
+}
+
+type SerialOutcome struct {
+	Certificate string `json:"certificate,omitzero"` // absent if the ledger does not know it
+	Outcome     string `json:"outcome"`              // revoked includes a graver reason (known values: revoked, unchanged, skipped)
+	Problem     string `json:"problem,omitzero"`     // why it was skipped
+}
+
+type SerialRevocation struct {
+	Issuer     *string   `json:"issuer,omitzero"`     // CA/ISSUER, or the full name
+	KeySHA256  *string   `json:"keySha256,omitzero"`  // the key that keyCompromise blocks, if the ledger lacks it
+	Reason     *string   `json:"reason,omitzero"`     // as in revokeCertificate
+	RevokeTime time.Time `json:"revokeTime,omitzero"` // when it was first revoked; now by default
+	Serial     *string   `json:"serial,omitzero"`     // in hex or decimal
+	SHA256     *string   `json:"sha256,omitzero"`     // finds a recorded certificate without issuer and serial
 }
 
 type ServiceLevel struct {
