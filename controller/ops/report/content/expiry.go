@@ -15,7 +15,7 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 	table := certificateTable(fmt.Sprintf("No certificate expires within %d days.", days),
 		"subject", "state", "notAfter", "daysLeft", "management", "owners", "places")
 	chart, step := expiryChart(r.Now, days)
-	var known, past, week, unattended int
+	var known, past, week, unattended, incomplete int
 	covered, first := scope{}, ""
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
 		known++
@@ -36,6 +36,9 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 		if c.Status == inventory.Unmanaged {
 			unattended++
 		}
+		if c.Outline != nil {
+			incomplete++
+		}
 		series := map[inventory.Status]int{inventory.Issued: 1, inventory.Unmanaged: 2}[c.Status]
 		chart.Series[series].Values[bar]++
 		return addBounded(table, c.row(r.Now))
@@ -48,7 +51,7 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 		cmp.Or(first, "It lists none that a holder or another CA must renew."))
 	return &document.Document{Title: fmt.Sprintf("Certificates that expire within %d days", days), Subtitle: filterNote(filter),
 		Sections: []document.ReportSection{
-			{Text: []string{summary}, Chart: chart, Figures: []document.ReportFigure{
+			{Text: append([]string{summary}, incompleteNote(incomplete)...), Chart: chart, Figures: []document.ReportFigure{
 				figure("Expired and in use", past, document.Bad),
 				figure("Expire within 7 days", week, document.Warning), figure("Expire in this period", len(table.Rows)-past, ""),
 				figure("Unmanaged", unattended, document.Warning)}},

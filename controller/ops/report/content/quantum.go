@@ -23,9 +23,10 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 	table := certificateTable("The inventory holds no certificate that is only classical.",
 		"subject", "notAfter", "management", "key", "signature", "owners")
 	classes, keys, exchangeAt := map[string]int{}, map[string]int{}, map[string]string{}
-	late, covered := 0, scope{}
+	known, late, covered := 0, 0, scope{}
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
 		classes[c.Quantum]++
+		known++
 		keys[c.Key]++
 		covered.addCertificate(c, r.Now)
 		for _, u := range c.Uses {
@@ -33,10 +34,10 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 				exchangeAt[u.Location] = cmp.Or(u.Endpoint.KeyExchange, "unknown")
 			}
 		}
-		if c.Quantum != classical {
+		if c.Quantum != classical && c.Quantum != unknownQuantum {
 			return nil
 		}
-		if c.Certificate.NotAfter.Year() > deprecatedAfter {
+		if c.Quantum == classical && c.Certificate.NotAfter.Year() > deprecatedAfter {
 			late++
 		}
 		return addBounded(table, c.row(r.Now))
@@ -58,7 +59,7 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 	}
 	opening := fmt.Sprintf("This report covers %s and %s. A quantum computer could forge %s, and decrypt recorded traffic of %s. "+
 		"Change the key exchange first, and then the certificates that are valid after %d.",
-		count(classes[classical]+classes[hybrid]+classes[postQuantum], "certificate"), count(len(exchangeAt), "scanned port"),
+		count(known, "certificate"), count(len(exchangeAt), "scanned port"),
 		count(classes[classical], "certificate"), count(exposed, "port"), deprecatedAfter)
 	summary := document.ReportSection{
 		Figures: []document.ReportFigure{figure("Classical certificates", classes[classical], ""),
@@ -69,6 +70,7 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 			"A hybrid certificate also carries a post-quantum signature. Cassandra verifies only the classical one, " +
 				"so a hybrid certificate does not protect a ring yet."},
 	}
+	summary.Text = append(summary.Text, incompleteNote(classes[unknownQuantum])...)
 	sections := []document.ReportSection{summary, covered.section()}
 	if len(keys) > 0 {
 		sections = append(sections, document.ReportSection{Title: "Keys", Chart: oneSeries(document.Bar, "Certificates",
