@@ -8090,6 +8090,19 @@ components:
       required:
         - node
       type: object
+    LostAlert:
+      additionalProperties: false
+      properties:
+        key:
+          description: the alert's ID, or PagerDuty's alert key
+          examples:
+            - 3f1c9a0d5b7e2468
+          maxLength: 100
+          minLength: 1
+          type: string
+      required:
+        - key
+      type: object
     Member:
       additionalProperties: false
       properties:
@@ -13879,6 +13892,74 @@ components:
         - readableCertificates
         - protected
         - readable
+      type: object
+    RestoreFinding:
+      additionalProperties: false
+      properties:
+        message:
+          type: string
+        next:
+          description: what CSM does when it resumes, or what you have to do
+          type: string
+        severity:
+          enum:
+            - error
+            - warning
+            - info
+          type: string
+      required:
+        - severity
+        - message
+        - next
+      type: object
+    RestoreReport:
+      additionalProperties: false
+      properties:
+        differences:
+          description: what nodes, rings and stores know that the backup does not
+          items:
+            $ref: '#/components/schemas/RestoreFinding'
+          type:
+            - array
+            - "null"
+        repeat:
+          description: lost changes that CSM cannot see, and how to repeat them
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        restoreTime:
+          format: date-time
+          type: string
+        source:
+          examples:
+            - backup 20261122t043000z-1842
+          type: string
+        state:
+          description: 'none: the system was not restored'
+          enum:
+            - none
+            - held
+            - resumed
+            - rehearsal
+          type: string
+        unfinished:
+          description: the processes that were under way in the backup
+          items:
+            $ref: '#/components/schemas/RestoreFinding'
+          type:
+            - array
+            - "null"
+        waiting:
+          description: the kinds of work that start when the system resumes
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - state
       type: object
     ResumeBody:
       additionalProperties: false
@@ -21070,6 +21151,58 @@ paths:
       tags:
         - notifications
       x-csm-permission: channel:replay
+  /v1/system/channels/{channel}:resolve:
+    post:
+      operationId: resolveSystemChannel
+      parameters:
+        - $ref: '#/components/parameters/channel'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              key: 3f1c9a0d5b7e2468
+            schema:
+              $ref: '#/components/schemas/LostAlert'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LostAlert'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Send the end of a lost alert through a system channel
+      tags:
+        - notifications
+      x-csm-permission: channel:resolve
   /v1/system/channels/{channel}:skip:
     post:
       operationId: skipSystemChannel
@@ -23194,6 +23327,84 @@ paths:
       tags:
         - controllers
       x-csm-permission: region:get
+  /v1/system/restore:
+    get:
+      operationId: getRestore
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RestoreReport'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Compare a restored system with its nodes, rings and stores
+      tags:
+        - backups
+      x-csm-permission: restore:get
+  /v1/system/restore:resume:
+    post:
+      operationId: resumeRestore
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/RestoreReport'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Let a restored system follow its rings and continue its work
+      tags:
+        - backups
+      x-csm-permission: restore:resume
   /v1/system/retention:
     get:
       operationId: getSystemRetention
@@ -29893,6 +30104,59 @@ paths:
       tags:
         - notifications
       x-csm-permission: channel:replay
+  /v1/tenants/{tenant}/channels/{channel}:resolve:
+    post:
+      operationId: resolveTenantChannel
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/channel'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              key: 3f1c9a0d5b7e2468
+            schema:
+              $ref: '#/components/schemas/LostAlert'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/LostAlert'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Send the end of a lost alert through a tenant channel
+      tags:
+        - notifications
+      x-csm-permission: channel:resolve
   /v1/tenants/{tenant}/channels/{channel}:skip:
     post:
       operationId: skipTenantChannel

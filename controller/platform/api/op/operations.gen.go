@@ -323,6 +323,11 @@ func ReplaySystemChannel(name string, body api.ChannelReplay) Request[api.Job] {
 	return request[api.Job]("POST", named(name, ":replay", "system/channels/{channel}"), body, nil)
 }
 
+// ResolveSystemChannel: Send the end of a lost alert through a system channel.
+func ResolveSystemChannel(name string, body api.LostAlert) Request[api.LostAlert] {
+	return request[api.LostAlert]("POST", named(name, ":resolve", "system/channels/{channel}"), body, nil)
+}
+
 // SkipSystemChannel: Give up the events that a system channel has not delivered.
 func SkipSystemChannel(name string) Request[api.Channel] {
 	return request[api.Channel]("POST", named(name, ":skip", "system/channels/{channel}"), nil, nil)
@@ -551,6 +556,16 @@ func ListRegions() Request[Page[api.Region]] {
 // GetRegion: Get a region of controllers.
 func GetRegion(name string) Request[api.Region] {
 	return request[api.Region]("GET", named(name, "", "system/regions/{region}"), nil, nil)
+}
+
+// GetRestore: Compare a restored system with its nodes, rings and stores.
+func GetRestore() Request[api.RestoreReport] {
+	return request[api.RestoreReport]("GET", target{path: "system/restore"}, nil, nil)
+}
+
+// ResumeRestore: Let a restored system follow its rings and continue its work.
+func ResumeRestore() Request[api.RestoreReport] {
+	return request[api.RestoreReport]("POST", target{path: "system/restore:resume"}, nil, nil)
 }
 
 // GetSystemRetention: Get the retention periods of the system's own records.
@@ -1262,6 +1277,11 @@ func DeleteTenantChannel(name string) Request[Empty] {
 // ReplayTenantChannel: Send events again through a tenant channel, as a job.
 func ReplayTenantChannel(name string, body api.ChannelReplay) Request[api.Job] {
 	return request[api.Job]("POST", named(name, ":replay", "tenants/{tenant}/channels/{channel}", "system/channels/{channel}"), body, nil)
+}
+
+// ResolveTenantChannel: Send the end of a lost alert through a tenant channel.
+func ResolveTenantChannel(name string, body api.LostAlert) Request[api.LostAlert] {
+	return request[api.LostAlert]("POST", named(name, ":resolve", "tenants/{tenant}/channels/{channel}", "system/channels/{channel}"), body, nil)
 }
 
 // SkipTenantChannel: Give up the events that a tenant channel has not delivered.

@@ -304,6 +304,11 @@ func (m Methods) ReplaySystemChannel(ctx context.Context, channel string, body C
 	return callJSON[Job](ctx, m, "POST", fillPath("/v1/system/channels/%s:replay", channel), body, opts)
 }
 
+// ResolveSystemChannel: Send the end of a lost alert through a system channel.
+func (m Methods) ResolveSystemChannel(ctx context.Context, channel string, body LostAlert, opts ...option.Option) (*LostAlert, error) {
+	return callJSON[LostAlert](ctx, m, "POST", fillPath("/v1/system/channels/%s:resolve", channel), body, opts)
+}
+
 // SkipSystemChannel: Give up the events that a system channel has not delivered.
 func (m Methods) SkipSystemChannel(ctx context.Context, channel string, opts ...option.Option) (*Channel, error) {
 	return callJSON[Channel](ctx, m, "POST", fillPath("/v1/system/channels/%s:skip", channel), nil, opts)
@@ -532,6 +537,16 @@ func (m Methods) ListRegions(ctx context.Context, opts ...option.Option) iter.Se
 // GetRegion: Get a region of controllers.
 func (m Methods) GetRegion(ctx context.Context, region string, opts ...option.Option) (*Region, error) {
 	return callJSON[Region](ctx, m, "GET", fillPath("/v1/system/regions/%s", region), nil, opts)
+}
+
+// GetRestore: Compare a restored system with its nodes, rings and stores.
+func (m Methods) GetRestore(ctx context.Context, opts ...option.Option) (*RestoreReport, error) {
+	return callJSON[RestoreReport](ctx, m, "GET", "/v1/system/restore", nil, opts)
+}
+
+// ResumeRestore: Let a restored system follow its rings and continue its work.
+func (m Methods) ResumeRestore(ctx context.Context, opts ...option.Option) (*RestoreReport, error) {
+	return callJSON[RestoreReport](ctx, m, "POST", "/v1/system/restore:resume", nil, opts)
 }
 
 // GetSystemRetention: Get the retention periods of the system's own records.
@@ -1207,6 +1222,11 @@ func (m Methods) DeleteTenantChannel(ctx context.Context, tenant, channel string
 // ReplayTenantChannel: Send events again through a tenant channel, as a job.
 func (m Methods) ReplayTenantChannel(ctx context.Context, tenant, channel string, body ChannelReplay, opts ...option.Option) (*Job, error) {
 	return callJSON[Job](ctx, m, "POST", fillPath("/v1/tenants/%s/channels/%s:replay", tenant, channel), body, opts)
+}
+
+// ResolveTenantChannel: Send the end of a lost alert through a tenant channel.
+func (m Methods) ResolveTenantChannel(ctx context.Context, tenant, channel string, body LostAlert, opts ...option.Option) (*LostAlert, error) {
+	return callJSON[LostAlert](ctx, m, "POST", fillPath("/v1/tenants/%s/channels/%s:resolve", tenant, channel), body, opts)
 }
 
 // SkipTenantChannel: Give up the events that a tenant channel has not delivered.

@@ -2005,6 +2005,10 @@ type Look struct {
 	Unseen      string    `json:"unseen,omitzero"`
 }
 
+type LostAlert struct {
+	Key string `json:"key"` // the alert's ID, or PagerDuty's alert key
+}
+
 type Member struct {
 	Datacenter  string   `json:"datacenter,omitzero"`
 	Incarnation int64    `json:"incarnation"`
@@ -2988,6 +2992,22 @@ type Residency struct {
 	ReadableCertificates int64           `json:"readableCertificates"` // application certificates in the state that every controller can read
 	Regions              []string        `json:"regions"`              // empty if the tenant is not bound: then every controller can read all its data
 	Since                time.Time       `json:"since,omitzero"`       // when the regions last changed
+}
+
+type RestoreFinding struct {
+	Message  string `json:"message"`
+	Next     string `json:"next"`     // what CSM does when it resumes, or what you have to do
+	Severity string `json:"severity"` // (known values: error, warning, info)
+}
+
+type RestoreReport struct {
+	Differences []RestoreFinding `json:"differences,omitzero"` // what nodes, rings and stores know that the backup does not
+	Repeat      []string         `json:"repeat,omitzero"`      // lost changes that CSM cannot see, and how to repeat them
+	RestoreTime time.Time        `json:"restoreTime,omitzero"`
+	Source      string           `json:"source,omitzero"`
+	State       string           `json:"state"`               // none: the system was not restored (known values: none, held, resumed, rehearsal)
+	Unfinished  []RestoreFinding `json:"unfinished,omitzero"` // the processes that were under way in the backup
+	Waiting     []string         `json:"waiting,omitzero"`    // the kinds of work that start when the system resumes
 }
 
 type ResumeBody struct {
