@@ -40,7 +40,7 @@ var (
 
 // EventTypes are the types of the events about channels and alerts.
 var EventTypes = []events.Type{channelCreated, channelUpdated, channelDeleted, channelSkipped, channelTested, channelSetAside,
-	settingsUpdated,
+	settingsUpdated, channelResolved,
 	alert.Raised, alert.Updated, alert.Resolved}
 
 var deterministic = proto.MarshalOptions{Deterministic: true}

@@ -29,7 +29,7 @@ const conditionTypes = `
 	ledger-not-configured ledger-schema-differs ledger-schema-missing ledger-unreachable login-source-failed
 	login-source-no-refresh migration-halted move-refused names-required no-backup no-quorum no-token no-vault not-managed
 	not-onboarded not-taken-over ocsp-late one-address outbox-behind outbox-full policy-misread push-failed region-read-only
-	region-writing remediation-stopped removal-proposed renewal-at-risk report-failing review-overdue role-drift role-pending
+	region-writing remediation-stopped removal-proposed renewal-at-risk report-failing restore-held review-overdue role-drift role-pending
 	schema-change-waits state-clock-ahead state-rolled-back store-contested store-failed store-replaced store-rolled-back
 	store-unread template-misread tenant-quota tenant-regions-down tenant-suspended token-out tracing-failed upgrade-finalizing
 	upgrade-rolling upgrade-waiting vault-out voters-critical`

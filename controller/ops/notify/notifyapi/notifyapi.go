@@ -39,7 +39,7 @@ type Deps struct {
 var permissions = rest.Permissions{
 	"channel:create channel:update channel:delete channel:skip": rest.SecurityOfficer,
 	"channel:replay":                      rest.SecurityOfficer,
-	"channel:test":                        rest.SecurityOfficer | rest.Operator,
+	"channel:test channel:resolve":        rest.SecurityOfficer | rest.Operator,
 	"channel:list channel:get":            rest.SecurityOfficer | rest.Operator | rest.Auditor,
 	"alert:list notificationSettings:get": rest.Readers,
 	"notificationSettings:update":         rest.AdministratorOnly,

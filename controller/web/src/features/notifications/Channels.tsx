@@ -88,6 +88,17 @@ export function Channels({ tenant }: { tenant: string }) {
                 )}
               />
               <Action
+                operation={api.resolveTenantChannel}
+                name={name}
+                label="Resolve"
+                small
+                hidden={type !== 'pagerduty'}
+                title="Close an incident whose alert a restore has lost"
+                fields={[{ key: 'key', label: 'Alert key', required: true }]}
+                body={({ key = '' }) => ({ key })}
+                command={({ key = '' }) => ['notify', 'resolve', argument(lastId(name)), key]}
+              />
+              <Action
                 operation={api.replayTenantChannel}
                 name={name}
                 label="Send again"
