@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/removal"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/restriction"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -355,12 +356,17 @@ func Agents(ctx context.Context, q state.Querier) ([]AgentIdentity, error) {
 // command. Otherwise it returns "".
 func (f *Fleet) RecordedStream(ctx context.Context, report *clusterv1.AgentReported, controller string) (string, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (string, error) {
+		// A stream from before a restore is recorded again, which shows that the node has reported since.
+		restore, err := restored.Read(ctx, q)
+		if err != nil {
+			return "", err
+		}
 		var node, stream string
 		var agent, instance []byte
 		ok, err := state.Found(q.QueryRowContext(ctx, `SELECT n.name, g.stream, g.facts, n.instance
 			FROM agents g JOIN nodes n ON n.name = g.node AND n.incarnation = g.incarnation
-			WHERE g.uid = ? AND g.incarnation = ? AND g.state = ? AND g.connected = 1 AND g.controller = ?`,
-			report.Uid, report.Incarnation, record.Active, controller).Scan(&node, &stream, &agent, &instance))
+			WHERE g.uid = ? AND g.incarnation = ? AND g.state = ? AND g.connected = 1 AND g.controller = ? AND g.transition_ms >= ?`,
+			report.Uid, report.Incarnation, record.Active, controller, restore.Time.UnixMilli()).Scan(&node, &stream, &agent, &instance))
 		if err != nil || !ok || !bytes.Equal(agent, report.Agent) || !bytes.Equal(instance, report.Instance) {
 			return "", err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
@@ -38,6 +39,9 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 	if r.GetRequestId() == "" {
 		return "", time.Time{}, fault.New(fault.Invalid, "no-request-id", "a claim needs a request id")
 	}
+	if err := f.checkAfterRestore(ctx, uid, r); err != nil {
+		return "", time.Time{}, err
+	}
 	id, err := f.newID()
 	if err != nil {
 		return "", time.Time{}, err
@@ -52,6 +56,23 @@ func (f *Fleet) Claim(ctx context.Context, uid string, r *agentv1.ClaimMoveReque
 		return "", time.Time{}, err
 	}
 	return out.Claim, state.Time(out.ExpiresMs), nil
+}
+
+// checkAfterRestore keeps a restored state from taking a node back. If the node is ahead and wants to move, it requests a
+// renewal, which the agent then claims.
+func (f *Fleet) checkAfterRestore(ctx context.Context, uid string, r *agentv1.ClaimMoveRequest) error {
+	outdated, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) {
+		var own bool
+		err := q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM nodes WHERE name = ? AND uid = ?)`, r.Node, uid).Scan(&own)
+		if err != nil || !own { // Apply refuses a claim for another node
+			return false, err
+		}
+		return ahead.CheckClaim(ctx, q, r, f.clock.Now())
+	})
+	if outdated {
+		_, err = f.RequestRenewal(ctx, r.Node, r.Store, ahead.Reason, "restore")
+	}
+	return err
 }
 
 // CanClaim reports whether the node could claim without waiting for another node. If not, retry is when the blocking

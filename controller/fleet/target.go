@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -89,9 +90,21 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
+		if err := withholdAfterRestore(ctx, q, t); err != nil {
+			return nil, err
+		}
 		return t, setLifecycleFields(ctx, q, cluster, t)
 	})
 	return t, recheck, err
+}
+
+// withholdAfterRestore removes, during a hold, the orders that an agent follows without a claim.
+func withholdAfterRestore(ctx context.Context, q state.Querier, t *agentv1.Target) error {
+	status, err := restored.Read(ctx, q)
+	if status.Held {
+		t.Migration, t.Cycle, t.CycleUntil = nil, 0, nil
+	}
+	return err
 }
 
 // setLifecycleFields sets Target.Released from the cluster's lifecycle. In an onboarded cluster it also sets TrustOnly on each store

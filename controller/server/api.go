@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore/restoreapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -30,7 +31,11 @@ func (s Services) API(d rest.Deps) (http.Handler, []feature.Feature) {
 	for _, f := range all {
 		s.Env.Jobs.Register(f.Jobs...)
 	}
-	return rest.New(d, routesOf(all)...), all
+	handler := rest.New(d, routesOf(all)...)
+	if s.Env.Rehearsal {
+		return restoreapi.MarkRehearsal(handler), all
+	}
+	return handler, all
 }
 
 // OpenAPI returns the document of that API, as YAML. It wires a controller whose state and quorum are never opened.

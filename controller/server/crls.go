@@ -16,6 +16,9 @@ const sealGrace = time.Second
 // serveSavedLists publishes the saved revocation lists while the controller waits for the HSM or Vault of its seal.
 // The port is free again when stop returns.
 func (b Base) serveSavedLists() (stop func()) {
+	if b.Installation.Rehearsal {
+		return func() {}
+	}
 	server := ports.HTTPServer(revocation.SavedListsHandler(b.Identity.Dir.Path(datadir.CRLs), b.Clock, b.Logger), b.Logger)
 	done := make(chan struct{})
 	timer := time.AfterFunc(sealGrace, func() {

@@ -54,6 +54,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/residencyapi"
+	"github.com/cassandra-security-manager/csm/controller/ops/restore"
 	"github.com/cassandra-security-manager/csm/controller/ops/restrictionapi"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel/servicelevelapi"
@@ -77,6 +78,7 @@ var features = []struct {
 	serve func(Services) feature.Feature
 }{
 	{consensus.Module(), Services.system},
+	{restore.Module(), Services.restore}, // before the interceptors that write
 	{keyring.Module(archive.CheckNoHold), Services.keyring},
 	{hsmlog.Module(), Services.hsm},
 	{state.Module{Name: "vault"}, Services.vault},
@@ -159,6 +161,7 @@ func (s Services) features() (out []feature.Feature) {
 	for _, f := range features {
 		if f.serve != nil {
 			built := f.serve(s)
+			built.Loops = afterRestore[f.state.Name].gate(s.Env, built.Loops)
 			s.health.Add(built.Conditions, built.Diagnose)
 			out = append(out, built)
 		}

@@ -37,6 +37,9 @@ func Run(ctx context.Context, cfg settings.Config, log *slog.Logger, ready func(
 	if err := d.Tidy(); err != nil {
 		return err
 	}
+	if in.Rehearsal {
+		cfg, log = cfg.ForRehearsal(), log.With("rehearsal", true)
+	}
 	upkeep.ReleaseReserve(cfg.DataDir, log)
 	b := Base{Config: cfg, Installation: in, Simulator: &simulate.Simulator{}, Clock: clockwork.NewRealClock(),
 		Logger: log.With("controller", in.Name)}

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"net"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -50,6 +51,10 @@ func (s *server) serve(stop context.Context, ready func()) error {
 			defer context.AfterFunc(ctx, agentServer.Stop)()
 			agentServer.GracefulStop()
 		}},
+	}
+	if s.Env.Rehearsal { // an agent that saw the copy would refuse the original, and a client would keep its outdated CRLs
+		open = slices.DeleteFunc(open, func(l feature.Listener) bool { return l.Key != "listen.api" })
+		context.AfterFunc(ctx, func() { agents.Close(); agentServer.Stop() })
 	}
 	peers := []func(grpc.ServiceRegistrar){s.Router.ServePeers}
 	for _, f := range served {

@@ -3,11 +3,13 @@ package database
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -43,6 +45,9 @@ var taskKinds = map[string]taskKind{
 	"groups": {(*Service).SyncGroups, time.Minute},
 }
 
+// tasksDuringHold go on after a restore: they only read the ring, or end access that was revoked.
+var tasksDuringHold = []string{"survey", Ending, dropped}
+
 const selectTasks = `
 SELECT state, cluster, max(generation) FROM database_roles WHERE state IN ('pending', 'ending', 'dropped') GROUP BY 1, 2
 UNION ALL SELECT 'expire', cluster, max(generation) FROM database_roles WHERE ` + expired + ` GROUP BY 2
@@ -52,10 +57,14 @@ UNION ALL SELECT 'groups', cluster, 0 FROM databases WHERE groups <> '[]'`
 func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (map[task]uint64, error) {
 		due := map[task]uint64{}
-		_, err := state.Collect(ctx, q, func(row state.Scanner) (t task, err error) {
+		restore, err := restored.Read(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		_, err = state.Collect(ctx, q, func(row state.Scanner) (t task, err error) {
 			var generation uint64
 			err = row.Scan(&t.kind, &t.cluster, &generation)
-			if duty.Covers(ctx, t.cluster) {
+			if duty.Covers(ctx, t.cluster) && (!restore.Held || slices.Contains(tasksDuringHold, t.kind)) {
 				due[t] = generation
 			}
 			return t, err

@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -41,6 +42,9 @@ type ring struct {
 }
 
 func (s *Service) open(ctx context.Context, cluster string) (*ring, error) {
+	if s.Rehearsal {
+		return nil, restored.ErrRehearsal()
+	}
 	c, err := s.Connection(ctx, cluster)
 	if err != nil {
 		return nil, err

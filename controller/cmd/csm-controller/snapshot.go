@@ -131,11 +131,13 @@ func describeBackup(res recovery.Inspection) (p cli.Pairs) {
 }
 
 func snapshotRestore() *cobra.Command {
+	var rehearsal bool
 	var o openers
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Restore a backup on this controller", Args: cobra.ExactArgs(1),
 		Long: "The data folder must be empty (see reset-identity). This controller becomes the only one; all others are shut out and must join again.\n" +
 			"The system keeps its id, CAs, administrators and agents. Everything that was written after the backup is lost.\n" +
+			"Renewals go on, but other unfinished work waits for `csm backup resume`. Beside a running original, use --rehearsal.\n" +
 			"If the command is interrupted, run it again. FILE may be s3://BUCKET/KEY, as `snapshot list` prints it.",
 		Example: "  csm-controller snapshot restore /var/backups/csm/20261122t043000z-1842.csmbackup --recovery-share recovery.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -148,7 +150,7 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			opt := recovery.RestoreOptions{File: args[0], Step: func(what string) { g.Detail("%s", what) }}
+			opt := recovery.RestoreOptions{File: args[0], Rehearsal: rehearsal, Step: func(what string) { g.Detail("%s", what) }}
 			if opt.Share, err = o.secret(); err != nil {
 				return err
 			}
@@ -169,12 +171,17 @@ func snapshotRestore() *cobra.Command {
 				p.Add("archive", "%d segments are missing: %s; `csm status` says what to do", res.MissingSegments,
 					cmp.Or(res.ArchiveProblem, "they were lost or deleted"))
 			}
-			g.Say("next: csm-controller run; then let the others join with new tokens, and repeat revocations made after %s",
-				res.Created.Format(time.RFC3339))
+			if rehearsal {
+				p.Add("rehearsal", "this copy is read-only, and the original is not affected")
+				g.Say("next: csm-controller run; look at the copy with csm --server https://%s; then delete %s", res.APIAddress, cfg.DataDir)
+			} else {
+				g.Say("next: csm-controller run; then `csm backup review`, and let the others join with new tokens")
+			}
 			return g.Print(cli.View{Object: res, Pairs: p})
 		},
 	}
 	o.flags(c)
+	c.Flags().BoolVar(&rehearsal, "rehearsal", false, "make a read-only copy that reaches no node, ring, channel, bucket or keyspace")
 	_ = c.MarkFlagRequired("recovery-share")
 	return c
 }

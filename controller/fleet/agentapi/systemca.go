@@ -11,6 +11,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -91,6 +92,10 @@ func (p *pusher) pushSystemCA(ctx context.Context) error {
 	}
 	w, err := p.s.SystemCA.DesiredRoots(ctx)
 	if err != nil || w.Signing == nil {
+		return err
+	}
+	// The agent may have dropped a root after the backup.
+	if held, err := restored.IsHeld(ctx, p.s.Store); err != nil || held {
 		return err
 	}
 	c, send := &agentv1.Control{}, false

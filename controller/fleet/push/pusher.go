@@ -96,6 +96,9 @@ func (l *leader) tickCluster(ctx context.Context, cluster string, targets []Targ
 	now := l.Clock.Now()
 	// The targets were read before this query, so an agent that they show as connected has already reported its stores.
 	busy, err := state.Read(ctx, l.Store, func(ctx context.Context, q state.Querier) (bool, error) {
+		if err := holdBack(ctx, q, cluster, targets, now); err != nil {
+			return false, err
+		}
 		return hasWork(ctx, q, cluster, targets, now)
 	})
 	if err != nil {

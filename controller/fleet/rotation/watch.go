@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -91,6 +92,10 @@ func (r *Rotations) dueCommands(ctx context.Context, name string, cached bool) (
 func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) ([]dueCommand, error) {
 	x, err := getRow(ctx, q, name)
 	if err != nil || x.phase.Ended() {
+		return nil, err
+	}
+	// A wave would replace the renewals that follow a restore, and a move of trust fails with a leaf that the state does not know.
+	if wait, err := ahead.IsCatchingUp(ctx, q, x.cluster); err != nil || wait && x.rollout == "" {
 		return nil, err
 	}
 	v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)

@@ -33,6 +33,8 @@ type client struct {
 	bearer *bearer
 	g      *ui.Global
 	Reason string
+	// warned holds the warnings that were shown, because one command may send many requests.
+	warned sync.Map
 
 	mu   sync.Mutex
 	http *http.Client
@@ -247,7 +249,9 @@ func (c *client) ask(ctx context.Context, server *url.URL, q call, payload []byt
 		return nil, unreachable(server, err)
 	}
 	for _, warning := range resp.Header.Values(plan.WarningHeader) {
-		c.g.Say("warning: %s", ui.OneLine(warning))
+		if _, shown := c.warned.LoadOrStore(warning, true); !shown {
+			c.g.Say("warning: %s", ui.OneLine(warning))
+		}
 	}
 	if resp.StatusCode >= 300 {
 		return nil, markPending(problem(resp, b), resp.Header)

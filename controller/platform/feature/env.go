@@ -21,6 +21,9 @@ type Env struct {
 	Controller, Region, SystemID string
 	// DataDir is the controller's data folder. A feature keeps local files in a subfolder of its own.
 	DataDir string
+	// Rehearsal is true on a copy that must not reach anything of its original. It runs only local loops and refuses writes, so
+	// only a read that connects to something has to check it.
+	Rehearsal bool
 
 	// Store reads the replicated state, and Log changes it.
 	Store  *state.Store

@@ -32,6 +32,8 @@ type Installation struct {
 	SystemID string `json:"system_id"`
 	NodeID   string `json:"node_id"`
 	Name     string `json:"name"`
+	// Rehearsal marks a copy that must not reach anything of its original.
+	Rehearsal bool `json:"rehearsal,omitempty"`
 }
 
 // TrustDomain returns the SPIFFE trust domain of the system.

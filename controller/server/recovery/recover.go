@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -246,7 +247,11 @@ func Recover(ctx context.Context, cfg settings.Config, o RecoverOptions, log *sl
 	}
 	p := self.Proto()
 	p.Address, p.Region, p.Zone = cfg.ClusterAddress(), cfg.Region, cfg.Zone
-	era, err := r.Begin(ctx, []*clusterv1.Member{p}, "recover", nil, recoverer)
+	cause := "recover"
+	if o.RolledBack {
+		cause = restored.FromDisk
+	}
+	era, err := r.Begin(ctx, []*clusterv1.Member{p}, cause, nil, recoverer)
 	if err != nil {
 		return res, err
 	}

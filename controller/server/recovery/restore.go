@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
@@ -37,6 +38,8 @@ type RestoreOptions struct {
 	Share keyring.Secret
 	// Identities open a backup that was made for further recipients. Optional.
 	Identities []age.Identity
+	// Rehearsal makes a read-only copy that reaches nothing of the original.
+	Rehearsal bool
 	// Step is called with a description of each step before it starts. Optional.
 	Step func(string)
 }
@@ -104,7 +107,7 @@ func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *
 		res.ArchiveProblem = err.Error()
 	}
 	res.MissingSegments = len(file.Lacks)
-	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name}
+	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name, Rehearsal: opt.Rehearsal}
 	res.SystemID, res.Controller, res.APIAddress = in.SystemID, in.Name, cfg.APIAddress()
 	res.Backup, res.Index, res.Created = file.Header.ID, file.Header.Index, file.Header.Created
 	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res}
@@ -156,7 +159,7 @@ func (w *restoration) run(ctx context.Context, scratch string, from backup.File)
 	self := &clusterv1.Member{Name: w.in.Name, Id: w.in.NodeID, Address: w.cfg.ClusterAddress(), Region: w.cfg.Region,
 		Zone: w.cfg.Zone, Key: key[:],
 		KekPublic: kek.Public(), Version: cli.Version}
-	era, err := r.Begin(ctx, []*clusterv1.Member{self}, "restore", &from, restorer)
+	era, err := r.Begin(ctx, []*clusterv1.Member{self}, restored.FromBackup, &from, restorer)
 	if err != nil {
 		return err
 	}

@@ -97,6 +97,7 @@ func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.
 	w.must(first.Start())
 	w.must(w.Wait(ctx, 1))
 	w.connected(n1, n2)
+	w.must(w.API.Do(ctx, http.MethodPost, "/v1/system/restore:resume", nil, nil))
 	for _, c := range []*controllers.Controller{w.Controllers[0], w.Controllers[2]} {
 		w.must(w.Admit(ctx, c))
 	}
@@ -137,6 +138,7 @@ func TestABackupOfAnEarlierPhaseStrandsNoAgent(t *testing.T) {
 	w.must(w.Login(old))
 	w.must(w.Wait(ctx, 1))
 	n1.await("connected, though it trusts the root that came only", connected)
+	w.must(w.API.Do(ctx, http.MethodPost, "/v1/system/restore:resume", nil, nil))
 	if err := w.verb(s, "rollback", map[string]any{}); err != nil {
 		t.Fatal(err)
 	}

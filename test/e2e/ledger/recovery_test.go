@@ -39,6 +39,7 @@ func (s *site) restore(backup string) {
 	must(s.t, err)
 	must(s.t, c.Start())
 	must(s.t, s.Wait(s.t.Context(), 1))
+	must(s.t, s.API.Do(s.t.Context(), http.MethodPost, "/v1/system/restore:resume", nil, nil))
 }
 
 func TestANewSystemIsRestoredFromABucket(t *testing.T) {
@@ -89,6 +90,21 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.prints(abandon+" --wait --plan "+hash, 0)
 	s.prints("csm certificate search app1.ledger", 0, "(withheld)")
 	s.prints("csm audit search --action ledger.abandon-bodies", 0, "ledger.abandon-bodies")
+}
+
+func TestABackupFromTheMiddleOfAMigrationIsRestoredAfterItsEnd(t *testing.T) {
+	fullTier(t)
+	s := newSite(t, connectionTo(startNode(t)), "eu-west")
+	s.issueMany(600)
+	s.awaitConnected()
+	s.Run(t, "csm ledger migrate --yes --to cassandra")
+	backup := s.backUp()
+	s.await("empty")
+	s.restore(backup)
+	s.awaitConnected()
+	s.findAll()
+	s.prints("csm ledger migrate --yes --to cassandra --wait", 0)
+	s.findAll()
 }
 
 func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {

@@ -366,6 +366,7 @@ func (h *hour) restore() {
 	s.until("csm status", has("csm1"))
 	h.admit(2)
 	h.admit(3)
+	s.until(`csm backup resume --plan $(csm backup resume --dry-run 2>&1 | grep -Eo 'plan [0-9a-f]{16}' | head -1 | cut -c6-)`, has("has resumed"))
 	h.well("the restore")
 	h.csm("node renew prod-eu/n1 --wait --timeout 100s")
 	h.well("a renewal after the restore")

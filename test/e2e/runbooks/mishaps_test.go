@@ -97,6 +97,8 @@ func stateRolledBack(o operator) {
 		}
 	}
 	o.heardOf(a, `"msg":"target"`, `"generation":107`) // above the leap of 2^30
+	o.expect("csm backup review", 0, "held: restored from")
+	o.planned("csm backup resume")
 	o.expect("csm system unfreeze --reason 'state is checked' --yes", 0)
 	o.expect("csm check quorum agents", 0, "voters=3")
 	a.Process.Kill()

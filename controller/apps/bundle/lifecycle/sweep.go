@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,6 +23,9 @@ const systemActor = "system"
 // Sweep starts to end the versions whose time is over, and finishes those whose role has ended. The leader runs it.
 func (s *Service) Sweep(ctx context.Context) error {
 	due, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (bool, error) {
+		if restore, err := restored.Read(ctx, q); err != nil || restore.Held { // it may have been renewed after the backup
+			return false, err
+		}
 		return bundle.AnyDue(ctx, q, s.Clock.Now())
 	})
 	if err == nil && due {

@@ -33,6 +33,9 @@ systemctl start csm-controller
 # 3. on each other controller: reset-identity as above, then let it join with a new token:
 csm system join-token
 csm-controller join --pin … --token-file …
+# 4. see what differs from the backup, then let the unfinished work continue:
+csm backup review
+csm backup resume
 `, b.Index, b.CreateTime.Format("2006-01-02 15:04:05 MST"), b.Controller, b.Location)
 		return s.Print(ui.View{Object: raw, Text: text})
 	})

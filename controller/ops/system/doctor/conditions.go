@@ -28,6 +28,7 @@ var runbooks = map[string]string{
 	"no-token":          "hsm-token-lost",
 	"no-vault":          "vault-out",
 	"ocsp-late":         "revocation-late",
+	"restore-held":      "all-controllers-lost",
 	"state-rolled-back": "state-rolled-back",
 	"store-contested":   "store-contested",
 	"store-failed":      "proof-fails",

@@ -1,5 +1,6 @@
 import type { BodyOf, ChangePlan, IfBodyRequired, Operation, OperationId, QueryOf, ResultOf } from './operation'
 import { type Problem, problemOf, unreachable } from './problem'
+import { noteRestored } from './restored'
 
 export interface CallOptions<Id extends OperationId> {
   body?: BodyOf<Id>
@@ -60,6 +61,7 @@ export async function download<Id extends OperationId>(operation: Operation<Id>,
 async function send<Id extends OperationId>(operation: Operation, name: string, options: CallOptions<Id>) {
   const request = () => fetchOnce(operation.method, urlOf(operation, name, options.query), options)
   let response = await request()
+  noteRestored(response)
   if (response.ok) return response
   let problem = await problemOf(response)
   if (problem.reason === 'token-expired' && (await refreshSession())) {

@@ -7,6 +7,7 @@ import { useIdleLogout } from '@/session/idle'
 import { SessionGate } from '@/session/SessionGate'
 import { useUser } from '@/session/session'
 import { Announcements } from '@/ui/Announcements'
+import { RestoreNotice } from '@/ui/RestoreNotice'
 import { Brand } from './Brand'
 import { ConnectionBadge, ConnectionNotice } from './Connection'
 import classes from './Frame.module.css'
@@ -71,6 +72,7 @@ function Shell() {
       <AppShell.Main id="content" ref={main} tabIndex={-1}>
         <div className={classes.content}>
           <ConnectionNotice connection={connection} />
+          <RestoreNotice />
           <Outlet />
         </div>
         <Announcements />

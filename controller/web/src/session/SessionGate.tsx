@@ -5,6 +5,7 @@ import { api, call, Problem } from '@/api'
 import { sessionChanges } from '@/api/client'
 import { queryClient } from '@/api/queries'
 import { ProblemNotice } from '@/ui/Notice'
+import { RestoreNotice } from '@/ui/RestoreNotice'
 import { CurrentUser, otherTabs, type User } from './session'
 
 const Login = lazy(() => import('./login/Login'))
@@ -69,6 +70,7 @@ export function SessionGate({ children }: { children: ReactNode }) {
   if (user === null || linkPending) {
     return (
       <Suspense>
+        <RestoreNotice />
         <Login ended={hadSession && !linkPending} onDone={loggedIn} />
       </Suspense>
     )

@@ -9,6 +9,7 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
+import { RestoreReview } from './RestoreReview'
 
 function Lock({ lock }: { lock: Schemas['Backup']['lock'] }) {
   if (!lock) return 'No'
@@ -81,6 +82,7 @@ export default function BackupsScreen() {
       description="Encrypted copies of the whole state. A locked backup stays until its lock ends, even beyond the number to keep."
       actions={create}
     >
+      <RestoreReview />
       <Section>
         <ListTable
           label="Backups"

@@ -1,0 +1,65 @@
+package backupcli
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+func review(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "review", Short: "Show what differs after a restore, and what CSM would do next", Args: cobra.NoArgs,
+		Example: "  csm backup review"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		r, raw, err := cli.Get(s, op.GetRestore())
+		if err != nil {
+			return err
+		}
+		return s.Print(ui.View{Object: raw, Text: reportText(r)})
+	})
+}
+
+func resume(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "resume", Short: "Let a restored system continue its work", Args: cobra.NoArgs,
+		Long:    "Does what `csm backup review` announces. Run it again for nodes that were not connected the first time.",
+		Example: "  csm backup resume --dry-run\n  csm backup resume --plan HASH"}
+	return a.Run(c, func(s *cli.Session, _ []string) error {
+		_, raw, err := cli.SendConfirmed(s, op.ResumeRestore())
+		if err != nil || s.DryRun {
+			return err
+		}
+		return s.Print(ui.View{Object: raw, Text: "the system has resumed its work\n"})
+	})
+}
+
+func reportText(r api.RestoreReport) string {
+	if r.State == "none" {
+		return "this system was not restored\n"
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s: restored from %s at %s\n", r.State, ui.OneLine(r.Source), r.RestoreTime.Format("2006-01-02 15:04 MST"))
+	findings := func(title string, list []api.RestoreFinding) {
+		fmt.Fprintf(&b, "\n%s:\n", title)
+		for _, f := range list {
+			fmt.Fprintf(&b, "  %-7s %s\n          next: %s\n", f.Severity, ui.OneLine(f.Message), ui.OneLine(f.Next))
+		}
+		if len(list) == 0 {
+			b.WriteString("  none found\n")
+		}
+	}
+	findings("Differences from the backup", r.Differences)
+	if r.State != "resumed" {
+		findings("Unfinished in the backup", r.Unfinished)
+		fmt.Fprintf(&b, "\nWork that waits:\n  %s\n", strings.Join(r.Waiting, "; "))
+	}
+	fmt.Fprintf(&b, "\nCSM cannot see these lost changes. Repeat them:\n  %s\n", strings.Join(r.Repeat, "\n  "))
+	if r.State == "held" {
+		b.WriteString("\nThen run: csm backup resume\n")
+	}
+	return b.String()
+}

@@ -1,0 +1,161 @@
+package restore
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// comparison is the report's part for one cluster, with the command that does what it announces. follow may be nil.
+type comparison struct {
+	cluster  string
+	findings []RestoreFinding
+	follow   *clusterv1.FollowRing
+}
+
+func (c *comparison) add(severity, what string, names []string, next string) {
+	c.findings = appendNamed(c.findings, severity, displayName(c.cluster)+": "+what, names, next)
+}
+
+func (s Service) compareRings(ctx context.Context, status restored.Status) ([]comparison, error) {
+	clusters, err := state.Read(ctx, s.Store, listClusters)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]comparison, len(clusters))
+	for i, cluster := range clusters {
+		all[i].cluster = cluster
+		if err := s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+			t, err := trust.TrustOf(ctx, q, cluster)
+			if err != nil || t.Released {
+				return err
+			}
+			if err := all[i].compareMembers(ctx, q, status); err != nil {
+				return err
+			}
+			return all[i].compareStores(ctx, q, t, status, s.Clock.Now())
+		}); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status restored.Status) error {
+	silent, err := state.Collect(ctx, q, state.Text, `SELECT substr(n.name, length(n.cluster || '/nodes/') + 1) FROM nodes n
+		JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation
+		WHERE n.cluster = ?1 AND g.state <> ?2 AND NOT (g.connected = 1 AND g.transition_ms >= ?3) ORDER BY 1`,
+		c.cluster, record.Revoked, status.Time.UnixMilli())
+	if err != nil {
+		return err
+	}
+	c.add(health.Warning, "not connected, so their state is unknown", silent,
+		"wait for their agents, or run `csm push run --stay 1h`; if they return later, resume again. "+
+			"A node that was replaced after the backup must join again")
+	// A member has no node until its agent has reported the host ID, so the nodes' addresses count too.
+	addresses, err := state.Collect(ctx, q, func(r state.Scanner) ([]string, error) {
+		column, err := state.Text(r)
+		if err != nil {
+			return nil, err
+		}
+		names, err := nodenames.FromColumn(column)
+		return names.IPs, err
+	}, `SELECT names FROM nodes WHERE cluster = ? AND incarnation > 0`, c.cluster)
+	if err != nil {
+		return err
+	}
+	known := slices.Concat(addresses...)
+	membership, err := ring.Of(ctx, q, c.cluster)
+	var strangers []string
+	for _, m := range membership.Members {
+		if m.Node == "" && !slices.Contains(known, m.Address) {
+			strangers = append(strangers, m.Address)
+		}
+	}
+	c.add(health.Warning, "members of the ring that the backup does not know", strangers,
+		"CSM does not renew them until they join again: `csm cluster join-command`")
+	return err
+}
+
+func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust.Trust, status restored.Status, now time.Time) error {
+	stores, err := ahead.Stores(ctx, q, c.cluster, c.cluster, status.Index)
+	if err != nil {
+		return err
+	}
+	nodes := func(match func(ahead.Store) bool) (names []string) {
+		for _, s := range stores {
+			if match(s) {
+				names = append(names, resource.Last(s.Node))
+			}
+		}
+		return names
+	}
+	follow := &clusterv1.FollowRing{Cluster: c.cluster}
+	for _, sum := range t.Anchors {
+		if slices.ContainsFunc(stores, func(s ahead.Store) bool { return record.Contains(s.Retired, sum) }) {
+			follow.Retired = append(follow.Retired, sum)
+		}
+	}
+	if retiring := nodes(func(s ahead.Store) bool { return len(s.Retired) > 0 }); len(retiring) > 0 {
+		if follow.Authority, err = findSuccessor(ctx, q, c.cluster, stores, now); err != nil || follow.Authority == "" {
+			c.add(health.Error, "moved to a CA that the backup cannot identify", retiring,
+				"CSM renews none of these nodes. Restore a newer backup, or import that CA (`csm ca import`) and resume again")
+			return err
+		}
+		c.follow, t.Authority = follow, follow.Authority
+		c.add(health.Error, "retired a CA after the backup, so renewals wait", retiring,
+			fmt.Sprintf("on resume, the cluster retires it too and uses the CA %s", resource.Last(t.Authority)))
+	}
+	if changed := nodes(ahead.Store.NeedsRenewal); len(changed) > 0 {
+		c.follow = follow
+		c.add(health.Warning, "changed their certificate or truststore after the backup", changed,
+			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", resource.Last(t.Authority)))
+	}
+	c.add(health.Warning, "changed after the backup, in which they have another CA's certificate",
+		nodes(func(s ahead.Store) bool { return s.Changed && s.Foreign }), "CSM does not renew them until a rotation takes them over")
+	c.add(health.Info, "have a requested change that has not begun",
+		nodes(func(s ahead.Store) bool { return status.Held && s.Requested && !s.Changed && !s.Foreign }), "on resume, it begins")
+	return nil
+}
+
+// findSuccessor returns the one authority of the tenant that all changed stores trust, or "" if there is none or several.
+func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores []ahead.Store, now time.Time) (string, error) {
+	names, err := state.Collect(ctx, q, state.Text, `SELECT name FROM authorities WHERE name BETWEEN ?1 || '/' AND ?1 || '0' ORDER BY 1`,
+		resource.Parent(cluster))
+	if err != nil {
+		return "", err
+	}
+	var trusted []string
+	for _, name := range names {
+		a, err := authority.InState(ctx, q, name)
+		if err != nil {
+			return "", err
+		}
+		if slices.ContainsFunc(a.Roots(now), func(der []byte) bool {
+			sum := sha256.Sum256(der)
+			return !slices.ContainsFunc(stores, func(s ahead.Store) bool {
+				return s.Changed && len(s.Trusted) > 0 && !record.Contains(s.Trusted, sum[:])
+			})
+		}) {
+			trusted = append(trusted, name)
+		}
+	}
+	if len(trusted) != 1 {
+		return "", nil
+	}
+	return trusted[0], nil
+}

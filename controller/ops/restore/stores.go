@@ -1,0 +1,96 @@
+package restore
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+const (
+	// askWithin limits the wait for rings, and that for the backups' store.
+	askWithin     = 5 * time.Second
+	parallelRings = 16
+)
+
+// compareRoles reads the roles of each connected ring. A ring that cannot be read is a finding.
+func (s Service) compareRoles(ctx context.Context) ([]RestoreFinding, error) {
+	clusters, err := state.Select(ctx, s.Store, state.Text, `SELECT cluster FROM databases ORDER BY 1`)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	found := make([][]RestoreFinding, len(clusters))
+	var group errgroup.Group
+	group.SetLimit(parallelRings)
+	for i, cluster := range clusters {
+		group.Go(func() error {
+			names, err := s.unknownRoles(ctx, cluster)
+			found[i] = appendNamed(nil, health.Warning, displayName(cluster)+": database roles of CSM that the backup does not know",
+				names, "CSM does not end them. Apply your file of roles again, and drop those that should not stay")
+			if err != nil {
+				found[i] = []RestoreFinding{{health.Warning, displayName(cluster) + ": its database roles cannot be read, so they are unknown",
+					"`csm doctor` shows why"}}
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+	return slices.Concat(found...), err
+}
+
+func (s Service) unknownRoles(ctx context.Context, cluster string) ([]string, error) {
+	actual, err := s.Database.ReadRing(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	recorded, err := s.Database.Roles(ctx, cluster)
+	known := map[string]bool{}
+	for _, r := range recorded {
+		known[r.Name] = r.State != database.Ended
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(actual.Roles)), func(name string) bool { return known[name] || !actual.Owns(name) }), err
+}
+
+// newerBackups finds backups from the lost period.
+func (s Service) newerBackups(ctx context.Context, status restored.Status) []RestoreFinding {
+	if s.BackupTo == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	files, err := backup.Search(ctx, s.S3, s.BackupTo)
+	if err != nil {
+		return []RestoreFinding{{health.Warning, "backup.to cannot be read, so it is unknown whether a newer backup exists",
+			"`csm-controller snapshot list` shows why"}}
+	}
+	var newer []string
+	for _, f := range files {
+		if h := f.Header; h.SystemID == s.SystemID && h.Index > status.Index-members.EraLeap && h.Created.Before(status.Time) {
+			newer = append(newer, h.ID)
+		}
+	}
+	return appendNamed(nil, health.Warning, "newer backups exist", newer, "unless you chose the older state, restore the newest of them")
+}
+
+// storeFindings returns the conditions of the ledger's keyspace, the archive, and the roles on rings.
+func (s Service) storeFindings(ctx context.Context) (found []RestoreFinding) {
+	for _, c := range s.Health.Conditions(ctx) {
+		if noun, _, _ := strings.Cut(c.Type, "-"); noun == "ledger" || noun == "archive" || c.Type == "role-drift" ||
+			c.Type == health.CheckFailed {
+			found = append(found, RestoreFinding{c.Severity, c.Message, c.Remedy})
+		}
+	}
+	return found
+}
