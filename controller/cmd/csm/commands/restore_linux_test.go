@@ -36,7 +36,9 @@ func startSimulatedRing(t *testing.T) simulatedRing {
 		tokens[fleetsim.Name(n)] = r.find(`"token": *"([^"]+)`,
 			r.prints(0, "cluster join-command -o json prod/"+fleetsim.Name(n)+" --ip "+fleetsim.Address(n).String()))
 	}
-	r.must(fleetsim.Lay(t.Context(), spec, func(_ context.Context, _, node string, _ netip.Addr) (string, error) { return tokens[node], nil }))
+	r.must(fleetsim.Lay(t.Context(), spec, func(_ context.Context, _, node string, _ netip.Addr) (string, error) {
+		return tokens[node], nil
+	}))
 	sim, ended := fleetsim.New(spec), make(chan error)
 	sim.Log = slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})
 	go func() { ended <- sim.Run(t.Context()) }()
@@ -118,7 +120,8 @@ func (r simulatedRing) retire() {
 }
 
 // TestARestoreFromTheMiddleOfAProcessHarmsNoNode runs each process to its end, and restores a backup from its middle. The
-// same for a migration is TestARestoredMigrationTellsItsNodesNothing, and for a push TestARehearsalReachesNothingAndARestoreHoldsItsPushes.
+// same for a migration is TestARestoredMigrationTellsItsNodesNothing, and for a push
+// TestARehearsalReachesNothingAndARestoreHoldsItsPushes.
 func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("runs in make test-full")
@@ -144,7 +147,7 @@ func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 			r.awaits("rollout list -c prod", "done")
 			return backup
 		}},
-		"key rotation": {report: "Differences from the backup: none found", run: func(r simulatedRing) string {
+		"key rotation": {report: "Differences from the backup:\n  none found", run: func(r simulatedRing) string {
 			r.prints(0, "key kek rotate --reason test --yes")
 			backup := r.backUp()
 			r.prints(0, "key rotate --reason test")

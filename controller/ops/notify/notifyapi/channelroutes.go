@@ -27,7 +27,8 @@ func (s *api) channelRoutes(in scope) {
 			return storedapi.Propose(ctx, n.Log, name, &clusterv1.DeleteChannel{Name: name})
 		})
 	storedapi.Action(c, storedapi.Op{Verb: "test", Summary: "Send a test message through a " + parent + " channel"}, s.testChannel)
-	storedapi.Action(c, storedapi.Op{Verb: "resolve", Summary: "Send the end of a lost alert through a " + parent + " channel"}, s.resolveAlert)
+	storedapi.Action(c, storedapi.Op{Verb: "resolve", Summary: "Send the end of a lost alert through a " + parent + " channel"},
+		s.resolveAlert)
 	storedapi.Action(c, storedapi.Op{Verb: "replay", Summary: "Send events again through a " + parent + " channel, as a job",
 		Status: http.StatusAccepted}, s.replayChannel)
 	storedapi.Action(c, storedapi.Op{Verb: "skip", Summary: "Give up the events that a " + parent + " channel has not delivered",
