@@ -60,6 +60,8 @@ type Node struct {
 	errors    int
 	wg        sync.WaitGroup
 	closed    bool
+	// now is set by StartAt.
+	now func() time.Time
 }
 
 // Start opens both ports on 127.0.0.1 over the store's files, which need not exist before the first handshake.
@@ -85,6 +87,16 @@ func Start(t testing.TB, s *cassandra.Store) *Node {
 		n.serve(k, l)
 	}
 	s.Ports = []cassandra.Port{n.instance.InternodePort(), n.instance.CQLPort()}
+	t.Cleanup(n.Stop)
+	return n
+}
+
+// StartAt opens the store's own ports, for an agent in another process. That agent cannot call Reload, so this node reads its files
+// at each handshake. It judges the certificates of clients by now.
+func StartAt(t testing.TB, s *cassandra.Store, now func() time.Time) *Node {
+	t.Helper()
+	n := &Node{Store: s, now: now, listeners: map[agentv1.PortKind]net.Listener{}, mode: map[agentv1.PortKind]Mode{}}
+	n.Restart(t)
 	t.Cleanup(n.Stop)
 	return n
 }
@@ -265,7 +277,7 @@ func (n *Node) context(k agentv1.PortKind, mode Mode) (*tls.Config, error) {
 	if mode == Other {
 		return &tls.Config{Certificates: []tls.Certificate{*n.other}, ClientAuth: tls.RequireAnyClientCert}, nil
 	}
-	if c := n.cached[k]; c != nil {
+	if c := n.cached[k]; c != nil && n.now == nil {
 		return c, nil
 	}
 	c, err := n.build()
@@ -337,7 +349,7 @@ func (n *Node) build() (*tls.Config, error) {
 		cert.Certificate = append(cert.Certificate, c.Raw)
 	}
 	return &tls.Config{Certificates: []tls.Certificate{cert}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: roots,
-		SessionTicketsDisabled: true}, nil
+		SessionTicketsDisabled: true, Time: n.now}, nil
 }
 
 func crc(b []byte) uint32 {
