@@ -2445,6 +2445,13 @@ components:
         updateTime:
           format: date-time
           type: string
+        usedBy:
+          description: what depends on it; only in the answer of getAuthority
+          items:
+            $ref: '#/components/schemas/AuthorityUse'
+          type:
+            - array
+            - "null"
         warnings:
           description: only in the answer that creates it
           items:
@@ -2475,6 +2482,26 @@ components:
           maxLength: 256
           type: string
           x-csm-zero-differs: true
+      type: object
+    AuthorityUse:
+      additionalProperties: false
+      properties:
+        detail:
+          type: string
+        kind:
+          description: cluster, port, ledger, acme-directory, application, database or certificate
+          examples:
+            - cluster
+          type: string
+        name:
+          description: missing in an entry that stands for several
+          type: string
+        remedy:
+          description: how to move it to another authority, called NEW
+          type: string
+      required:
+        - kind
+        - remedy
       type: object
     Backup:
       additionalProperties: false
@@ -18406,7 +18433,7 @@ paths:
           $ref: '#/components/responses/Internal'
         "503":
           $ref: '#/components/responses/Unavailable'
-      summary: 'Readiness of this controller: leader, lag, keys, disk, clock'
+      summary: 'Readiness of this controller: leader, lag, keys, disk, clock, identity'
       tags:
         - health
   /v1/account:

@@ -448,11 +448,19 @@ type Authority struct {
 	TrustDomain   string            `json:"trustDomain,omitzero"` // of all system identities; empty for a tenant's authority
 	UID           string            `json:"uid"`
 	UpdateTime    time.Time         `json:"updateTime"`
+	UsedBy        []AuthorityUse    `json:"usedBy,omitzero"`   // what depends on it; only in the answer of getAuthority
 	Warnings      []string          `json:"warnings,omitzero"` // only in the answer that creates it
 }
 
 type AuthorityChange struct {
 	DisplayName *string `json:"displayName,omitzero"` // existing certificates keep their subjects
+}
+
+type AuthorityUse struct {
+	Detail string `json:"detail,omitzero"`
+	Kind   string `json:"kind"`          // cluster, port, ledger, acme-directory, application, database or certificate
+	Name   string `json:"name,omitzero"` // missing in an entry that stands for several
+	Remedy string `json:"remedy"`        // how to move it to another authority, called NEW
 }
 
 type Backup struct {
