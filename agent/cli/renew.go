@@ -3,7 +3,6 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -11,10 +10,8 @@ import (
 func renewCommand() *cobra.Command {
 	var noWayBack bool
 	c := &cobra.Command{Use: "renew [INSTANCE]",
-		Short: "Allow a renewal that cannot be rolled back, because the old certificate has expired", Args: cobra.MaximumNArgs(1),
-		Long: "The agent keeps the old keystore to restore it if the new certificate cannot be verified. If the old certificate has expired, a rollback is impossible, and the agent refuses\n" +
-			"to renew under a running Cassandra. With --no-way-back you allow it for the next hour, only where the current certificate has expired. Then request the renewal:\n" +
-			"`csm node renew NODE --wait`. Do NOT restart Cassandra instead: its peers would refuse the node.",
+		Short: "Do nothing: the agent replaces an expired certificate by itself", Args: cobra.MaximumNArgs(1),
+		Long:    "Earlier releases needed this command before they replaced an expired certificate. It remains for scripts that call it.",
 		Example: "  csm-agent renew --no-way-back",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := load(cmd)
@@ -25,18 +22,12 @@ func renewCommand() *cobra.Command {
 				return fault.New(fault.Invalid, "usage", "request a renewal with `csm node renew`").
 					Do("this command only takes --no-way-back")
 			}
-			list, err := instances(conf, args)
-			if err != nil {
+			if _, err := instances(conf, args); err != nil {
 				return err
 			}
-			for _, in := range list {
-				if err := node.AllowNoWayBack(conf.Folder(in)); err != nil {
-					return err
-				}
-			}
-			cli.Of(cmd).Say("the agent accepts an expired certificate for one hour; next: csm node renew NODE --wait")
+			cli.Of(cmd).Say("the agent replaces an expired certificate by itself; `csm why NODE` shows what holds it")
 			return nil
 		}}
-	c.Flags().BoolVar(&noWayBack, "no-way-back", false, "confirm that the renewal cannot be rolled back")
+	c.Flags().BoolVar(&noWayBack, "no-way-back", false, "has no effect")
 	return c
 }

@@ -120,8 +120,8 @@ type Plan struct {
 	// Given is true if the controllers issued the current leaf. The plan's anchors that are already in the truststore
 	// then count as ours, even without a record.
 	Given bool
-	// NoWayBack allows an install although the old pair is broken or expired, so that no rollback is possible. Only an
-	// operator may ask for it.
+	// NoWayBack allows an install although the old pair is broken or expired, so that no rollback is possible. The agent
+	// sets it over an expired leaf, which no peer accepts anyway.
 	NoWayBack bool
 }
 

@@ -329,7 +329,7 @@ func TestAReloadThatCannotRunFailsATrustMove(t *testing.T) {
 	}
 }
 
-func TestAnExpiredOldPairIsNoWayBackUnlessAnOperatorSaysSo(t *testing.T) {
+func TestAnExpiredOldPairIsNoWayBackUnlessThePlanAllowsIt(t *testing.T) {
 	w := newWorld(t, keystore.PEM)
 	old := w.ca.Leaf(func(c *x509.Certificate) {
 		c.NotBefore, c.NotAfter = time.Now().Add(-48*time.Hour), time.Now().Add(-time.Hour)

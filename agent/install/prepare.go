@@ -288,7 +288,7 @@ func (t *transaction) preflightOld(ctx context.Context) error {
 	}
 	f := fault.From(err)
 	return fault.Wrap(err, fault.Refused, "no-way-back", "the pair in place (%s) could not be put back", f.Reason).
-		Do("check the node; an operator must confirm an install in this state")
+		Do("repair the files; `csm-agent inspect` on the node shows what is wrong with them")
 }
 
 // baseline probes each port to learn what it serves and that it accepts our current certificate. The handshake also

@@ -139,7 +139,8 @@ func (i *Installer) Reprove(ctx context.Context, site Site) (*Outcome, error) {
 		return &o, err
 	}
 	r := t.rec
-	if r.Theirs || len(r.History) < 2 || Settled(r.Installed, r.Proved, t.i.o.Clock.Now(), r.Files) {
+	expired := t.new.key != nil && t.i.o.Now().After(t.new.key.Leaf().NotAfter) // an older generation is no better
+	if r.Theirs || expired || len(r.History) < 2 || Settled(r.Installed, r.Proved, t.i.o.Clock.Now(), r.Files) {
 		o, err := t.failedRestore(err)
 		return &o, err
 	}

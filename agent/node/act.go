@@ -289,9 +289,7 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 	f := n.factsOf(s.Name)
 	p := install.Plan{Site: n.site(s), Claim: claim, Generation: t.Generation,
 		Given: len(f.LeafSha256) > 0 && bytes.Equal(f.LeafSha256, t.LeafSha256)}
-	if f.GetNotAfter() != nil {
-		p.NoWayBack = noWayBack(n.o.Config.Folder(n.o.Instance), f.NotAfter.AsTime(), n.now())
-	}
+	p.NoWayBack = f.GetNotAfter() != nil && !n.now().Before(f.NotAfter.AsTime())
 	p.Neighbour, p.Members = n.neighbour(claim, s.Name), n.memberAddresses()
 	var err error
 	if p.Anchors, err = n.anchors(); err != nil {

@@ -49,7 +49,15 @@ func (o *offers) keep(authority string, c *tls.Certificate) {
 // offered returns the certificate to present for a task: the node's own, or one from the task's authority.
 func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	if t.Authority == "" {
-		return ownCertificate(inst, t.GetPort().GetKind())
+		own, err := ownCertificate(inst, t.GetPort().GetKind())
+		if err != nil || own.Leaf == nil || n.now().Before(own.Leaf.NotAfter) {
+			return own, err
+		}
+		// A port that checks clients refuses an expired certificate, so no node of an expired ring could prove another.
+		if substitute, err := n.askOffer(ctx, t); !fault.HasReason(err, "no-task") {
+			return substitute, err
+		}
+		return own, nil // these controllers issue none, and the port may not check clients
 	}
 	if c := n.offers.get(t.Authority, n.now()); c != nil {
 		return c, nil

@@ -38,6 +38,7 @@ func Module(asked ...move.Gates) state.Module {
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},
+			{Number: move.SchemaExpiredRings, Opens: "recovery of a running ring whose certificates or root have expired"},
 			{Number: schemaForget, Opens: "removal of nodes and clusters"},
 			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 			{Number: schemaUpdateCluster, Opens: "changing a cluster's Cassandra name and region (csm cluster update)"},

@@ -149,9 +149,12 @@ func (f *Fleet) OpenProbe(ctx context.Context, task string) (move.ProbeTask, err
 		var names string
 		ok, err := state.Found(q.QueryRowContext(ctx,
 			`SELECT t.prober, t.authority, n.incarnation, n.names, c.region FROM proof_tasks t JOIN nodes n ON n.name = t.prober JOIN clusters c ON c.name = n.cluster
-			WHERE t.task = ? AND t.authority <> '' AND t.recorded = 0 AND t.deadline_ms > ?`, task, now).
+			WHERE t.task = ? AND t.recorded = 0 AND t.deadline_ms > ?`, task, now).
 			Scan(&p.Prober, &p.Authority, &p.Incarnation, &names, &p.Region))
-		if err == nil && !ok {
+		if ok && p.Authority == "" {
+			p.Authority, err = move.SubstituteAuthority(ctx, q, p.Prober, state.Time(now))
+		}
+		if err == nil && p.Authority == "" {
 			err = fault.New(fault.NotFound, "no-task", "there is no such open task that needs a certificate").Do("wait to be asked again")
 		}
 		if err == nil {

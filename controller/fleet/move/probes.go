@@ -1,6 +1,7 @@
 package move
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
@@ -27,6 +28,21 @@ type ProbeTask struct {
 	Names       nodenames.Names
 }
 
+// SchemaExpiredRings is the alteration that lets a running ring recover after all its certificates, or its root, have expired.
+const SchemaExpiredRings = 9611
+
+// SubstituteAuthority returns the authority whose probe certificate a prober may offer in place of its own, which has expired.
+// It returns "" for any other prober.
+func SubstituteAuthority(ctx context.Context, q state.Querier, prober string, now time.Time) (authority string, err error) {
+	if on, err := state.InForce(ctx, q, SchemaExpiredRings); err != nil || !on {
+		return "", err
+	}
+	_, err = state.Found(q.QueryRowContext(ctx, `SELECT c.authority FROM nodes n JOIN clusters c ON c.name = n.cluster
+		WHERE n.name = ? AND EXISTS (SELECT 1 FROM stores s WHERE s.node = n.name AND s.not_after_ms BETWEEN 1 AND ?)`,
+		prober, now.UnixMilli()).Scan(&authority))
+	return authority, err
+}
+
 // probeAllowed checks a probe certificate. It must be short-lived, belong to an open task of the prober, come from the
 // task's authority and carry only the prober's names. It needs no claim, because it changes nothing on any node.
 func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
@@ -40,6 +56,11 @@ func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
 	n, err := record.ReadNode(a, t.prober)
 	if err != nil {
 		return err
+	}
+	if t.authority == "" {
+		if t.authority, err = SubstituteAuthority(a.Context(), a.Querier(), t.prober, a.Now); err != nil {
+			return err
+		}
 	}
 	now := a.Now.UnixMilli()
 	switch {

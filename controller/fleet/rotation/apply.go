@@ -101,7 +101,9 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 	case Begin:
 		err = m.beginWaves(a, r, v, s.standings)
 	case Enter:
-		err = m.prepareAndEnter(a, r, d.Next)
+		if err = m.abortAfterExpiry(a, r, v); err == nil {
+			err = m.prepareAndEnter(a, r, d.Next)
+		}
 	case Cycle:
 		err = m.cycleLinks(a, r, d.Node)
 	}
@@ -301,6 +303,10 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	v, err := s.fullView(m.waves)
 	if err != nil {
 		return err
+	}
+	if v.Expired {
+		return fault.New(fault.Refused, "root-expired", "the old root has expired, so it cannot sign again").
+			Do("finish the rotation: `csm rotation explain` shows what it waits for")
 	}
 	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return err

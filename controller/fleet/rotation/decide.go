@@ -62,6 +62,12 @@ func (g Gates) Decide(v View) Decision {
 	}
 	step, next := phaseExit(v)
 	reasons := g.Ask(step, v, "")
+	if v.Expired && v.Phase == phases.Distribute {
+		if len(reasons) > 0 {
+			return Decision{Action: Wait, Reasons: reasons}
+		}
+		return Decision{Action: Enter, Next: next}
+	}
 	state := v.Rollout.State
 	if v.Idle {
 		state = rolloutDone

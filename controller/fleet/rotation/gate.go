@@ -42,7 +42,7 @@ type Gates []Gate
 func (g Gates) Ask(s Step, v View, who string) []Reason {
 	var out []Reason
 	for _, x := range g {
-		if !slices.Contains(x.steps, s) {
+		if !slices.Contains(x.steps, s) || v.Expired && waivedAfterExpiry(x.Code, s) {
 			continue
 		}
 		for _, r := range x.check(v, who) {

@@ -170,6 +170,9 @@ func kindOf(c clusterFacts, prev, next *authority.Authority, foreign int, sumsAf
 func describePlan(c clusterFacts, r row, v View) RotationPlan {
 	p := RotationPlan{Cluster: c.Name, TrustDomain: c.Trust, Kind: r.kind, Before: r.before, After: r.after,
 		Emergency: r.emergency, Relaxed: v.relaxations(), Phases: phasesOf(r)}
+	if v.Expired {
+		p.Phases[0] = "distribute: skipped, because the old root has expired; each node takes the new anchors with its leaf"
+	}
 	for _, x := range r.sumsAfter {
 		if !containsSum(c.Anchors, x) {
 			p.Add = append(p.Add, hex.EncodeToString(x))

@@ -44,6 +44,8 @@ type View struct {
 	Members []Member
 	// Signer says why the CA for new leaves cannot sign. It is empty if it can.
 	Signer string
+	// Expired is true if the old root has expired. See oldRootExpired.
+	Expired bool
 	// Clients holds the applications that would break if the outgoing CA were withdrawn.
 	Clients []Client
 	// Bundles holds the bundle versions that would break. WorkingBundles counts the cluster's bundles that work now.

@@ -188,7 +188,7 @@ func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 
 // canaryGate lets only one node get a new leaf until all its clients have reconnected to it.
 func canaryGate(v View, who string) (out []Reason) {
-	if v.Phase != phases.Reissue || v.relaxes(relaxCanary) || len(v.awaitedClients("")) == 0 || who != "" && who == v.Canary {
+	if v.Phase != phases.Reissue || v.Expired || v.relaxes(relaxCanary) || len(v.awaitedClients("")) == 0 || who != "" && who == v.Canary {
 		return nil
 	}
 	if !v.canaryUp() {

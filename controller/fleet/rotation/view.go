@@ -80,6 +80,9 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if v.Signer, err = s.signerProblem(); err != nil {
 		return v, err
 	}
+	if v.Expired, err = s.oldRootExpired(); err != nil {
+		return v, err
+	}
 	bundles, err := bundle.OfCluster(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return v, err
