@@ -74,8 +74,11 @@ func IdentityTLS(current func() *state.Identity, now func() time.Time) *tls.Conf
 		if id := current(); id != nil {
 			v.TrustDomain = id.TrustDomain
 		}
-		if cs.DidResume { // sessions resume only with the same identity and bundle
-			return v.Recheck(cs.PeerCertificates)
+		if cs.DidResume && v.Recheck(cs.PeerCertificates) == nil { // sessions resume only with the same identity and bundle
+			return nil
+		}
+		if next := successorOfExpired(v.Roots(), cs.PeerCertificates, now()); next != nil {
+			v.Roots = func() []*x509.Certificate { return []*x509.Certificate{next} }
 		}
 		err := v.VerifyConnection(cs)
 		if err != nil && missed(current(), cs.PeerCertificates) {

@@ -49,6 +49,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3/s3api"
+	"github.com/cassandra-security-manager/csm/controller/server/causage"
 	"github.com/cassandra-security-manager/csm/controller/server/drillwork"
 )
 
@@ -59,7 +60,7 @@ func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDe
 func (s Services) systemDeps() systemapi.Deps {
 	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.LastVerified, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
-		CapToken: s.Logins.CapToken}
+		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf}
 }
 
 func (s Services) keyring() feature.Feature {
@@ -76,7 +77,8 @@ func (s Services) hsm() feature.Feature {
 }
 
 func (s Services) authority() feature.Feature {
-	d := authorityapi.Deps{Env: s.Env, Members: s.Quorum, Authorities: s.Authorities, Publisher: s.Publisher, Uses: s.Uses}
+	d := authorityapi.Deps{Env: s.Env, Members: s.Quorum, Authorities: s.Authorities, Publisher: s.Publisher, Uses: s.Uses,
+		UsedBy: (&causage.Finder{Env: s.Env, Config: s.Config}).Find}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Parent = s.Vault
 	}
@@ -159,7 +161,7 @@ func (s Services) backup() feature.Feature {
 }
 
 func (s Services) systemCA() feature.Feature {
-	return systemcaapi.Feature(systemcaapi.Deps{SystemCA: s.SystemCA})
+	return systemcaapi.Feature(systemcaapi.Deps{SystemCA: s.SystemCA, Automatic: s.Config.CARenewal})
 }
 
 func (s Services) tenants() feature.Feature {

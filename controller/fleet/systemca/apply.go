@@ -165,6 +165,9 @@ func rollback(a *state.Apply, r row, reason string) error {
 	if err := r.switchRoots(a, r.before, r.after, authority.Trusted); err != nil {
 		return err
 	}
+	if err := checkRootSigns(a); err != nil {
+		return err
+	}
 	if _, err := a.Exec(`UPDATE system_rotations SET paused = 0 WHERE name = ?`, r.name); err != nil {
 		return err
 	}
@@ -205,7 +208,11 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 	if err := r.switchRoots(a, r.after, r.before, authority.Retired); err != nil {
 		return nil, err
 	}
-	return &clusterv1.Empty{}, enterPhase(a, r, phases.Retire, "retired by hand: "+c.Reason)
+	event := "retired by hand: "
+	if a.InForce(schemaAutomatic) && a.Envelope.GetActor() == systemActor {
+		event = "retired: "
+	}
+	return &clusterv1.Empty{}, enterPhase(a, r, phases.Retire, event+c.Reason)
 }
 
 // recordExceptions records the identities that the rotation no longer waits for, named as in the gates' reasons. A controller

@@ -12,8 +12,9 @@ func Module() state.Module { return machine{All()}.module() }
 
 func (m machine) module() state.Module {
 	return state.Module{
-		Name:       "systemca",
-		Migrations: []state.Migration{{Number: 718, SQL: schema}},
+		Name:        "systemca",
+		Migrations:  []state.Migration{{Number: 718, SQL: schema}},
+		Alterations: []state.Alteration{{Number: schemaAutomatic, Opens: "automatic rotation of the system CA, also after it has expired"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)
 			state.Handle(r, m.applyAdvance)

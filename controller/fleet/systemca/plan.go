@@ -47,7 +47,13 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan,
 	if err != nil {
 		return p, err
 	}
-	if p.issuer = sys.Signing("", now); p.issuer == nil {
+	p.issuer = sys.Signing("", now)
+	if expired, err := rootExpired(ctx, q, sys, now); err != nil {
+		return p, err
+	} else if expired {
+		p.issuer = sys.ActiveRoot()
+	}
+	if p.issuer == nil {
 		return p, fault.New(fault.Unavailable, "no-root", "the system authority has no root that can sign").Do("restore a backup")
 	}
 	p.Before, p.After, p.Pin = p.issuer.Name, "a new root", identity.Pin(p.issuer.Certificate)

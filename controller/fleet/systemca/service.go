@@ -189,7 +189,7 @@ func (r *Rotations) Retire(ctx context.Context, name, planHash string, except []
 func (r *Rotations) Watch(ctx context.Context) error {
 	name, err := state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (string, error) {
 		x, ok, err := runningRotation(ctx, q)
-		if err != nil || !ok {
+		if err != nil || !ok || x.phase == phases.Reissued {
 			return "", err
 		}
 		v, err := loadView(ctx, q, r.clock.Now(), x)
@@ -259,6 +259,10 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 	}
 	d := r.gates.Decide(v)
 	out.Reasons, out.Next = d.Reasons[:min(len(d.Reasons), maxShown)], describeNext(v)
+	if at, ok := x.retireTime(); ok {
+		out.Reasons = slices.DeleteFunc(out.Reasons, func(r Reason) bool { return r.Code == "by-hand" })
+		out.Next = "CSM withdraws the old root on " + at.Format(time.DateOnly) + "; to do it sooner: csm rotation retire --system"
+	}
 	if d.Action == Wait && !x.paused && x.turn == "" {
 		out.State = "waiting"
 	}

@@ -87,7 +87,11 @@ func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View,
 		}
 		v.Identities = append(v.Identities, some...)
 	}
-	return v, nil
+	expired, err := rootExpired(ctx, q, s.sys, now)
+	if expired {
+		v = v.withoutOperator(r.since)
+	}
+	return v, err
 }
 
 // withSighting fills in an identity from its last sighting.

@@ -12,6 +12,7 @@ import (
 	"context"
 	"crypto"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"sync"
 	"time"
@@ -35,6 +36,9 @@ const (
 	IssuerValidity = 3 * 365 * 24 * time.Hour
 	Backdate       = 10 * time.Minute
 )
+
+// RootNotice is how long before a root's end CSM announces it, or rotates it if it is the system's.
+const RootNotice = 365 * 24 * time.Hour
 
 // State is the state of an authority or issuer.
 type State string
@@ -264,9 +268,24 @@ func (s *Authorities) IssuerFor(ctx context.Context, authority, region string) (
 	if best := s.chooseReachable(ctx, a, region); best != nil {
 		return best, nil
 	}
-	return nil, a.explainNoSigner(Issuing,
-		fault.New(fault.Unavailable, "no-issuer", "%s has no active issuer that is valid for another day", authority).
-			Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root"))
+	return nil, a.explainNoSigner(Issuing, a.errNoIssuer(s.clock.Now()))
+}
+
+func (a *Authority) errNoIssuer(now time.Time) error {
+	f := fault.New(fault.Unavailable, "no-issuer", "%s has no active issuer that is valid for another day", a.Name)
+	switch root := newestRoot(a); {
+	case a.Name == SystemName:
+		return f.Do("start all controllers, and they replace the system CA within a minute; see docs/runbooks/ca-expired.md")
+	case root == nil || root.Certificate.NotAfter.Sub(now) < minRemaining:
+		return f.Do("its root has ended too: %s", ReplacementRemedy(a.Name))
+	}
+	return f.Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root")
+}
+
+// ReplacementRemedy says how to replace an authority whose root ends.
+func ReplacementRemedy(name string) string {
+	return fmt.Sprintf("run `csm ca create NEW -T %[1]s --region REGION`; `csm ca get %[2]s -T %[1]s` then shows how to move each use",
+		resource.Segment(name, "tenants"), resource.Last(name))
 }
 
 // chooseReachable is like chooseIssuer, but avoids issuers whose keys were recently unreachable, unless there are no others.
@@ -369,8 +388,8 @@ func (a *Authority) findIssuer(name string) *Issuer {
 	return nil
 }
 
-// Anchors returns the roots that a client must trust: all unexpired ones, active or retired. It leaves out retired
-// roots of the system authority, which package systemca has proved unused.
+// Anchors returns the roots that a client must trust: all unexpired ones, active or retired. For the system authority
+// they are those that no rotation has retired: controllers and agents need an expired one to move to its successor.
 func (s *Authorities) Anchors(ctx context.Context, authority string) ([]*x509.Certificate, error) {
 	a, err := s.Get(ctx, authority)
 	if err != nil {
@@ -378,7 +397,11 @@ func (s *Authorities) Anchors(ctx context.Context, authority string) ([]*x509.Ce
 	}
 	var out []*x509.Certificate
 	for _, i := range a.Issuers {
-		if i.Kind == Root && i.Certificate.NotAfter.After(s.clock.Now()) && (authority != SystemName || i.State != Retired) {
+		trusted := i.Certificate.NotAfter.After(s.clock.Now())
+		if authority == SystemName {
+			trusted = i.State != Retired
+		}
+		if i.Kind == Root && trusted {
 			out = append(out, i.Certificate)
 		}
 	}

@@ -174,6 +174,10 @@ func (s *Authorities) CheckIssuer(ctx context.Context, authority, region string)
 	if root == nil {
 		return nil, nil, a.explainNoSigner(Root, fault.New(fault.Unavailable, "no-root", "%s has no active root", authority))
 	}
+	if s.clock.Now().After(root.Certificate.NotAfter) {
+		return nil, nil, fault.New(fault.Refused, "root-expired", "the root of %s has expired", authority).
+			Do("%s", ReplacementRemedy(authority))
+	}
 	if strings.HasPrefix(root.Key, externalKey) {
 		return nil, nil, fault.New(fault.Refused, "external-root", "the root of %s is not here", authority).
 			Do("make a request with `csm ca csr %s --region %s`, have it signed, and install the chain", resource.Last(authority), region)

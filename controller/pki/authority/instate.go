@@ -40,3 +40,6 @@ func (a *Authority) Roots(now time.Time) (out [][]byte) {
 func (a *Authority) Signing(region string, now time.Time) *Issuer {
 	return chooseIssuer(a, region, now, nil)
 }
+
+// ActiveRoot returns the newest active root, even if it has expired, or nil.
+func (a *Authority) ActiveRoot() *Issuer { return newestRoot(a) }

@@ -59,7 +59,8 @@ type upkeepPlan struct {
 // planUpkeep returns the work that is due. It is pure.
 func (a *Authority) planUpkeep(now time.Time) (u upkeepPlan) {
 	root := newestRoot(a)
-	if root == nil || root.External() || root.Shredded() || a.State != Active || a.Name == SystemName {
+	if root == nil || root.External() || root.Shredded() || a.State != Active || a.Name == SystemName ||
+		now.After(root.Certificate.NotAfter) {
 		return u
 	}
 	until := now.Add(IssuerValidity)

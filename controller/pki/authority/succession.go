@@ -7,6 +7,7 @@ import (
 	"crypto/x509/pkix"
 	"net/url"
 	"strconv"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -63,6 +64,10 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 		return nil, err
 	}
 	configureSystemRoot(tmpl, a.TrustDomain)
+	if s.clock.Until(old.Certificate.NotAfter) <= RootNotice {
+		// The clock alone starts this rotation. If it is wrong by years, the new root must be valid once it is corrected.
+		tmpl.NotBefore = old.CreateTime.Truncate(time.Second)
+	}
 	next, err := s.keys.Signer(ctx, rec.Key)
 	if err != nil {
 		return nil, err

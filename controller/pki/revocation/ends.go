@@ -20,7 +20,7 @@ type End struct {
 	// VaultParent is that of the issuer.
 	VaultParent string
 	// Lists and Deltas are for the complete and the delta list that ends first, Signer is for the certificate of the OCSP signer. They are
-	// missing for the CA of another company.
+	// missing for the CA of another company, and for one that has expired.
 	Lists, Deltas, Signer Due
 	// Refusal is why this controller signs neither, whatever its keys can do: it was removed, its state is old, or its clock is wrong.
 	Refusal error
@@ -54,7 +54,7 @@ func (s *Publisher) Ends(ctx context.Context) ([]End, error) {
 			e := End{Authority: a.Name, Issuer: i.Name, Kind: i.Kind, Region: i.Region, NotAfter: i.Certificate.NotAfter,
 				VaultParent: i.VaultParent,
 				Foreign:     i.External() || i.Kind == authority.Issuing && !a.UnderOwnRoot(i), Succeeded: i.Kind == authority.Issuing && !a.Signs(i)}
-			if !i.External() {
+			if !i.External() && s.clock.Now().Before(e.NotAfter) {
 				e.Lists, e.Deltas = dueOf(s.firstUpdate(ctx, i, false)), dueOf(s.firstUpdate(ctx, i, true))
 				e.Signer = dueOf(s.SignerEnd(ctx, i.PublicID))
 				e.Refusal = s.maySignStatus()

@@ -35,7 +35,7 @@ func TestReadinessSaysWhichCheckFailsAndWhatToDo(t *testing.T) {
 		w.Quorum.SetHealth(c.health)
 		a := as(t, w, nil).get("/readyz?verbose")
 		var h systemapi.Health
-		if err := json.Unmarshal(a.body, &h); err != nil || len(h.Checks) != 5 {
+		if err := json.Unmarshal(a.body, &h); err != nil || len(h.Checks) != 6 {
 			t.Fatalf("%s: %v %s", name, err, a.body)
 		}
 		want := map[bool]int{true: 200, false: 503}[c.fails == ""]

@@ -71,7 +71,8 @@ type Config struct {
 	PKIOCSP bool `yaml:"pki_ocsp"`
 	// A controller that has been cut off from the quorum for this long signs no new revocation lists and OCSP responses. At least 1m.
 	PKIMaxStateAge time.Duration `yaml:"pki_max_state_age"`
-	// The leader replaces issuing CAs before they cut the lifetime of certificates short. `false` on every controller leaves that to you.
+	// The leader replaces issuing CAs before they cut the lifetime of certificates short, and rotates the system CA.
+	// `false` on every controller leaves that to you.
 	CARenewal bool `yaml:"ca_renewal"`
 	// Passwords, sessions and second factors ([logins.md](../guides/logins.md)). Use the same values on all controllers.
 	Login login.Config `yaml:"login"`

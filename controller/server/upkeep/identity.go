@@ -12,11 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// A system identity is valid for 30 days and is renewed after two thirds of that time.
-const (
-	identityLifetime = 30 * 24 * time.Hour
-	identityRenewAt  = identityLifetime * 2 / 3
-)
+// renewalTime returns when two thirds of an identity's lifetime have passed. The end of its root may have cut that short.
+func renewalTime(leaf *x509.Certificate) time.Time {
+	return leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) * 2 / 3)
+}
 
 // identityRetry is the retry interval for a step that other controllers wait for. The loop cannot rely on a state
 // change to wake it.
@@ -37,7 +36,7 @@ func (u *Upkeep) identityLoop(ctx context.Context) error {
 			u.Logger.Warn("failed to read which root signs identities; trying again", "error", err)
 			next = identityRetry
 		}
-		if due := u.Identity.Leaf().NotBefore.Add(identityRenewAt); moves || time.Now().After(due) {
+		if due := renewalTime(u.Identity.Leaf()); moves || time.Now().After(due) {
 			if err := u.renewIdentity(ctx); err != nil {
 				u.Logger.Warn("failed to renew this controller's certificate; trying again", "not_after", u.Identity.Leaf().NotAfter, "error", err)
 				next = min(next, time.Minute)

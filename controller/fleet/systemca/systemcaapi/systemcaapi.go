@@ -2,6 +2,8 @@
 package systemcaapi
 
 import (
+	"time"
+
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -10,6 +12,8 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	SystemCA *systemca.Rotations
+	// Automatic is the setting ca_renewal.
+	Automatic bool
 }
 
 type api struct {
@@ -17,9 +21,11 @@ type api struct {
 	Deps
 }
 
-// Feature returns the routes as a controller feature.
+// Feature returns the routes and the automatic rotation as a controller feature.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Permissions: permissions, Routes: d.routes}
+	scheduler := &systemca.Scheduler{Rotations: d.SystemCA, OnlyExpired: !d.Automatic}
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.SystemCA.Conditions,
+		Loops: []feature.Loop{{Name: "rotate the system CA in time", Leader: true, Every: 10 * time.Second, Run: scheduler.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

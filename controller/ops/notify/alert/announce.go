@@ -103,7 +103,7 @@ func reminderDue(a Alert, d Delays, now time.Time) bool {
 	if a.Severity < events.High {
 		every = max(every, day)
 	}
-	return a.Severity >= events.Medium && now.Sub(a.Announced) >= every
+	return a.Severity >= events.Medium && !isAdvanceNotice(a) && now.Sub(a.Announced) >= every
 }
 
 // announcement decides how people are told of a comparison. It returns nil if there is nothing to tell or to store.

@@ -97,7 +97,7 @@ func (t *ExpiryTracker) onNodes(ctx context.Context, w window) ([]Certificate, e
 }
 
 // found returns the certificates in nodes' files, once for each cluster, and the imported ones, once for each tenant. It
-// leaves out those that CSM issued to nodes, and those that onNodes returns.
+// leaves out those that CSM issued to nodes, those that onNodes returns, and the CAs that CSM itself puts into the stores.
 func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, error) {
 	return state.Select(ctx, t.Store, func(row state.Scanner) (Certificate, error) {
 		var node, path, subject string
@@ -124,6 +124,9 @@ func (t *ExpiryTracker) found(ctx context.Context, w window) ([]Certificate, err
 		FROM found_certificates x NOT INDEXED WHERE x.not_after <= ?1
 		AND (x.node LIKE x.cluster || '/imports/%' OR `+managedNode+`)
 		AND NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = x.sha256 AND c.node <> '')
+		AND (x.cluster, x.sha256) NOT IN (SELECT c.name, i.sha256 FROM clusters c
+			JOIN trust_anchors t ON t.trust_domain = c.trust_domain JOIN issuers r ON r.sha256 = t.sha256
+			JOIN issuers i ON i.authority = r.authority)
 		AND (x.node LIKE x.cluster || '/imports/%' OR (x.cluster, x.sha256) NOT IN (SELECT n.cluster, s.leaf_sha256
 			FROM stores s JOIN nodes n ON n.name = s.node WHERE s.leaf_sha256 IS NOT NULL AND s.not_after_ms <= ?1))
 		GROUP BY x.cluster, x.sha256`, w.to.UnixMilli())

@@ -55,6 +55,14 @@ const maxGap = 2 * time.Minute
 
 var conditionSeverities = map[string]events.Severity{health.Warning: events.Medium, health.Error: events.High}
 
+// advanceNotices are the conditions that reach a channel with default rules even as mere information, but then only once.
+var advanceNotices = []string{"authority-expires", "system-pin-changes"}
+
+func isAdvanceNotice(a Alert) bool {
+	return slices.Contains(advanceNotices, a.Type) &&
+		slices.Equal(slices.Collect(maps.Values(a.levels())), []uint16{uint16(events.Critical - events.Info)})
+}
+
 // Run observes the conditions once, and announces the changes that have lasted.
 func (t *ConditionTracker) Run(ctx context.Context, d Delays) error {
 	seen, blind := t.Observe(ctx)
@@ -125,6 +133,9 @@ func (g conditionGroup) compare(name string, old Alert) comparison {
 	for _, c := range g.conditions {
 		severity := conditionSeverities[c.Severity]
 		m := member{level: uint16(events.Critical - severity), severity: severity, resource: c.Resource}
+		if slices.Contains(advanceNotices, c.Type) {
+			m.severity = max(severity, events.Medium)
+		}
 		if len(g.conditions) > 1 {
 			m.item = fit(describe(c), 200)
 		}

@@ -19,7 +19,7 @@ type issuedRow struct {
 	seq, notBefore, notAfter int64
 	tenant                   string
 	sha256                   []byte
-	// eligible is false for revoked certificates and for those of nodes, agents, controllers and administrators.
+	// eligible is false for revoked certificates and for those of CAs, nodes, agents, controllers and administrators.
 	eligible bool
 }
 
@@ -59,6 +59,7 @@ func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[
 		rows, err := state.Select(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
 			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.sha256, &r.eligible)
 		}, `SELECT seq, not_before, not_after, tenant, sha256, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
+			AND sha256 NOT IN (SELECT sha256 FROM issuers)
 			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
 			after.notAfter, after.seq, scanPage)
 		if err != nil {

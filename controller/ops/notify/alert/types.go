@@ -32,7 +32,8 @@ const conditionTypes = `
 	region-writing remediation-stopped removal-proposed renewal-at-risk report-failing review-overdue role-drift role-pending
 	schema-change-waits state-clock-ahead state-rolled-back store-contested store-failed store-replaced store-rolled-back
 	store-unread template-misread tenant-quota tenant-regions-down tenant-suspended token-out tracing-failed upgrade-finalizing
-	upgrade-rolling upgrade-waiting vault-out voters-critical`
+	upgrade-rolling upgrade-waiting vault-out voters-critical
+	system-pin-changes system-rotation-waits`
 
 // findingTypes are the errors that agents find on their nodes.
 const findingTypes = `

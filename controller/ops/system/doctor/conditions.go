@@ -22,6 +22,7 @@ var runbooks = map[string]string{
 	"drill-slower":      "drill-failed",
 	"expires-frozen":    "frozen-too-long",
 	"frozen":            "frozen-too-long",
+	"authority-expires": "ca-expired",
 	"held":              "frozen-too-long",
 	"leaf-revoked":      "ca-compromised",
 	"no-backup":         "backup-old",

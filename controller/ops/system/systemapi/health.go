@@ -2,6 +2,7 @@ package systemapi
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"net/http"
 	"time"
@@ -61,7 +62,7 @@ func (s *api) healthRoutes() {
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "readyz", Method: http.MethodGet, Path: "/readyz",
 		Tags:    []string{"health"},
-		Summary: "Readiness of this controller: leader, lag, keys, disk, clock",
+		Summary: "Readiness of this controller: leader, lag, keys, disk, clock, identity",
 		Description: "200 if the controller is ready, 503 if not. With verbose, both list every check. Without it, the " +
 			"503 is a problem document that names the first failed check."}, rest.Public,
 		func(_ context.Context, in *probe) (*healthResponse, error) {
@@ -106,7 +107,23 @@ func (s *api) checks() []Check {
 			"`csm key kek list` shows what opens them; a new controller must be approved first: csm system approve"
 	}
 	checks = append(checks, c)
-	return append(checks, diskCheck(h), clockCheck(h))
+	return append(checks, diskCheck(h), clockCheck(h), identityCheck(s.Identity(), s.Env.Clock.Now()))
+}
+
+// identityCheck fails while agents and csm refuse this controller's certificate. No identity outlives the system CA.
+func identityCheck(leaf *x509.Certificate, now time.Time) Check {
+	c := Check{Name: "identity", Detail: "valid until " + leaf.NotAfter.UTC().Format(time.RFC3339)}
+	switch {
+	case now.After(leaf.NotAfter):
+		c.Detail = "this controller's certificate expired at " + leaf.NotAfter.UTC().Format(time.RFC3339)
+		c.Remedy = "start all controllers, and they renew it within a minute; see docs/runbooks/ca-expired.md"
+	case now.Before(leaf.NotBefore):
+		c.Detail = "this controller's certificate is not valid before " + leaf.NotBefore.UTC().Format(time.RFC3339)
+		c.Remedy = "check the clock; see docs/runbooks/clock-wrong.md"
+	default:
+		c.OK = true
+	}
+	return c
 }
 
 func leaderCheck(h consensus.Health) Check {

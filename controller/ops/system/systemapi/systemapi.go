@@ -3,6 +3,7 @@ package systemapi
 
 import (
 	"context"
+	"crypto/x509"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
@@ -28,6 +29,8 @@ type Deps struct {
 	LastBackup func(ctx context.Context) (time.Time, error)
 	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
+	// Identity returns the certificate that this controller presents.
+	Identity func() *x509.Certificate
 	// AgentAddresses returns the agent ports of all controllers.
 	AgentAddresses func() []string
 	// CapToken shortens the lifetime of a new join token to what the caller may give it.

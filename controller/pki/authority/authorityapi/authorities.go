@@ -37,6 +37,7 @@ type Authority struct {
 	TrustDomain   string            `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
 	Issuers       []Issuer          `json:"issuers" doc:"the root first"`
 	Warnings      []string          `json:"warnings,omitempty" doc:"only in the answer that creates it"`
+	UsedBy        []AuthorityUse    `json:"usedBy,omitempty" doc:"what depends on it; only in the answer of getAuthority"`
 }
 
 // Issuer is one certificate that signs.
@@ -193,7 +194,11 @@ func (s *api) authorities() {
 			AuthorityPath
 			rest.Read
 		}) (*rest.One[Authority], error) {
-			return one(ctx, in.name())
+			out, err := one(ctx, in.name())
+			if err == nil {
+				out.Body.UsedBy, err = s.visibleUses(ctx, in.name())
+			}
+			return out, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "getSystemAuthority", Method: http.MethodGet,
 		Path: "/v1/system/authorities/{authority}", Tags: tags, Summary: "Get the system authority"}, "authority:get",

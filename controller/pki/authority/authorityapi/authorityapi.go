@@ -28,6 +28,8 @@ type Deps struct {
 	Parent Parent
 	// Uses records what Parent signs.
 	Uses *hsmlog.Recorder
+	// UsedBy returns what depends on a tenant's authority. Callers must not change the result.
+	UsedBy func(ctx context.Context, authority string) ([]AuthorityUse, error)
 }
 
 type api struct {

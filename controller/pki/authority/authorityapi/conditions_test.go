@@ -21,15 +21,15 @@ func TestACAThatNearsItsEndIsNamedWithTheWayOut(t *testing.T) {
 	}{
 		"an issuing CA with time": {left: 181 * day, kind: authority.Issuing},
 		"one that was not replaced": {left: 179 * day, kind: authority.Issuing, wantSeverity: "warning",
-			wantToContain: "csm ca rekey main/eu-1"},
+			wantToContain: "csm ca create-issuer main --region eu"},
 		"one that has a successor": {left: day, kind: authority.Issuing, succeeded: true},
 		"one under the root of others": {left: 59 * day, kind: authority.Issuing, foreign: true, wantSeverity: "error",
 			wantToContain: "csm ca csr main --region eu"},
 		"a root with time": {left: 366 * day, kind: authority.Root},
 		"a root": {left: 364 * day, kind: authority.Root, wantSeverity: "info",
-			wantToContain: "csm rotation plan --to"},
+			wantToContain: "csm ca get main"},
 		"a root of others": {left: 60 * day, kind: authority.Root, foreign: true, wantSeverity: "error",
-			wantToContain: "csm rotation plan --to"},
+			wantToContain: "csm ca get main"},
 		"the root of the system's own CA": {left: 179 * day, kind: authority.Root, authority: authority.SystemName,
 			wantSeverity: "warning", wantToContain: "--system"},
 	} {
@@ -40,7 +40,8 @@ func TestACAThatNearsItsEndIsNamedWithTheWayOut(t *testing.T) {
 		}
 		e.Issuer = e.Authority + "/issuers/eu-1"
 		severity, remedy := "", ""
-		for _, x := range expiryConditions([]revocation.End{e}, now) {
+		root := revocation.End{Authority: e.Authority, Kind: authority.Root, NotAfter: now.Add(1000 * day)}
+		for _, x := range expiryConditions([]revocation.End{e, root}, nil, now) {
 			severity, remedy = severity+x.Severity, x.Remedy
 		}
 		if severity != c.wantSeverity || !strings.Contains(remedy, c.wantToContain) {

@@ -1,6 +1,7 @@
 package authorityapi
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -12,7 +13,8 @@ import (
 
 var (
 	authorityEnd = feature.Desc("csm_authority_not_after_timestamp_seconds",
-		"When the certificate of an active issuer ends; absent for one that has a successor.", "authority", "issuer")
+		"When the certificate of an active issuer ends; absent for one that has a successor, or is near its end and unused.",
+		"authority", "issuer")
 	crlDue = feature.Desc("csm_crl_next_update_timestamp_seconds",
 		"When the first revocation list of an issuer must be replaced; 0 when its key cannot sign, absent on a sealed controller.",
 		"authority", "issuer")
@@ -27,8 +29,9 @@ func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{authorityEnd, crlDue, deltaDue, signerEnd},
 		Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
 			ends, err := d.Publisher.Ends(ctx)
+			uses, unknown := d.usesOfEnding(ctx, ends)
 			for _, e := range ends {
-				if !e.Succeeded {
+				if !e.Succeeded && !uses.unused(e.Authority) {
 					feature.Gauge(to, authorityEnd, float64(e.NotAfter.Unix()), e.Authority, resource.Last(e.Issuer))
 				}
 				for desc, due := range map[*prometheus.Desc]revocation.Due{crlDue: e.Lists, deltaDue: e.Deltas, signerEnd: e.Signer} {
@@ -40,6 +43,6 @@ func (d Deps) metrics() feature.Metrics {
 					}
 				}
 			}
-			return err
+			return cmp.Or(err, unknown)
 		}}
 }

@@ -2,6 +2,7 @@
 package authoritycli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -100,13 +101,24 @@ func keysOf(i api.Issuer) string {
 }
 
 func caGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers", Args: cobra.ExactArgs(1),
+	c := &cobra.Command{Use: "get CA", Short: "Show an authority with its issuers, and what uses it", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.AuthorityNames), Example: "  csm ca get main\n  csm ca get system"}
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		return cli.PrintGet(s, op.GetAuthority(s.AuthorityName(args[0])), func(s *cli.Session, v api.Authority) ui.View {
-			return ui.View{Table: issuerTable(s, v.Issuers)}
+			return ui.View{Table: issuerTable(s, v.Issuers), Note: describeUses(v.UsedBy)}
 		})
 	})
+}
+
+func describeUses(uses []api.AuthorityUse) string {
+	if len(uses) == 0 {
+		return ""
+	}
+	lines := []string{"Used by, and how to move each to an authority NEW:"}
+	for _, u := range uses {
+		lines = append(lines, fmt.Sprintf("  %s %s: %s", u.Kind, cmp.Or(u.Detail, resource.Last(u.Name)), u.Remedy))
+	}
+	return strings.Join(lines, "\n")
 }
 
 func caCreate(a *cli.App) *cobra.Command {

@@ -55,10 +55,28 @@ export default function AuthorityScreen() {
             <Section title="CA certificates">
               <Issuers issuers={authority.issuers ?? []} />
             </Section>
+            <Section title="Used by">
+              <Uses uses={authority.usedBy ?? []} />
+            </Section>
           </>
         )}
       </Loaded>
     </Page>
+  )
+}
+
+function Uses({ uses }: { uses: Schemas['AuthorityUse'][] }) {
+  if (uses.length === 0) return <Note>Nothing in CSM uses this authority.</Note>
+  return (
+    <DataTable
+      label="Uses"
+      rows={uses.map((use) => ({ use, name: `${use.kind} ${use.name ?? use.remedy}` }))}
+      columns={{
+        Kind: ({ use }) => use.kind,
+        Name: ({ use }) => use.detail ?? shortName(use.name ?? ''),
+        'To move it to the authority NEW': ({ use }) => <code>{use.remedy}</code>,
+      }}
+    />
   )
 }
 

@@ -1,0 +1,43 @@
+package systemca
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+)
+
+// stuckAfter is how long an automatic rotation may wait for a gate before it asks for an operator.
+const stuckAfter = 7 * day
+
+// Conditions reports what an operator must know of an automatic rotation: the new pin, and a gate that stays closed.
+func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err error) {
+	s, err := r.readSchedule(ctx)
+	x := s.newest
+	if err != nil || x.actor != systemActor || x.phase.Ended() {
+		return nil, err
+	}
+	waitsSince := x.since
+	if at, ok := x.retireTime(); ok {
+		waitsSince = at
+		out = append(out, health.Condition{Type: "system-pin-changes", Severity: health.Info, Resource: authority.SystemName,
+			Since: x.since, Message: fmt.Sprintf("the system CA has a new root with the pin %s; CSM withdraws the old one on %s",
+				identity.Pin(s.root.Certificate), at.Format(time.DateOnly)),
+			Remedy: "replace the old pin in pipelines, pods and templates of agent.yaml; agents that have joined need no change"})
+	}
+	if r.clock.Since(waitsSince) < stuckAfter {
+		return out, nil
+	}
+	rotation, err := r.Get(ctx, x.name)
+	if err != nil || len(rotation.Reasons) == 0 {
+		return out, err
+	}
+	first := rotation.Reasons[0]
+	return append(out, health.Condition{Type: "system-rotation-waits", Severity: health.Warning, Resource: authority.SystemName,
+		Since: waitsSince, Message: "the rotation of the system CA waits: " + strings.TrimSpace(first.Node+" "+first.Message),
+		Remedy: first.Remedy}), nil
+}

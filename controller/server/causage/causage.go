@@ -1,0 +1,110 @@
+// Package causage finds everything that still depends on a tenant's authority, and says how to move each to another one.
+// It reads the tables of several features, and writes nothing.
+package causage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/server/settings"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+type use = authorityapi.AuthorityUse
+
+// references are the resources that name an authority. Each query takes its full name, and returns those of the resources.
+var references = []struct{ kind, permission, remedy, query string }{
+	{"cluster", "cluster:get", "csm rotation plan -c ID --to NEW", `SELECT name FROM clusters c WHERE authority = ?1
+		AND NOT EXISTS (SELECT 1 FROM cluster_lives WHERE cluster = c.name AND released_ms > 0)
+		AND NOT EXISTS (SELECT 1 FROM rotations WHERE cluster = c.name AND ended_ms = 0)`},
+	{"cluster", "cluster:get", "csm rotation explain -c ID",
+		`SELECT cluster FROM rotations WHERE ended_ms = 0 AND ?1 IN (authority_before, authority_after)`},
+	{"acme-directory", "acmeDirectory:get", "csm acme update ID --ca NEW",
+		`SELECT name FROM acme_directories WHERE CAST(spec AS TEXT) ->> 'authority' = ?1`},
+	{"application", "application:get", "csm app update ID --ca NEW", `SELECT name FROM applications WHERE authority = ?1`},
+	{"database", "database:get", "csm db connect -c ID --ca NEW", `SELECT cluster FROM databases WHERE authority = ?1`},
+}
+
+// Finder finds the uses of authorities. It is safe for concurrent use.
+type Finder struct {
+	Env    feature.Env
+	Config settings.Config
+
+	slow sync.Map // authority's name -> answer
+}
+
+type answer struct {
+	uses []use
+	at   time.Time
+}
+
+// Health checks ask every few seconds. An answer that took longer than slowAfter, in a large ledger, is kept for keepFor.
+const (
+	slowAfter = 250 * time.Millisecond
+	keepFor   = time.Minute
+)
+
+// Find returns the uses of an authority.
+func (f *Finder) Find(ctx context.Context, authority string) ([]authorityapi.AuthorityUse, error) {
+	now := f.Env.Clock.Now()
+	if kept, ok := f.slow.Load(authority); ok && now.Sub(kept.(answer).at) < keepFor {
+		return kept.(answer).uses, nil
+	}
+	f.slow.Delete(authority)
+	stored, err := f.resources(ctx, authority)
+	if err != nil {
+		return nil, err
+	}
+	ports, certificates, err := f.certificates(ctx, authority)
+	// Ports come first, because the rotation of a cluster waits for their certificates.
+	uses := slices.Concat(f.controllers(authority, ports), stored, certificates)
+	if err == nil && f.Env.Clock.Since(now) > slowAfter {
+		f.slow.Store(authority, answer{uses, now})
+	}
+	return uses, err
+}
+
+func (f *Finder) resources(ctx context.Context, authority string) (out []use, err error) {
+	for _, r := range references {
+		found, err := state.Select(ctx, f.Env.Store, func(row state.Scanner) (use, error) {
+			u := use{Kind: r.kind, Permission: r.permission}
+			err := row.Scan(&u.Name)
+			u.Remedy = strings.Replace(r.remedy, "ID", resource.Last(u.Name), 1) + " -T " + resource.Segment(u.Name, "tenants")
+			if cluster := resource.Segment(resource.Parent(u.Name), "clusters"); cluster != "" {
+				u.Remedy += " -c " + cluster
+			}
+			return u, err
+		}, r.query+` ORDER BY 1`, authority)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, found...)
+	}
+	return out, nil
+}
+
+// controllers returns the uses in controller.yaml. Those of other controllers are known only by their certificates, as ports.
+func (f *Finder) controllers(authority string, ports []string) (out []use) {
+	add := func(kind, controller, key string) {
+		out = append(out, use{Kind: kind, Name: resource.Controller(controller), Permission: "controller:get",
+			Remedy: fmt.Sprintf("set %s to NEW in controller.yaml of %s, and restart it", key, controller)})
+	}
+	if c := f.Config.APITLS.Authority; c == authority || resource.Authority(resource.DefaultTenant, c) == authority {
+		ports = append(ports, f.Env.Controller)
+	}
+	slices.Sort(ports)
+	for _, controller := range slices.Compact(ports) {
+		add("port", controller, "api_tls.authority")
+	}
+	if c := f.Config.Ledger.TLS; resource.Authority(c.Tenant, c.Authority) == authority {
+		add("ledger", f.Env.Controller, "ledger.tls.authority")
+	}
+	return out
+}
