@@ -106,9 +106,9 @@ QUICK = $$($(GO) list ./agent/... ./controller/... ./internal/... ./shared/... .
 	./test/faults ./test/model/placement ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
 # The compiler and tests in process have memory to spare. Real programs run without this setting.
 LESS_GC = GOGC=400
-# Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages
-# and tracing first build large programs of their own.
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|drills|fips|packages|tracing)$$')
+# Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages,
+# tracing and years first build large programs of their own.
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|drills|fips|packages|tracing|years)$$')
 
 test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
 	@test/setup.sh test

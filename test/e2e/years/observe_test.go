@@ -1,0 +1,120 @@
+//go:build linux
+
+package years
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/identity"
+)
+
+// step is how much time passes at once. Identities live 30 days and are due after 21 at most, so each step renews them.
+const step = 22 * day
+
+// fresh returns an error unless each certificate in use outlasts the next step, and both nodes are proved.
+func (s *site) fresh() error {
+	for _, a := range s.agents {
+		if err := s.checkIdentity(filepath.Join(a.State, "cassandra", "identity.json")); err != nil {
+			return err
+		}
+		if err := s.checkServed(a.Node.Address.String()+":9042", nil); err != nil {
+			return err
+		}
+	}
+	for _, c := range s.Controllers { // the key exchange selects the system identity or the certificate of api_tls
+		if err := errors.Join(s.checkServed(c.Address(9640), identity.Hybrid), s.checkServed(c.Address(9640), nil)); err != nil {
+			return err
+		}
+	}
+	var nodes struct{ Items []api.Node }
+	if err := s.read("node list -c prod", &nodes); err != nil || len(nodes.Items) != len(s.agents) {
+		return errors.Join(err, errors.New("nodes are missing"))
+	}
+	for _, n := range nodes.Items {
+		if n.State != "proven" || !n.Agent.Connected {
+			return fmt.Errorf("%s is %s, connected: %t", n.Name, n.State, n.Agent.Connected)
+		}
+	}
+	return nil
+}
+
+func (s *site) checkLasts(what string, notAfter time.Time) error {
+	if left := notAfter.Sub(s.now()); left < step+time.Hour {
+		return fmt.Errorf("the certificate of %s has %s left", what, left.Round(time.Hour))
+	}
+	return nil
+}
+
+func served(address string, curves []tls.CurveID) (*x509.Certificate, error) {
+	c, err := tls.DialWithDialer(&net.Dialer{Timeout: 5 * time.Second}, "tcp", address,
+		&tls.Config{InsecureSkipVerify: true, CurvePreferences: curves})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.ConnectionState().PeerCertificates[0], nil
+}
+
+func (s *site) checkServed(address string, curves []tls.CurveID) error {
+	leaf, err := served(address, curves)
+	if err != nil {
+		return err
+	}
+	return s.checkLasts(address, leaf.NotAfter)
+}
+
+func (s *site) checkIssuer(address, authority string) error {
+	leaf, err := served(address, nil)
+	if err == nil && !strings.Contains(leaf.Issuer.String(), authority) {
+		err = fmt.Errorf("%s has a certificate of %s", address, leaf.Issuer)
+	}
+	return err
+}
+
+func (s *site) checkIdentity(path string) error {
+	var id struct{ Chain string }
+	data, err := os.ReadFile(path)
+	if err := errors.Join(err, json.Unmarshal(data, &id)); err != nil {
+		return err
+	}
+	chain, err := certificate.ReadCertificates([]byte(id.Chain))
+	if err != nil {
+		return err
+	}
+	return s.checkLasts(path, chain[0].NotAfter)
+}
+
+// inPhase returns a check of the newest rotation. which is "--system" or "-c prod".
+func (s *site) inPhase(which, want string) func() error {
+	return func() error {
+		var r struct{ Phase string }
+		if err := s.read("rotation status "+which, &r); err != nil || r.Phase == want {
+			return err
+		}
+		return fmt.Errorf("the rotation is in phase %s", r.Phase)
+	}
+}
+
+// quiet returns an error while an alert is open or `csm check` fails.
+func (s *site) quiet() error {
+	var alerts struct{ Items []struct{ Summary string } }
+	if err := s.read("notify alerts", &alerts); err != nil {
+		return err
+	}
+	if len(alerts.Items) > 0 {
+		return fmt.Errorf("open alerts: %v", alerts.Items)
+	}
+	_, err := s.try("check")
+	return err
+}

@@ -1,0 +1,44 @@
+//go:build linux
+
+package years
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+// The administrator runs csm at each step, and changes something only when a message says so.
+func TestSixteenYearsNeedOneDecision(t *testing.T) {
+	s := newSite(t)
+	in := s.openInbox()
+	s.csm("acme create server --ca root --domain *.apps.example.com --network 127.0.0.0/8")
+	s.liveUntil(14 * year)
+
+	const rootEnds, newPin = "the root CA root/root expires", "the system CA has a new root"
+	s.await("the notices", func() error {
+		if len(in.about(rootEnds)) == 0 || len(in.about(newPin)) == 0 {
+			return errors.New("not both have arrived")
+		}
+		return nil
+	})
+	s.liveUntil(s.age() + step)
+	s.replaceRoot(in.about(rootEnds)[0].Remedy)
+	s.liveUntil(16 * year)
+
+	s.must(s.inPhase("--system", "done")())
+	s.await("the last alert to end", s.quiet)
+	if all := in.about(""); len(all) != 2 {
+		t.Errorf("want each notice once and no other alert, got %+v", all)
+	}
+}
+
+func (s *site) liveUntil(age time.Duration) {
+	for s.age() < age {
+		s.pass(step)
+		s.await("renewals", s.fresh)
+		if s.age()%year < step {
+			s.t.Logf("year %d has ended at %s", s.age()/year, time.Now().Format(time.TimeOnly))
+		}
+	}
+}
