@@ -18,7 +18,7 @@ const systemActor = "system"
 
 const (
 	day = 24 * time.Hour
-	// overlap is how long an automatic rotation keeps the old pin working, so that rarely used clients learn the new one.
+	// overlap is how long an automatic rotation trusts the old root, so that rarely used clients can move.
 	// A viewer's certificate can be renewed for this long after it was issued.
 	overlap = 210 * day
 	// afterRollback is how long the leader respects an operator's rollback.

@@ -27,7 +27,7 @@ func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err
 		out = append(out, health.Condition{Type: "system-pin-changes", Severity: health.Info, Resource: authority.SystemName,
 			Since: x.since, Message: fmt.Sprintf("the system CA has a new root with the pin %s; CSM withdraws the old one on %s",
 				identity.Pin(s.root.Certificate), at.Format(time.DateOnly)),
-			Remedy: "replace the old pin in pipelines, pods and templates of agent.yaml; agents that have joined need no change"})
+			Remedy: "replace the old pin in pods, SDKs and templates of agent.yaml; csm and joined agents follow by themselves"})
 	}
 	if r.clock.Since(waitsSince) < stuckAfter {
 		return out, nil

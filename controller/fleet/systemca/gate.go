@@ -158,7 +158,8 @@ func leafGate(_ Step, v View, x Identity) *Reason {
 	r := &Reason{Message: "its identity is not of the root that stays", Remedy: "it renews by itself when its turn comes; see its log"}
 	switch {
 	case x.Kind == Admin:
-		r.Remedy = "`csm-controller admin add " + shortName(x.Name) + " --out FILE` on a controller; or name it: " + exceptCommand(v, x)
+		r.Remedy = "let its holder run `csm status`, or run `csm-controller admin add " + shortName(x.Name) +
+			" --out FILE` on a controller; or name it: " + exceptCommand(v, x)
 	case x.Leaf == phases.Unknown:
 		r.Message, r.Remedy = "was not seen since this began", "start it"
 	}

@@ -89,11 +89,11 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan,
 	p.Phases = []string{
 		"distribute: a new root is made; every controller and every agent takes it into its verifier beside the present one",
 		"reissue: controllers take an identity of it one after the other, each seen by another one; then all agents",
-		"reissued: nothing moves; administrators get new certificates: `csm-controller admin add`",
+		"reissued: nothing moves; csm renews each administrator's certificate at its next use",
 		"retire, by hand: the present root leaves every verifier",
 	}
 	p.Notes = []string{
-		"ca_pin in contexts of csm, and pin in agent.yaml of hosts that are yet to join, name the present root: they work until the retire; then the new pin must stand there (`csm status` prints it)",
+		"pin in agent.yaml of hosts that are yet to join names the present root: it works until the retire; then the new pin must stand there (`csm status` prints it)",
 		"backups made before the retire bring back a system that trusts the present root only: make one after it",
 	}
 	p.Hash, err = hashOf([]any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers,

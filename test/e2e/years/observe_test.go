@@ -42,8 +42,8 @@ func (s *site) fresh() error {
 		return errors.Join(err, errors.New("nodes are missing"))
 	}
 	for _, n := range nodes.Items {
-		if n.State != "proven" || !n.Agent.Connected {
-			return fmt.Errorf("%s is %s, connected: %t", n.Name, n.State, n.Agent.Connected)
+		if len(n.Stores) == 0 || n.Stores[0].State != "proven" || !n.Agent.Connected {
+			return fmt.Errorf("%s: %s", n.Name, n.Why)
 		}
 	}
 	return nil
@@ -95,14 +95,14 @@ func (s *site) checkIdentity(path string) error {
 	return s.checkLasts(path, chain[0].NotAfter)
 }
 
-// inPhase returns a check of the newest rotation. which is "--system" or "-c prod".
+// inPhase returns a check of the only rotation. which is "--system" or "-c prod".
 func (s *site) inPhase(which, want string) func() error {
 	return func() error {
-		var r struct{ Phase string }
-		if err := s.read("rotation status "+which, &r); err != nil || r.Phase == want {
+		var all struct{ Items []struct{ Phase string } }
+		if err := s.read("rotation list "+which, &all); err != nil || len(all.Items) == 1 && all.Items[0].Phase == want {
 			return err
 		}
-		return fmt.Errorf("the rotation is in phase %s", r.Phase)
+		return fmt.Errorf("the rotations are in the phases %v", all.Items)
 	}
 }
 

@@ -110,14 +110,14 @@ func (s *site) pass(d time.Duration) { s.must(s.hand.Pass(time.Duration(s.passed
 func (s *site) await(what string, check func() error) {
 	s.t.Helper()
 	began, skipped := time.Now(), time.Now()
-	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
+	for tick := time.Tick(250 * time.Millisecond); ; <-tick {
 		err := check()
 		switch {
 		case err == nil:
 			return
 		case time.Since(began) > 2*time.Minute:
 			s.must(fmt.Errorf("waiting for %s: %w", what, err))
-		case time.Since(skipped) > 1500*time.Millisecond:
+		case time.Since(skipped) > 3*time.Second:
 			s.pass(9 * time.Second)
 			skipped = time.Now()
 		}

@@ -13,7 +13,7 @@ func TestTheSystemCAIsRotatedByTheSameCommands(t *testing.T) {
 	u.exits(4, u.run("rotation", "status", "--system"))
 	r := u.ok(u.run("rotation", "plan", "--system"))
 	for _, want := range []string{"system CA: a new root after root;", "1 administrators", "retire, by hand",
-		"ca_pin in contexts", "to do it: csm rotation start --system"} {
+		"pin in agent.yaml", "to do it: csm rotation start --system"} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("not %q in: %s", want, r.out)
 		}
