@@ -78,6 +78,8 @@ type Instance struct {
 	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
 	// package.
 	Authenticator, InternodeAuthenticator string
+	// Security is nil if a TLS section is not understood.
+	Security Security
 	// OldProtocols reports whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
 	OldProtocols bool
 	// JMX describes the management port, from cassandra.yaml (6.0) or the command line of the running process.

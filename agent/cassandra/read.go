@@ -115,6 +115,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.snitch(top)
 	r.section(top, true)
 	r.section(top, false)
+	r.security(top)
 	r.stores()
 	r.peers(top)
 	r.weak(top)

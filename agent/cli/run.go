@@ -108,7 +108,7 @@ func run(ctx context.Context, conf config.Config, path string, mode func() agent
 			r = shared.Reloader(in.Config)
 		}
 		n, err := p.open(node.Options{Config: conf, Instance: in, Reloader: r, Cutter: cutter, Restarter: restartHost(conf, in, self, path),
-			Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path})
+			Clock: clockwork.NewRealClock(), Logger: log, Mode: mode, Watched: path, Examine: p.dial == nil})
 		if err != nil {
 			return err
 		}

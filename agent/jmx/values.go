@@ -156,6 +156,27 @@ func Pairs(v any) (out map[string]string, ok bool) {
 	return out, true
 }
 
+// Number returns a boxed integer, or a boxed boolean as 0 or 1.
+func Number(v any) (n int64, ok bool) {
+	if o := bare(v); o != nil {
+		n, ok = o.Fields["value"].(int64)
+	}
+	return n, ok
+}
+
+// Table returns the map of strings that an MXBean has sent as TabularData.
+func Table(v any) map[string]string {
+	out := map[string]string{}
+	if o := bare(v); o != nil && bare(o.Fields["dataMap"]) != nil {
+		for _, row := range bare(o.Fields["dataMap"]).written() {
+			if key := Entry(row, "key"); key != "" {
+				out[key] = Entry(row, "value")
+			}
+		}
+	}
+	return out
+}
+
 // Entry is a string in a javax.management.openmbean.CompositeData; empty where there is none.
 func Entry(v any, key string) string {
 	o, _ := v.(*Object)

@@ -90,9 +90,15 @@ func (k kernel) Links(p Port) ([]Link, error) {
 // Reading the whole table is unreliable. The kernel returns it in pieces, and may skip a listener while other listeners
 // open and close. /proc/net/tcp does so more often than a netlink dump.
 func Listens(address netip.Addr, port uint16) (bool, error) {
+	l, err := FindListener(address, port)
+	return l != nil, err
+}
+
+// FindListener returns the socket that Listens looks for, or nil.
+func FindListener(address netip.Addr, port uint16) (*Listener, error) {
 	c, err := kernel{}.dial()
 	if err != nil {
-		return false, unread(err)
+		return nil, unread(err)
 	}
 	defer c.Close()
 	address = address.Unmap()
@@ -102,13 +108,16 @@ func Listens(address netip.Addr, port uint16) (bool, error) {
 	}
 	answers, err := c.Execute(netlink.Message{Header: netlink.Header{Type: sockDiagByFamily, Flags: netlink.Request}, Data: q.encode()})
 	if errors.Is(err, unix.ENOENT) {
-		return false, nil
+		return nil, nil
 	}
 	if err != nil || len(answers) != 1 {
-		return false, unread(err)
+		return nil, unread(err)
 	}
-	s, ok := parse(answers[0].Data)
-	return ok && s.listening, nil
+	m := answers[0].Data // struct inet_diag_msg
+	if s, ok := parse(m); !ok || !s.listening {
+		return nil, nil
+	}
+	return &Listener{Cookie: binary.NativeEndian.Uint64(m[44:]), UID: binary.NativeEndian.Uint32(m[64:])}, nil
 }
 
 // Cuttable asks the kernel to close a connection that cannot exist. A capable kernel answers "not found", and any other

@@ -2,7 +2,15 @@
 
 package links
 
-import "github.com/cassandra-security-manager/csm/shared/fault"
+import (
+	"errors"
+	"net/netip"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// FindListener works only on Linux.
+func FindListener(netip.Addr, uint16) (*Listener, error) { return nil, errors.ErrUnsupported }
 
 // Kernel returns a table whose methods all fail. Connections can be listed only on Linux.
 func Kernel() Table { return kernel{} }

@@ -171,6 +171,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 		listed.Go(func() { n.listRing(ctx) })
 	}
 	h, c, finding := n.survey(ctx, inst, up)
+	observed := n.examine(ctx, inst)
 	listed.Wait()
 	linkCheck := n.checkLinks(ctx, inst, migration, look)
 	if ctx.Err() != nil {
@@ -183,7 +184,7 @@ func (n *Node) lookHealth(ctx context.Context) {
 		h.Works = append([]*agentv1.Work{w}, h.Works[:min(len(h.Works), 19)]...)
 	}
 	n.health.facts, n.health.clients, n.health.finding, n.health.looked = h, c, finding, n.o.Clock.Now()
-	n.health.links = linkCheck
+	n.health.links, n.observed = linkCheck, observed
 	n.mu.Unlock()
 	n.poke()
 }

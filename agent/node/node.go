@@ -38,6 +38,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/agent/restart"
@@ -91,6 +92,8 @@ type Options struct {
 	Probe func(context.Context, probe.Request) probe.Result
 	// Survey fills in health and client facts; nil queries the CQL port.
 	Survey func(context.Context, *agentv1.HealthFacts, *agentv1.ClientFacts) error
+	// Examine lets the agent examine the running Cassandra (package observe).
+	Examine bool
 	// Dialer opens connections to controllers and may be nil. Jitter returns a number in [0, 1); nil means random.
 	Dialer connection.Dialer
 	Jitter func() float64
@@ -172,10 +175,13 @@ type Node struct {
 	ring       ring
 	offers     offers
 	health     health
+	observed   observe.Result
 
 	// login and lent belong to the health goroutine. lent is nil unless the controllers lease the login.
 	login login
 	lent  *lease.Keeper
+	// examined is when that goroutine last examined Cassandra.
+	examined time.Time
 }
 
 // Open opens the node's state folder and builds the node. Close must be called.
@@ -541,6 +547,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	if n.inventory.cut != nil {
 		f.Findings = append(f.Findings, n.inventory.cut)
 	}
+	n.addObservation(f)
 	f.HostId = n.inst.HostID(f.Ring)
 	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()
 	if n.folder.Copied() {

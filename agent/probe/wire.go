@@ -50,6 +50,12 @@ func parseAccept(b []byte) (maximum, use int32, err error) {
 	return int32(binary.BigEndian.Uint32(b)), int32(binary.BigEndian.Uint32(b[4:])), nil
 }
 
+// Greet sends the internode greeting over c, and returns nil if Cassandra answers it.
+func Greet(c net.Conn) error {
+	_, err := initiate(c)
+	return err
+}
+
 func initiate(c net.Conn) (string, error) {
 	own, ok := c.LocalAddr().(*net.TCPAddr)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 
 // request names an action. It deliberately has no field for a program.
 type request struct {
-	// Do is "reload" or a key of questions.
+	// Do is "reload", "runtime" or a key of questions.
 	Do       string `json:"do"`
 	Instance string `json:"instance"`
 }
@@ -33,6 +33,9 @@ func Serve(ctx context.Context, rw io.ReadWriter, commands map[string]Command) e
 					Do("restart the agent after changing agent.yaml")
 			}
 			return c.run(ctx, maxOutput)
+		}
+		if q.Do == "runtime" {
+			return c.readRuntime(ctx)
 		}
 		ask, known := questions[q.Do]
 		if !known {

@@ -667,7 +667,9 @@ type InstanceFacts struct {
 	// Local addresses of the internode connections that this Cassandra has opened, sorted; empty while none was seen.
 	LinkSources []string `protobuf:"bytes,45,rep,name=link_sources,json=linkSources,proto3" json:"link_sources,omitempty"`
 	// Absent from agents that cannot take part in a migration.
-	Migration     *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
+	Migration *MigrationFacts `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
+	// Absent from older agents, and until the agent has examined the Cassandra that runs now.
+	Observation   *Observation `protobuf:"bytes,111,opt,name=observation,proto3" json:"observation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -873,6 +875,13 @@ func (x *InstanceFacts) GetLinkSources() []string {
 func (x *InstanceFacts) GetMigration() *MigrationFacts {
 	if x != nil {
 		return x.Migration
+	}
+	return nil
+}
+
+func (x *InstanceFacts) GetObservation() *Observation {
+	if x != nil {
+		return x.Observation
 	}
 	return nil
 }
@@ -5086,7 +5095,7 @@ var File_agent_v1_agent_proto protoreflect.FileDescriptor
 
 const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
+	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
 	"\n" +
 	"AgentFacts\x12 \n" +
 	"\aversion\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\x12\x1a\n" +
@@ -5098,7 +5107,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x04mode\x18\a \x01(\x0e2\x12.csm.agent.v1.ModeR\x04mode\x120\n" +
 	"\x05clock\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x05clock\x12\x1b\n" +
 	"\x04hold\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x04hold\x127\n" +
-	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\x8b\t\n" +
+	"\x06choice\x18\x8c\x06 \x01(\v2\x1e.csm.agent.v1.ControllerChoiceR\x06choice\"\xc8\t\n" +
 	"\rInstanceFacts\x12*\n" +
 	"\fcluster_name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\vclusterName\x12\x1f\n" +
 	"\ahost_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06hostId\x12(\n" +
@@ -5130,7 +5139,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06health\x18n \x01(\v2\x19.csm.agent.v1.HealthFactsR\x06health\x122\n" +
 	"\x06reload\x18\x96\x01 \x01(\v2\x19.csm.agent.v1.ReloadFactsR\x06reload\x12+\n" +
 	"\flink_sources\x18- \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\vlinkSources\x12;\n" +
-	"\tmigration\x18\xa0\x01 \x01(\v2\x1c.csm.agent.v1.MigrationFactsR\tmigration\"\xaa\x01\n" +
+	"\tmigration\x18\xa0\x01 \x01(\v2\x1c.csm.agent.v1.MigrationFactsR\tmigration\x12;\n" +
+	"\vobservation\x18o \x01(\v2\x19.csm.agent.v1.ObservationR\vobservation\"\xaa\x01\n" +
 	"\vReloadFacts\x12\x18\n" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
@@ -5646,13 +5656,14 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),    // 60: google.protobuf.Timestamp
 	(*ControllerChoice)(nil),         // 61: csm.agent.v1.ControllerChoice
 	(*MigrationFacts)(nil),           // 62: csm.agent.v1.MigrationFacts
-	(*durationpb.Duration)(nil),      // 63: google.protobuf.Duration
-	(*Controllers)(nil),              // 64: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),          // 65: csm.agent.v1.MigrationTarget
-	(*LeaseLoginRequest)(nil),        // 66: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),       // 67: csm.agent.v1.ReturnLoginRequest
-	(*LeaseLoginResponse)(nil),       // 68: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),      // 69: csm.agent.v1.ReturnLoginResponse
+	(*Observation)(nil),              // 63: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),      // 64: google.protobuf.Duration
+	(*Controllers)(nil),              // 65: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),          // 66: csm.agent.v1.MigrationTarget
+	(*LeaseLoginRequest)(nil),        // 67: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),       // 68: csm.agent.v1.ReturnLoginRequest
+	(*LeaseLoginResponse)(nil),       // 69: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),      // 70: csm.agent.v1.ReturnLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,  // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -5668,103 +5679,104 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	18, // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
 	10, // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
 	62, // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	63, // 13: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	60, // 14: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	60, // 15: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	60, // 16: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	13, // 17: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	5,  // 18: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	23, // 19: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	60, // 20: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	17, // 21: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	60, // 22: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	20, // 23: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	22, // 24: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	19, // 25: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	21, // 26: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,  // 27: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,  // 28: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	60, // 29: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,  // 30: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	25, // 31: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	39, // 32: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	60, // 33: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	8,  // 34: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 35: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	28, // 36: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	39, // 37: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	33, // 38: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	34, // 39: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	8,  // 40: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 41: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 42: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	8,  // 43: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 44: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 45: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	36, // 46: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	47, // 47: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	53, // 48: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	40, // 49: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	64, // 50: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	38, // 51: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	37, // 52: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	60, // 53: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	65, // 54: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	60, // 55: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	60, // 56: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	39, // 57: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	60, // 58: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	6,  // 59: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	60, // 60: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	6,  // 61: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	60, // 62: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	60, // 63: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	25, // 64: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	25, // 65: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	60, // 66: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	25, // 67: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,  // 68: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	63, // 69: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	60, // 70: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	50, // 71: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	50, // 72: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	7,  // 73: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	26, // 74: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	50, // 75: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	63, // 76: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	55, // 77: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	60, // 78: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	60, // 79: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	58, // 80: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	27, // 81: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	30, // 82: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	32, // 83: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	41, // 84: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	43, // 85: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	45, // 86: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	48, // 87: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	51, // 88: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	54, // 89: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	57, // 90: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	66, // 91: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	67, // 92: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	29, // 93: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	31, // 94: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	35, // 95: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	42, // 96: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	44, // 97: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	46, // 98: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	49, // 99: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	52, // 100: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	56, // 101: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	59, // 102: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	68, // 103: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	69, // 104: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	93, // [93:105] is the sub-list for method output_type
-	81, // [81:93] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	63, // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	64, // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	60, // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	60, // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	60, // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	13, // 18: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	5,  // 19: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	23, // 20: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	60, // 21: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	17, // 22: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	60, // 23: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	20, // 24: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	22, // 25: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	19, // 26: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	21, // 27: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,  // 28: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,  // 29: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	60, // 30: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,  // 31: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	25, // 32: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	39, // 33: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	60, // 34: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	8,  // 35: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 36: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	28, // 37: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	39, // 38: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	33, // 39: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	34, // 40: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	8,  // 41: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 42: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	26, // 43: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	8,  // 44: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	9,  // 45: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	26, // 46: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	36, // 47: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	47, // 48: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	53, // 49: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	40, // 50: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	65, // 51: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	38, // 52: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	37, // 53: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	60, // 54: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	66, // 55: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	60, // 56: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	60, // 57: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	39, // 58: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	60, // 59: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	6,  // 60: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	60, // 61: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	6,  // 62: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	60, // 63: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	60, // 64: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	25, // 65: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	25, // 66: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	60, // 67: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	25, // 68: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,  // 69: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	64, // 70: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	60, // 71: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	50, // 72: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	50, // 73: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	7,  // 74: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	26, // 75: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	50, // 76: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	64, // 77: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	55, // 78: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	60, // 79: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	60, // 80: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	58, // 81: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	27, // 82: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	30, // 83: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	32, // 84: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	41, // 85: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	43, // 86: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	45, // 87: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	48, // 88: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	51, // 89: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	54, // 90: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	57, // 91: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	67, // 92: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	68, // 93: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	29, // 94: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	31, // 95: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	35, // 96: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	42, // 97: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	44, // 98: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	46, // 99: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	49, // 100: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	52, // 101: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	56, // 102: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	59, // 103: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	69, // 104: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	70, // 105: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	94, // [94:106] is the sub-list for method output_type
+	82, // [82:94] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -5775,6 +5787,7 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_controllers_proto_init()
 	file_agent_v1_login_proto_init()
 	file_agent_v1_migration_proto_init()
+	file_agent_v1_observation_proto_init()
 	file_agent_v1_agent_proto_msgTypes[19].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}

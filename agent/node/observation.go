@@ -1,0 +1,69 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"path/filepath"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/agent/observe"
+	"github.com/cassandra-security-manager/csm/agent/reload"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+const (
+	// examinePause spares Cassandra during a rollout, which asks for a health check every few seconds.
+	examinePause = 30 * time.Second
+	examineFor   = time.Minute
+)
+
+// examine observes the running Cassandra. It is part of the health check, so its result needs no report of its own.
+func (n *Node) examine(ctx context.Context, inst *cassandra.Instance) observe.Result {
+	n.mu.Lock()
+	last, up, reloaded := n.observed, n.up, n.health.reloaded
+	n.mu.Unlock()
+	if !n.o.Examine || !up || inst.Product != "" {
+		return observe.Result{}
+	}
+	if last.Facts != nil && n.o.Clock.Since(n.examined) < examinePause && n.o.Clock.Since(reloaded) > examinePause {
+		return last
+	}
+	n.examined = n.o.Clock.Now()
+	ctx, cancel := context.WithTimeout(ctx, examineFor)
+	defer cancel()
+	target := observe.Node{Instance: inst, File: filepath.Join(n.folder.Dir(), "observed.json"),
+		Certificate: func(kind agentv1.PortKind) *tls.Certificate {
+			own, _ := ownCertificate(inst, kind) // the store's facts report the error
+			return own
+		}}
+	if !n.o.Instance.CQL.Off {
+		target.Login = func(ctx context.Context) (*cql.Conn, error) { return n.openCQL(ctx, inst) }
+	}
+	var err error
+	if jvm, ok := n.o.Reloader.(reload.RuntimeReader); ok {
+		if target.Runtime, err = jvm.Runtime(ctx); err != nil {
+			n.log.Debug("failed to read the JVM's state over JMX", "error", err)
+		}
+	}
+	result, err := target.Examine(ctx, n.now())
+	if err != nil {
+		n.log.Warn("failed to save what Cassandra's ports accept; will try them again", "error", err)
+	}
+	return result
+}
+
+// addObservation adds the last observation, unless Cassandra has stopped or restarted since.
+func (n *Node) addObservation(f *agentv1.InstanceFacts) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.observed.Facts != nil && (!f.Running || n.observed.Sockets != observe.Sockets(n.inst)) {
+		n.observed = observe.Result{}
+		n.healthSoon()
+	}
+	f.Observation = n.observed.Facts
+	if pending := n.observed.RestartPending(n.inst); pending != nil && len(f.Findings) < 99 {
+		f.Findings = append(f.Findings, pending)
+	}
+}
