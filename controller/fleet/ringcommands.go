@@ -23,6 +23,11 @@ func (f *Fleet) Health(ctx context.Context, cluster string) (ring.RingHealth, er
 	})
 }
 
+// Members returns the members of a cluster's ring, including those without an agent.
+func (f *Fleet) Members(ctx context.Context, cluster string) (ring.Membership, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (ring.Membership, error) { return ring.Of(ctx, q, cluster) })
+}
+
 func requireCluster(ctx context.Context, q state.Querier, cluster string) error {
 	held, err := hasCluster(ctx, q, cluster)
 	if err == nil && !held {

@@ -72,7 +72,7 @@ func (j *judge) clients() {
 	if i == nil {
 		return
 	}
-	if s := i.Client; s != nil && s.Enabled && !s.Optional {
+	if s := i.Client; s != nil && s.Enabled && !s.Optional && i.Clients.GetPlaintext() == 0 {
 		return // the port takes TLS only
 	}
 	c := i.Clients

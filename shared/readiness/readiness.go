@@ -185,7 +185,7 @@ type check func(*judge)
 
 // checks lists all checks. Findings of equal severity are reported in this order.
 var checks = []check{(*judge).membership, (*judge).configuration, (*judge).version, (*judge).jmx, (*judge).clients, (*judge).stores,
-	(*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
+	(*judge).running, (*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
 
 func (j *judge) add(f Concern) { j.report.Findings = append(j.report.Findings, f) }
 

@@ -87,6 +87,7 @@ func (j *judge) certificates(s *agentv1.StoreFacts) {
 		j.expires(s, "issuer", c, s.KeystorePath)
 	}
 	j.leaf(s, leaf)
+	j.publicCA(s, leaf)
 	j.names(s, leaf)
 	j.shared(s, leaf)
 	j.trust(s, leaf)

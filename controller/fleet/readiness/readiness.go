@@ -50,14 +50,23 @@ func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (re
 
 // buildReport builds the report for the case that authority signs the next certificates. An empty authority selects the cluster's.
 func (s Sources) buildReport(ctx context.Context, cluster, authority string, now time.Time) (readiness.Report, error) {
-	all, err := s.Fleet.Facts(ctx, cluster)
+	nodes, err := s.readNodes(ctx, cluster, authority)
 	if err != nil {
 		return readiness.Report{}, err
+	}
+	return readiness.Judge(nodes, now), nil
+}
+
+// readNodes joins the facts of each node with its inventory.
+func (s Sources) readNodes(ctx context.Context, cluster, authority string) ([]readiness.Node, error) {
+	all, err := s.Fleet.Facts(ctx, cluster)
+	if err != nil {
+		return nil, err
 	}
 	var keys []algorithm.Key
 	if len(all) > 0 {
 		if keys, err = s.allowedKeys(ctx, cluster, cmp.Or(authority, all[0].Authority)); err != nil {
-			return readiness.Report{}, err
+			return nil, err
 		}
 	}
 	nodes := make([]readiness.Node, len(all))
@@ -73,7 +82,7 @@ func (s Sources) buildReport(ctx context.Context, cluster, authority string, now
 		page, next, err := s.Ledger.Found(ctx, ledger.FoundFilter{Tenant: resource.Segment(cluster, "tenants"), Cluster: cluster},
 			ledger.Page{Size: pageSize, Token: token})
 		if err != nil {
-			return readiness.Report{}, err
+			return nil, err
 		}
 		for _, f := range page {
 			n := at[f.Node]
@@ -95,7 +104,7 @@ func (s Sources) buildReport(ctx context.Context, cluster, authority string, now
 			break
 		}
 	}
-	return readiness.Judge(nodes, now), nil
+	return nodes, nil
 }
 
 // allowedKeys returns the key algorithms that the cluster's node template allows, or nil if it sets no limit.

@@ -49,7 +49,7 @@ func TestARingDoesNotMeetCNSAAndUnreportedSettingsAreUnknown(t *testing.T) {
 	a.Report()
 	u.says(0, u.run("compliance", "assess"), "pci-dss", "does not certify")
 	u.says(0, u.run("compliance", "status", "cnsa-2", "verification"), "not-met", "prod/n1: node.verifies_post_quantum = false")
-	u.says(0, u.run("compliance", "status", "cis-cassandra", "5.1"), "1 met, 0 not met", "node.internode_encryption is not known")
+	u.says(0, u.run("compliance", "status", "cis-cassandra", "5.1"), "0 met, 0 not met", "Cassandra does not run")
 	u.says(0, u.run("compliance", "status", "fips-140", "800-52"), "endpoint.protocols is not known")
 	u.says(4, u.run("compliance", "status", "pci"), "pci-dss")
 	u.says(2, u.run("compliance", "profile", "set", "ours", "--yes", "-f",

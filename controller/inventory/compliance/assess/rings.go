@@ -1,18 +1,13 @@
 package assess
 
 import (
-	"cmp"
 	"context"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -57,27 +52,21 @@ func Rings(f *fleet.Fleet, reports ringreadiness.Sources) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		return eachCluster(ctx, f, tenant, func(c *fleet.Cluster) error {
 			nodes, err := f.Facts(ctx, c.Name)
-			if err != nil || len(nodes) == 0 {
+			if err != nil {
 				return err
 			}
 			report, err := reports.Cluster(ctx, c.Name, now)
 			if err != nil {
 				return err
 			}
-			byNode := map[string]*readiness.NodeReport{}
-			for i, r := range report.Nodes {
-				byNode[r.Node] = &report.Nodes[i]
+			members, err := f.Members(ctx, c.Name)
+			if err != nil {
+				return err
 			}
-			for _, n := range nodes {
-				if n.State == "revoked" {
-					continue
-				}
-				take(&Subject{Kind: catalog.Node, Resource: n.Name, Label: resource.Short(n.Name), Exposure: holdsData,
-					Facts: nodeFacts(n, byNode[n.Name])})
-				// Scans skip managed nodes, and agents report no versions or suites. Rules about those must stay unknown.
-				if n.Instance.GetInternode().GetEnabled() || n.Instance.GetClient().GetEnabled() {
-					take(&Subject{Kind: catalog.Endpoint, Resource: n.Name, Label: "TLS ports of " + resource.Short(n.Name),
-						Exposure: holdsData, Facts: catalog.Facts{"tls": true, "service": ""}})
+			unknown := ""
+			for _, s := range memberSubjects(c.Name, nodes, report, members, now) {
+				if take(&s); unknown == "" && s.Kind == catalog.Node && s.Unknown != "" {
+					unknown = s.Label + ": " + s.Unknown
 				}
 			}
 			unmanaged, overdue := 0, 0
@@ -89,50 +78,10 @@ func Rings(f *fleet.Fleet, reports ringreadiness.Sources) Source {
 				}
 			})
 			take(&Subject{Kind: catalog.Ring, Resource: c.Name, Label: resource.Last(c.Name), Exposure: holdsData,
-				Targets: map[string]string{compliance.Rollout: c.Name},
+				Source: compliance.FromRecords, Unknown: unknown, Targets: map[string]string{compliance.Rollout: c.Name},
 				Facts: catalog.Facts{"name": resource.Last(c.Name), "authority": resource.Last(c.Authority), "nodes": c.Nodes,
 					"unmanaged_stores": unmanaged, "overdue_stores": overdue}})
 			return err
 		})
 	}
-}
-
-// standardFactories are Cassandra's own TLS factories. They use the JVM's validator, which ignores a second signature.
-var standardFactories = []string{"", "DefaultSslContextFactory", "PEMBasedSslContextFactory"}
-
-// nodeFacts leaves out what the agent has not reported.
-func nodeFacts(n fleet.NodeFacts, report *readiness.NodeReport) catalog.Facts {
-	f := catalog.Facts{"name": resource.Last(n.Name), "cluster": resource.Segment(n.Name, "clusters")}
-	version := n.Instance.GetCassandraVersion()
-	if major, err := strconv.Atoi(strings.Split(version, ".")[0]); err == nil {
-		f["version"], f["major_version"] = version, major
-	}
-	if s := n.Instance.GetInternode(); s != nil { // an agent that reports the section also reports the authenticator
-		f["authenticator"] = cmp.Or(n.Instance.Authenticator, "AllowAllAuthenticator")
-		f["internode_encryption"], f["internode_optional"] = s.Mode, s.Optional
-		f["internode_client_auth"], f["endpoint_verification"] = s.ClientAuth == "true", s.EndpointVerification
-		if slices.Contains(standardFactories, s.Factory) {
-			f["verifies_post_quantum"] = false
-		}
-	}
-	if s := n.Instance.GetClient(); s != nil {
-		f["client_encryption"], f["client_optional"], f["client_auth"] = s.Enabled, s.Optional, s.ClientAuth
-	}
-	if report == nil || n.Instance == nil {
-		return f
-	}
-	concerns := []string{}
-	for _, c := range report.Findings {
-		concerns = append(concerns, c.Code)
-	}
-	seen := func(what string) bool {
-		return !slices.ContainsFunc(report.Unseen, func(u readiness.Unseen) bool { return u.What == what })
-	}
-	if seen("certificates") {
-		f["concerns"] = slices.Compact(slices.Sorted(slices.Values(concerns)))
-	}
-	if seen("JMX") {
-		f["jmx_protected"] = !slices.Contains(concerns, "jmx-open") && !slices.Contains(concerns, "jmx-plaintext")
-	}
-	return f
 }

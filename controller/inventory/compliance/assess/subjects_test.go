@@ -14,14 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/internal/probe"
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/readiness"
 )
 
 const (
@@ -198,60 +195,6 @@ rules:
 			if tr.result().Result != want || strings.Contains(stored, "payroll") == sealed {
 				t.Errorf("sealed is %t: %s", sealed, stored)
 			}
-		}
-	}
-}
-
-func TestWhatTheBaselineFindsInANode(t *testing.T) {
-	t.Parallel()
-	type instance = agentv1.InstanceFacts
-	for name, c := range map[string]struct {
-		change          func(*instance)
-		concern, unseen string
-		want            string
-	}{
-		"sound":                     {want: ""},
-		"only between data centres": {change: func(i *instance) { i.Internode.Mode = "dc" }, want: "internode-encrypted"},
-		"internode TLS is optional": {change: func(i *instance) { i.Internode.Optional = true }, want: "internode-encrypted"},
-		"no internode TLS": {change: func(i *instance) { i.Internode.Mode = "none" },
-			want: "internode-encrypted internode-authenticated"},
-		"peers need no certificate":  {change: func(i *instance) { i.Internode.ClientAuth = "false" }, want: "internode-authenticated"},
-		"peers may show one":         {change: func(i *instance) { i.Internode.ClientAuth = "optional" }, want: "internode-authenticated"},
-		"no TLS for clients":         {change: func(i *instance) { i.Client.Enabled = false }, want: "client-encrypted"},
-		"client TLS is optional":     {change: func(i *instance) { i.Client.Optional = true }, want: "client-encrypted"},
-		"no login":                   {change: func(i *instance) { i.Authenticator = "AllowAllAuthenticator" }, want: "authentication"},
-		"Cassandra's default login":  {change: func(i *instance) { i.Authenticator = "" }, want: "authentication"},
-		"open JMX":                   {concern: "jmx-open", want: "jmx-protected"},
-		"JMX without TLS":            {concern: "jmx-plaintext", want: "jmx-protected"},
-		"a key that others can read": {concern: "key-readable", want: "keys-private"},
-		"a key of several nodes":     {concern: "shared-key", want: "keys-private"},
-		"JMX was not seen":           {unseen: "JMX", want: "jmx-protected?"},
-		"the keys were not seen":     {unseen: "certificates", want: "keys-private?"},
-		"an agent of an old release": {change: func(i *instance) { i.Internode, i.Client, i.Authenticator = nil, nil, "" },
-			want: "internode-encrypted? internode-authenticated? client-encrypted? authentication?"},
-	} {
-		i := &instance{CassandraVersion: "5.0.8", Authenticator: "PasswordAuthenticator", Client: &agentv1.TLSSection{Enabled: true},
-			Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}}
-		if c.change != nil {
-			c.change(i)
-		}
-		report := &readiness.NodeReport{Findings: []readiness.Concern{{Code: c.concern}}, Unseen: []readiness.Unseen{{What: c.unseen}}}
-		facts := nodeFacts(fleet.NodeFacts{Name: n1, Instance: i}, report)
-		if got := verdict(t, &Subject{Kind: catalog.Node, Facts: facts}); got != c.want {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-func TestANodeWhoseAgentHasNotReportedMeetsNoRule(t *testing.T) {
-	t.Parallel()
-	s := &Subject{Kind: catalog.Node, Facts: nodeFacts(fleet.NodeFacts{Name: n1}, &readiness.NodeReport{})}
-	for _, tr := range newTrackers("default", catalog.BuiltIn(), nil, nil) {
-		if tr.rule.Subject != catalog.Node {
-			continue
-		}
-		if tr.assess(t.Context(), s); tr.tally != (compliance.Tally{Unknown: 1}) {
-			t.Errorf("%s: %+v", tr.rule.ID, tr.tally)
 		}
 	}
 }

@@ -38,8 +38,10 @@ var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 	Key:       {strings: "purpose algorithm protection", durations: "age"},
 	Authority: {bools: "root publishes_revocations", strings: "name algorithm second_key", durations: "remaining"},
 	Node: {bools: "internode_optional internode_client_auth endpoint_verification client_encryption client_optional " +
-		"jmx_protected verifies_post_quantum", ints: "major_version",
-		strings: "name cluster version internode_encryption client_auth authenticator", lists: "concerns"},
+		"jmx_protected verifies_post_quantum login_required restart_pending public_client_certificate runs_as_root audit_log",
+		strings: "name cluster version internode_encryption client_auth authenticator authorizer network_authorizer " +
+			"user group java_version log_level",
+		ints: "major_version", lists: "concerns weak_tls_settings privileges", durations: "java_age"},
 	Ring: {ints: "nodes unmanaged_stores overdue_stores", strings: "name authority"},
 	Access: {bools: "require_mfa", ints: "min_password_length max_failures", lists: "approval_actions",
 		durations: "lockout session_idle disable_unused_after"},

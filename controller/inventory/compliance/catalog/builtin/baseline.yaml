@@ -22,6 +22,9 @@ controls:
   - id: "5"
     title: Keys are private and replaced
     rules: [node-keys-private, certificate-lifetime, key-age]
+  - id: "6"
+    title: Nodes run with safe settings
+    rules: [node-restarted, node-tls-settings, node-private-ca, node-authorization, node-not-root]
 rules:
   - id: certificate-not-expired
     title: Certificates in use have not expired
@@ -217,7 +220,7 @@ rules:
     problem: A node accepts CQL clients without a login
     subject: node
     severity: high
-    require: node.authenticator != "AllowAllAuthenticator"
+    require: node.login_required
     advice: Set authenticator to PasswordAuthenticator or MutualTlsAuthenticator.
   - id: node-jmx-protected
     title: JMX is local, or encrypted and authenticated
@@ -233,6 +236,83 @@ rules:
     severity: high
     require: '!node.concerns.exists(c, c in ["shared-key", "key-copied", "key-readable"])'
     advice: 'See `csm cluster readiness`.'
+  - id: node-tls-settings
+    title: cassandra.yaml allows no old TLS version and no broken suite
+    problem: cassandra.yaml allows an old TLS version or a broken suite
+    subject: node
+    severity: high
+    require: node.weak_tls_settings.size() == 0
+    advice: Correct accepted_protocols and cipher_suites, and restart node by node.
+  - id: node-restarted
+    title: Nodes run with the security settings in cassandra.yaml
+    problem: 'Restart pending: cassandra.yaml differs from the running node'
+    subject: node
+    severity: medium
+    require: '!node.restart_pending'
+    advice: Restart node by node, or undo the change. `csm cluster readiness` names the settings.
+  - id: node-private-ca
+    title: Nodes do not use a public CA's certificate as a client certificate
+    problem: A node uses a public CA's certificate as a client certificate
+    subject: node
+    severity: high
+    require: '!node.public_client_certificate'
+    advice: Public CAs no longer issue clientAuth. Move to a private CA with `csm cluster adopt` before the certificate expires.
+  - id: node-authorization
+    title: Nodes check permissions
+    problem: A node lets every role do everything
+    subject: node
+    severity: high
+    require: node.authorizer != "AllowAllAuthorizer"
+    advice: Set authorizer to CassandraAuthorizer, and grant each role its permissions.
+  - id: node-network-authorization
+    title: Nodes check which datacenters a role may use
+    problem: A node does not check which datacenters a role may use
+    subject: node
+    severity: low
+    require: node.network_authorizer != "AllowAllNetworkAuthorizer"
+    advice: Set network_authorizer to CassandraNetworkAuthorizer.
+  - id: node-own-account
+    title: Cassandra runs as a user with a group of the same name, and not as root, daemon or nobody
+    problem: Cassandra runs under a shared user or group
+    subject: node
+    severity: low
+    require: node.user == node.group && !(node.user in ["root", "daemon", "nobody"])
+    advice: Create the user and group cassandra, and run the service under them.
+  - id: node-not-root
+    title: Cassandra does not run as root
+    problem: Cassandra runs as root
+    subject: node
+    severity: high
+    require: '!node.runs_as_root'
+    advice: Run the service as the user cassandra.
+  - id: node-unprivileged
+    title: Cassandra's process has no administrative user, group or capability
+    problem: Cassandra's process has administrative privileges
+    subject: node
+    severity: medium
+    require: node.privileges.size() == 0
+    advice: Remove these privileges from the account or the service, and restart Cassandra.
+  - id: node-java-current
+    title: Java was released within the last six months
+    problem: A node runs a Java release that is more than six months old
+    subject: node
+    severity: medium
+    require: node.java_age <= duration("4416h")
+    advice: Install the latest update of Java, and restart node by node.
+  - id: node-logging
+    title: Cassandra logs at level INFO or finer
+    problem: A node logs too little
+    subject: node
+    severity: low
+    require: node.log_level in ["INFO", "DEBUG", "TRACE", "ALL"]
+    advice: Set the level to INFO in logback.xml.
+  - id: node-audit-log
+    title: Cassandra's audit log is on
+    problem: A node's audit log is off
+    subject: node
+    severity: medium
+    require: node.audit_log
+    advice: Run `nodetool enableauditlog`, and set enabled to true in audit_logging_options.
   - id: node-version
     title: Nodes run Cassandra 4.0 or newer
     problem: A node runs a Cassandra version before 4.0

@@ -1,12 +1,12 @@
 title: CIS Apache Cassandra benchmark
-note: Numbered as in version 1.1.0 for Cassandra 4.0. The agent reports TLS, JMX and the authenticator, so most other controls are unknown.
+note: Numbered as in version 1.1.0 for Cassandra 4.0. CSM does not assess Cassandra's roles or the host's sudoers.
 controls:
   - id: "1.1"
     title: Cassandra has a user and group of its own
-    manual: The agent does not report the host's accounts.
+    rules: [node-own-account]
   - id: "1.2"
-    title: Java is current
-    manual: The agent does not report the version of Java.
+    title: Java is at most six months old
+    rules: [node-java-current]
   - id: "1.3"
     title: Python is current
     manual: The agent does not report the version of Python.
@@ -16,7 +16,7 @@ controls:
     manual: CSM does not know the newest patch release.
   - id: "1.5"
     title: Cassandra does not run as root
-    manual: The agent does not report the user of the process.
+    rules: [node-not-root]
   - id: "1.6"
     title: The nodes' clocks are synchronised
     manual: The agent does not report the time service.
@@ -25,7 +25,7 @@ controls:
     rules: [node-authentication]
   - id: "2.2"
     title: Permissions are checked
-    manual: The agent does not report the authorizer.
+    rules: [node-authorization]
   - id: "3.1"
     title: The role cassandra is not a superuser
     manual: CSM does not read Cassandra's roles.
@@ -36,14 +36,14 @@ controls:
     title: Roles have no needless rights
     manual: CSM does not read Cassandra's roles.
   - id: "3.4"
-    title: The service account has no privileges on the host
-    manual: The agent does not report the host's accounts.
+    title: Cassandra's process has no privileges on the host
+    rules: [node-unprivileged]
   - id: "3.5"
     title: Cassandra listens only where it should
     manual: CSM does not know which interfaces you intend.
   - id: "3.6"
-    title: Roles are limited to their datacenters
-    manual: The agent does not report the network authorizer.
+    title: Datacenter authorization is on
+    rules: [node-network-authorization]
   - id: "3.7"
     title: User-defined roles are reviewed
     manual: CSM does not read Cassandra's roles.
@@ -52,10 +52,10 @@ controls:
     manual: CSM does not read Cassandra's roles.
   - id: "4.1"
     title: Logging is on
-    manual: The agent does not report logging.
+    rules: [node-logging]
   - id: "4.2"
     title: Audit logging is on
-    manual: The agent does not report audit logging.
+    rules: [node-audit-log]
   - id: "5.1"
     title: Internode traffic is encrypted
     rules: [node-internode-encrypted]

@@ -27,6 +27,7 @@ controls:
     rules:
       - node-internode-encrypted
       - node-client-encrypted
+      - node-tls-settings
       - endpoint-encrypted
       - endpoint-protocols
       - endpoint-suites
