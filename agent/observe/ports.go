@@ -96,6 +96,7 @@ func (n Node) tryPort(ctx context.Context, p cassandra.Port) (probe.Result, erro
 		t.Service = probe.Internode
 	}
 	r, err := probe.Probe(ctx, t)
+	r.AllKeyTypes = r.AllKeyTypes && len(r.OtherChains) == 0 // a report holds one chain
 	// Unless optional is written out, Cassandra refuses plaintext only after a whole greeting, which a scan does not send.
 	if t.Service == probe.Internode && r.Encryption == probe.Optional && n.Internode.Mode == "all" && refusesGreeting(ctx, p) {
 		r.Encryption = probe.TLS

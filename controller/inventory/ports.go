@@ -2,11 +2,17 @@ package inventory
 
 import (
 	"context"
+	"net"
+	"slices"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Port is an open port as it was last observed.
@@ -33,5 +39,28 @@ func EachPort(ctx context.Context, store state.Viewer, tenant string, visit func
 			}
 		}
 	}
-	return nil
+	nodes, err := state.Select(ctx, store, scanNodePorts, `SELECT name, instance FROM nodes n WHERE `+state.Below("name")+` AND EXISTS
+		(SELECT 1 FROM agents a WHERE a.uid = n.uid AND a.incarnation = n.incarnation AND a.state <> 'revoked') ORDER BY name`,
+		resource.Tenant(tenant))
+	for _, p := range slices.Concat(nodes...) {
+		if err := visit(p); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func scanNodePorts(row state.Scanner) (ports []Port, err error) {
+	var node string
+	var instance []byte
+	if err := row.Scan(&node, &instance); err != nil {
+		return nil, err
+	}
+	var facts agentv1.InstanceFacts
+	err = proto.Unmarshal(instance, &facts)
+	for _, p := range facts.GetObservation().GetPorts() {
+		host, _, _ := net.SplitHostPort(p.Address)
+		ports = append(ports, Port{node, host, p.Address, facts.Observation.Time.AsTime(), probe.Unpack(p.Result)})
+	}
+	return ports, err
 }

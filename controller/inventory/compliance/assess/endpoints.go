@@ -78,7 +78,7 @@ func takeGap(s scan.Scan, runs []scan.Run, take func(*Subject)) {
 	}
 	for _, kind := range []string{catalog.Endpoint, catalog.Chain} {
 		source := "scan " + resource.Last(s.Name)
-		take(&Subject{Kind: kind, Resource: s.Name, Label: "targets of the " + source, Source: source, Unknown: gap})
+		take(&Subject{Kind: kind, Resource: s.Name, Label: "targets of the " + source, Source: source, Unknown: gap, Gap: true})
 	}
 }
 

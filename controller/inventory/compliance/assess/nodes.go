@@ -38,7 +38,7 @@ func memberSubjects(cluster string, nodes []fleet.NodeFacts, report readiness.Re
 	}
 	unseen := func(id, label, why string) {
 		out = append(out, withPorts(Subject{Resource: cluster + "/members/" + id, Label: label + " of " + resource.Last(cluster),
-			Source: source, Unknown: why, Facts: catalog.Facts{"cluster": resource.Last(cluster)}}, nil)...)
+			Source: source, Unknown: why, Gap: id == "others", Facts: catalog.Facts{"cluster": resource.Last(cluster)}}, nil)...)
 	}
 	for _, member := range m.Members {
 		if member.Node == "" && !enrolled[member.HostID] {

@@ -46,6 +46,8 @@ type Subject struct {
 	Places []string
 	// Gone reports the observation that Resource no longer exists and that Places are empty. It resolves their findings.
 	Gone bool
+	// Gap marks a subject that stands for an unknown number of hosts which were not examined.
+	Gap bool
 }
 
 // doubt returns why the subject's facts cannot show that a rule is met now, or "".

@@ -1,13 +1,16 @@
 package content
 
 import (
+	"context"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
+	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // port is what a port accepted, as text.
@@ -19,24 +22,36 @@ type port struct {
 
 type accepted struct{ versions, suites string }
 
-// appendPort appends the subject if it is a port.
-func appendPort(ports []port, s *assess.Subject) []port {
-	if s.Kind != catalog.Endpoint {
-		return ports
-	}
-	list := func(fact string) string {
-		if names, _ := s.Facts[fact].([]string); len(names) > 0 {
-			return strings.Join(slices.Sorted(slices.Values(names)), "\n")
+func (r Reader) ports(ctx context.Context) (all []port, err error) {
+	err = inventory.EachPort(ctx, r.Store, r.Tenant, func(p inventory.Port) error {
+		all = append(all, describePort(p))
+		return nil
+	})
+	return all, err
+}
+
+func describePort(p inventory.Port) port {
+	list := func(names []string, complete bool) string {
+		if names = slices.Sorted(slices.Values(names)); !complete {
+			names = append(names, "(others not tried)")
 		}
-		return "unknown"
+		return strings.Join(names, "\n")
 	}
-	p := port{s.Label, s.Source, s.Observed, accepted{list("protocols"), list("suites")}}
-	if s.Facts["tls"] == false {
-		p.accepted = accepted{versions: "plaintext"}
-	} else if s.Facts["plaintext"] == true {
-		p.versions = "plaintext\n" + p.versions
+	out := port{p.Address, p.Resource, p.SeenTime, accepted{list(p.Protocols, p.Exhaustive), list(p.Suites, p.AllSuites)}}
+	if resource.Segment(p.Resource, "nodes") != "" {
+		out.label = resource.Short(p.Resource) + " at " + p.Address
+	} else if _, err := netip.ParseAddr(p.Host); err != nil {
+		out.label = p.Host + " at " + p.Address
 	}
-	return append(ports, p)
+	switch p.Encryption {
+	case probe.Unknown:
+		out.accepted = accepted{versions: "unknown"}
+	case probe.Plaintext:
+		out.accepted = accepted{versions: "plaintext"}
+	case probe.Optional:
+		out.versions = "plaintext\n" + out.versions
+	}
+	return out
 }
 
 // portSections prints one row for the ports that accept the same, and attaches a row for each port.

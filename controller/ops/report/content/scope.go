@@ -63,6 +63,10 @@ func (s scope) addSubject(subject *assess.Subject, now time.Time) {
 	if ring := resource.Segment(subject.Resource, "clusters"); ring != "" {
 		where = "ring " + ring
 	}
+	if subject.Gap {
+		what, where = "Gaps", where+": "+subject.Unknown
+		delete(s, group{what, where}) // each kind of subject reports the same gap
+	}
 	s.add(what, where, observed)
 }
 

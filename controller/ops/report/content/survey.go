@@ -49,19 +49,22 @@ func (r Reader) survey(ctx context.Context, profile string) (survey, error) {
 	if fault.HasReason(err, keyring.ReasonElsewhere) {
 		return sample(recorded, "this controller is outside the tenant's regions"), nil
 	}
-	if err == nil {
-		s.Assessment, err = keepProfile(all, profile)
+	if err != nil {
+		return s, err
 	}
+	if s.ports, err = r.ports(ctx); err != nil {
+		return s, err
+	}
+	s.Assessment, err = keepProfile(all, profile)
 	return s, err
 }
 
-// watch returns a source that also adds its subjects to the scope and the ports.
+// watch returns a source that also adds its subjects to the scope.
 func (s *survey) watch(source assess.Source) assess.Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*assess.Subject)) error {
 		return source(ctx, tenant, now, func(subject *assess.Subject) {
 			if !subject.Gone {
 				s.scope.addSubject(subject, now)
-				s.ports = appendPort(s.ports, subject)
 			}
 			take(subject)
 		})

@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
 // withOldPorts lets the fixture assess so many ports that accept TLS 1.0, observed an hour apart.
@@ -19,7 +21,7 @@ func (f *fixture) withOldPorts(n int) *fixture {
 				address := fmt.Sprintf("192.0.2.%d:443", i)
 				take(&assess.Subject{Kind: catalog.Endpoint, Resource: "tenants/default/endpoints/" + address, Label: address,
 					Source: "scan dmz", Observed: now.Add(-time.Duration(i) * time.Hour), MaxAge: assess.MaxScanAge,
-					Facts: catalog.Facts{"tls": true, "protocols": []string{"TLS 1.0"}, "suites": []string{"TLS_RSA_WITH_RC4_128_SHA"}}})
+					Facts: catalog.Facts{"tls": true, "protocols": []string{"TLS 1.0"}}})
 			}
 			return nil
 		}}
@@ -32,10 +34,9 @@ func TestAComplianceReportOpensWithItsScopeAndHoldsEverySubject(t *testing.T) {
 	r := f.must(f.Compliance(t.Context(), "pci-dss"))
 	period := f.Now.UTC().Add(-119*time.Hour).Format(minuteLayout) + " to " + f.Now.UTC().Format(minuteLayout)
 	for got, want := range map[string]string{
-		r.Sections[0].Text[0]:                       "CSM assessed 0 nodes, 120 ports",
-		r.rows("Scope", 4):                          "Ports scan dmz 120 " + period,
-		r.rows("What to fix first", 3):              "120 of 120",
-		r.rows("TLS versions and cipher suites", 3): "and 114 more TLS 1.0 TLS_RSA_WITH_RC4_128_SHA",
+		r.Sections[0].Text[0]:          "CSM assessed 0 nodes, 120 ports",
+		r.rows("Scope", 4):             "Ports scan dmz 120 " + period,
+		r.rows("What to fix first", 3): "120 of 120",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
@@ -61,5 +62,19 @@ func TestReportsCountFindingsThatTheStateDoesNotList(t *testing.T) {
 	}
 	if got := f.must(q.Build(t.Context(), f.Reader)).rows("", 2); got != "open 120" {
 		t.Errorf("findings by state: %s", got)
+	}
+}
+
+func TestPortsThatAcceptTheSameShareARowAndAPartialListSaysSo(t *testing.T) {
+	t.Parallel()
+	var ports []port
+	for _, host := range []string{"192.0.2.1", "shop.test"} {
+		ports = append(ports, describePort(inventory.Port{Host: host, Address: "192.0.2.1:443", Result: probe.Result{
+			Encryption: probe.Optional, Protocols: []string{"TLS 1.3"}, Exhaustive: true, Suites: []string{"TLS_AES_128_GCM_SHA256"}}}))
+	}
+	sections := portSections(ports)
+	want := "[[192.0.2.1:443\nshop.test at 192.0.2.1:443 plaintext\nTLS 1.3 TLS_AES_128_GCM_SHA256\n(others not tried)]]"
+	if got := fmt.Sprint(sections[0].Table.Rows); got != want || len(sections[1].Table.Rows) != 2 {
+		t.Errorf("printed %q, attached %v", got, sections[1].Table.Rows)
 	}
 }

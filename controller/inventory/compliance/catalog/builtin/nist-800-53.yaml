@@ -42,7 +42,7 @@ controls:
     rules: [node-internode-authenticated, node-peer-names-verified]
   - id: "IA-5(2)"
     title: Public-key authentication uses valid certificates
-    rules: [certificate-not-expired, certificate-not-revoked, node-keys-private, authority-revocation]
+    rules: [certificate-not-expired, certificate-not-revoked, node-keys-private, authority-revocation, chain-valid]
     manual: CSM does not see whether peers check revocation, or how they map certificates to accounts.
   - id: "IA-7"
     title: Cryptographic modules authenticate their operators
@@ -60,7 +60,7 @@ controls:
     manual: CSM checks for weak suites. It accepts some that NIST does not approve, such as those with ChaCha20.
   - id: "SC-17"
     title: Certificates come from an approved CA
-    rules: [certificate-from-ca, certificate-managed]
+    rules: [certificate-from-ca, certificate-managed, chain-trusted]
     manual: CSM does not know your certificate policy, or which trust anchors you have approved.
   - id: "SC-23"
     title: Sessions with Cassandra are authentic

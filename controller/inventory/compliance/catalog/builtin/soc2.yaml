@@ -31,6 +31,10 @@ controls:
       - endpoint-encrypted
       - endpoint-protocols
       - endpoint-suites
+      - chain-valid
+      - chain-trusted
+      - chain-name
+      - node-tls-settings
       - certificate-key-strength
       - certificate-signature
       - certificate-not-expired
