@@ -1,1 +1,0 @@
-import{B as e,Ro as t,z as r}from"./index-BKgjme6b.js";import{n}from"./BundleTable-DwT1-Okk.js";var i=t();function a(){return i.jsx(r,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(e,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{H as e,Ro as t,bs as n,ps as r}from"./index-BKgjme6b.js";var i=n(r(),1),a=t();function o({facts:t}){return a.jsx(`dl`,{className:e.facts,children:Object.entries(t).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};

@@ -1,1 +1,0 @@
-import{B as e,Da as t,Ro as o,er as r,i,z as a}from"./index-BKgjme6b.js";import{n}from"./RingTable-DzzzmBcA.js";var s=o();function c(){let o=t(r,i());return s.jsx(a,{title:`Rings`,description:`The Cassandra clusters whose certificates CSM manages.`,children:s.jsx(e,{children:s.jsx(n,{clusters:o})})})}export{c as default};

@@ -1,1 +1,0 @@
-import{Io as e,Ro as t,ko as n,lo as r}from"./index-BKgjme6b.js";var i=t(),a=n(t=>{let n=e([`Input`,`InputWrapper`,`TextInput`],null,t);return i.jsx(r,{component:`input`,...n,__staticSelector:`TextInput`})});a.classes=r.classes,a.displayName=`@mantine/core/TextInput`;export{a as t};

@@ -1,1 +1,0 @@
-var e={cells:`_cells_1j0ta_1`,cell:`_cell_1j0ta_1`,bars:`_bars_1j0ta_25`,bar:`_bar_1j0ta_25`};export{e as t};
