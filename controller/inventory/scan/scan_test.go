@@ -56,7 +56,7 @@ func newFixture(t *testing.T) *fixture {
 			return &clusterv1.Empty{}, f.apply(a)
 		})
 	}}
-	f.log = statetest.New(t, scan.Module(), jobs.Module(), ledger.Module(authority.Issuers{}), fleet.Module(),
+	f.log = statetest.New(t, scan.Module(), jobs.Module(), ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(),
 		access.Module(), alert.Module(), state.Module{Name: "tenant", Migrations: tenant.Module().Migrations}, rows)
 	runner := jobs.New(jobs.Options{Controller: "csm1", Store: f.log.Store, Log: f.log, Clock: f.log.Clock,
 		Logger: slog.New(slog.DiscardHandler)})

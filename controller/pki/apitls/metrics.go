@@ -57,7 +57,7 @@ func (p *Port) conditions(controller string) (out []health.Condition) {
 	if cert == nil {
 		return out
 	}
-	const remedy = "replace the file api_tls.certificate, or repair the authority api_tls.authority"
+	const remedy = "replace the file api_tls.certificate, or set api_tls.authority to a CA that can sign and restart"
 	switch left, end := p.Clock.Until(cert.NotAfter), cert.NotAfter.UTC().Format(time.RFC3339); {
 	case left <= 0:
 		add("api-certificate-expires", "error", "the certificate of the API port expired at "+end, remedy)

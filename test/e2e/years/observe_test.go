@@ -28,12 +28,12 @@ func (s *site) fresh() error {
 		if err := s.checkIdentity(filepath.Join(a.State, "cassandra", "identity.json")); err != nil {
 			return err
 		}
-		if err := s.checkServed(a.Node.Address.String()+":9042", nil); err != nil {
+		if err := s.checkServed(a.Node.Address.String()+":9042", nil, 2*step); err != nil { // with less, it is due
 			return err
 		}
 	}
 	for _, c := range s.Controllers { // the key exchange selects the system identity or the certificate of api_tls
-		if err := errors.Join(s.checkServed(c.Address(9640), identity.Hybrid), s.checkServed(c.Address(9640), nil)); err != nil {
+		if err := errors.Join(s.checkServed(c.Address(9640), identity.Hybrid, step), s.checkServed(c.Address(9640), nil, step)); err != nil {
 			return err
 		}
 	}
@@ -49,8 +49,8 @@ func (s *site) fresh() error {
 	return nil
 }
 
-func (s *site) checkLasts(what string, notAfter time.Time) error {
-	if left := notAfter.Sub(s.now()); left < step+time.Hour {
+func (s *site) checkLasts(what string, notAfter time.Time, atLeast time.Duration) error {
+	if left := notAfter.Sub(s.now()); left < atLeast+time.Hour {
 		return fmt.Errorf("the certificate of %s has %s left", what, left.Round(time.Hour))
 	}
 	return nil
@@ -66,12 +66,12 @@ func served(address string, curves []tls.CurveID) (*x509.Certificate, error) {
 	return c.ConnectionState().PeerCertificates[0], nil
 }
 
-func (s *site) checkServed(address string, curves []tls.CurveID) error {
+func (s *site) checkServed(address string, curves []tls.CurveID, atLeast time.Duration) error {
 	leaf, err := served(address, curves)
 	if err != nil {
 		return err
 	}
-	return s.checkLasts(address, leaf.NotAfter)
+	return s.checkLasts(address, leaf.NotAfter, atLeast)
 }
 
 func (s *site) checkIssuer(address, authority string) error {
@@ -92,7 +92,7 @@ func (s *site) checkIdentity(path string) error {
 	if err != nil {
 		return err
 	}
-	return s.checkLasts(path, chain[0].NotAfter)
+	return s.checkLasts(path, chain[0].NotAfter, step)
 }
 
 // inPhase returns a check of the only rotation. which is "--system" or "-c prod".

@@ -61,9 +61,15 @@ func (s *site) replaceRoot(remedy string) {
 		s.t.Fatalf("cannot follow %q", remedy)
 	}
 	s.csm(commands[0][1])
+	for _, c := range s.Controllers { // only its own controller lists a port whose certificate has expired
+		s.moveAll(commands[1][1] + " --consistent --server https://" + c.Address(9640))
+	}
+}
+
+func (s *site) moveAll(getLine string) {
 	for range 10 {
 		var old api.Authority
-		s.await("the uses", func() error { return s.read(commands[1][1]+" --consistent", &old) })
+		s.await("the uses", func() error { return s.read(getLine, &old) })
 		if len(old.UsedBy) == 0 {
 			return
 		}

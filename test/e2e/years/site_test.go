@@ -66,7 +66,7 @@ func newSite(t *testing.T) *site {
 	t.Setenv("CSM_CONFIG", filepath.Join(dir, "csm.yaml"))
 	s.Plane, err = controllers.New(controllers.Options{Dir: dir, Bin: bin, Host: hosts.Host, Root: "lab",
 		Regions: []string{"eu-west", "eu-west", "eu-west"},
-		Extra:   fmt.Sprintf("api_tls: {authority: root}\nbackup: {to: \"file://%s\", every: 6h, keep: 3}\n", t.TempDir())})
+		Extra:   fmt.Sprintf("api_tls: {authority: root}\nbackup: {to: \"file://%s\", every: 4380h, keep: 3}\n", t.TempDir())})
 	s.must(err)
 	t.Cleanup(s.Stop)
 	t.Cleanup(s.logFailure)

@@ -125,7 +125,8 @@ func TestWhichCertificatesRaiseWhichAlert(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := &sources{t: t}
-			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), Module(), s.rows.Module())
+			s.Log = statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), Module(),
+				s.rows.Module())
 			for node, agent := range map[string]string{n1: "active", n2: "suspended", removed: "revoked"} {
 				s.rows.Insert(t, s.Log, "nodes", statetest.Row{"name": node, "uid": node, "cluster": prod})
 				s.rows.Insert(t, s.Log, "agents", statetest.Row{"uid": node, "state": agent})
