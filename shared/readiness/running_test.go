@@ -18,7 +18,7 @@ func TestWhatAPortAcceptsIsReportedDespiteASoundFile(t *testing.T) {
 	n.Instance.Observation = &agentv1.Observation{AnonymousSession: proto.Bool(true), Ports: []*agentv1.ObservedPort{{
 		Result: probe.Pack(probe.Result{Service: probe.CQL, Encryption: probe.Optional, Protocols: []string{"TLS 1.2", "SSLv3"},
 			WeakSuites: []string{"TLS_RSA_WITH_RC4_128_SHA"}})}}}
-	want := []string{"error port-plaintext", "error port-old-protocol", "warning port-weak-suites", "warning no-login"}
+	want := []string{"error port-plaintext", "error port-old-protocol", "warning port-weak-suites", "warning no-login", "info key-below-floor"}
 	if got := codes(readiness.Judge([]readiness.Node{n}, now).Nodes[0]); !slices.Equal(got, want) {
 		t.Error(got)
 	}
