@@ -45,6 +45,9 @@ func (s *site) fresh() error {
 		if len(n.Stores) == 0 || n.Stores[0].State != "proven" || !n.Agent.Connected {
 			return fmt.Errorf("%s: %s", n.Name, n.Why)
 		}
+		if err := s.checkLasts(n.Name, n.Stores[0].NotAfter, 2*step); err != nil { // a jump would interrupt its install
+			return err
+		}
 	}
 	return nil
 }

@@ -24,9 +24,11 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 	})
 	s.liveUntil(s.age() + step)
 	s.replaceRoot(in.about(rootEnds)[0].Remedy)
+	s.liveUntil(s.age() + 9*step)
+	// The leader looks every ten seconds. Right after a jump, it has seen no controller for days and waits.
+	s.await("the retire of the old system root", s.inPhase("--system", "done"))
 	s.liveUntil(16 * year)
 
-	s.must(s.inPhase("--system", "done")())
 	s.await("the last alert to end", s.quiet)
 	if all := in.about(""); len(all) != 2 {
 		t.Errorf("want each notice once and no other alert, got %+v", all)
