@@ -34,7 +34,8 @@ func TestJudge(t *testing.T) {
 		verdict, code string
 	}{
 		"healthy":               {func(*evidence) {}, Passes, ""},
-		"agent restarts":        {away(time.Hour), Passes, ""},
+		"agent restarts":        {away(time.Minute), AtRisk, "agent-away"},
+		"between two pushes":    {func(e *evidence) { e.node.Agent = fleet.AgentView{Pushed: true, Transition: now} }, Passes, ""},
 		"agent is gone":         {away(2 * day), AtRisk, "agent-away"},
 		"freeze ends in time":   {frozen(10 * day), Passes, ""},
 		"freeze ends too late":  {frozen(12 * day), Fails, "frozen"},
@@ -55,6 +56,9 @@ func TestJudge(t *testing.T) {
 			cluster: &clusterFacts{installs: map[string][]install{}}}
 		c.change(&e)
 		r := judge(e)
+		if want := c.verdict != Passes && name != "agent restarts"; r.warns != want {
+			t.Errorf("%s: the leader warns: %t", name, r.warns)
+		}
 		if r.Verdict != c.verdict || c.code != "" && (r.Causes[0].Code != c.code || r.Causes[0].Remedy == "") {
 			t.Errorf("%s: %+v", name, r)
 		}

@@ -15,7 +15,7 @@ import (
 const (
 	// Fails means that a check refuses the renewal.
 	Fails = "fails"
-	// AtRisk means that the node's history or a trend speaks against the renewal.
+	// AtRisk means that the agent's silence, the node's history or a trend speaks against the renewal.
 	AtRisk = "at-risk"
 	Passes = "passes"
 )
@@ -66,7 +66,8 @@ func judge(e evidence) RenewalForecast {
 	for _, c := range riskChecks {
 		r.Causes = append(r.Causes, c(e)...)
 	}
-	if len(r.Causes) == 0 && e.now.Sub(e.store.due) > grace {
+	overdue := e.now.Sub(e.store.due) > grace
+	if len(r.Causes) == 0 && overdue {
 		r.Causes = cause("overdue", "run `csm why "+resource.Short(e.node.Name)+"`", "the renewal is overdue: %s", e.node.Why)
 	}
 	if certain {
@@ -74,6 +75,9 @@ func judge(e evidence) RenewalForecast {
 	} else if len(r.Causes) > 0 {
 		r.Verdict = AtRisk
 	}
+	r.warns = slices.ContainsFunc(r.Causes, func(c FailureCause) bool {
+		return c.Code != "agent-away" || awayFor(e.node, e.now) >= grace || overdue
+	})
 	return r
 }
 
@@ -124,10 +128,10 @@ func awayFor(n fleet.Node, now time.Time) time.Duration {
 	return now.Sub(later(n.Agent.Transition, n.Agent.Joined))
 }
 
-// checkAgent ignores an absence of less than a day, because most are restarts or maintenance.
+// checkAgent warns as soon as the other checks lack current facts. An agent that runs by push is away between pushes.
 func checkAgent(e evidence) []FailureCause {
 	away := awayFor(e.node, e.now)
-	if away < grace {
+	if e.node.Agent.Connected || e.node.Agent.Pushed && away < grace {
 		return nil
 	}
 	return cause("agent-away", "run `csm-agent doctor` on the node", "the agent has been disconnected since %s", date(e.now.Add(-away)))

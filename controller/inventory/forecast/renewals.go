@@ -31,6 +31,8 @@ type RenewalForecast struct {
 	Causes   []FailureCause `json:"causes,omitempty" doc:"certain causes first"`
 	// BaselineWarns is the verdict of the trivial baseline.
 	BaselineWarns bool `json:"-"`
+	// warns says that the leader raises a warning. An agent's first day away is mostly maintenance, and has its own alert.
+	warns bool
 }
 
 // scheduledStore is a store whose certificate CSM renews.

@@ -40,7 +40,7 @@ func (f *Forecaster) Track(ctx context.Context) error {
 	var changed []*clusterv1.RenewalForecast
 	current := 0
 	for _, r := range renewals {
-		next := &clusterv1.RenewalForecast{Store: r.Name, DueMs: r.DueTime.UnixMilli(), Warned: r.Verdict != Passes,
+		next := &clusterv1.RenewalForecast{Store: r.Name, DueMs: r.DueTime.UnixMilli(), Warned: r.warns,
 			BaselineWarned: r.BaselineWarns}
 		old := stored[r.Name]
 		same := old.GetDueMs() == next.DueMs
