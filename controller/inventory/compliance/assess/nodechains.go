@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -41,10 +42,22 @@ func describeNodeChain(ctx context.Context, v *served.Validator, p ringreadiness
 		anchors = append(anchors, c.Raw)
 	}
 	host, _, _ := net.SplitHostPort(p.Address)
-	describeChain(s, host, validate(ctx, v.Trusting(anchors), host, p.Result.Chains()))
+	verdict := validate(ctx, v.Trusting(anchors), host, p.Result.Chains())
+	if isSelfSigned(p.Result.Chain) { // such a node's truststore holds its own certificate
+		verdict.Untrusted = []string{"the node's certificate is self-signed"}
+	}
+	describeChain(s, host, verdict)
 	s.Missing = map[string]string{"name_problems": "the certificate lacks the node's address"}
 	if !s.Gone && (len(p.Result.Chain) == 0 || !p.Result.AllKeyTypes) {
 		s.Unknown = cmp.Or(s.Unknown, p.Result.Problem, "the agent has not reported each certificate that the port serves")
 	}
 	return s
+}
+
+func isSelfSigned(chain [][]byte) bool {
+	if len(chain) == 0 {
+		return false
+	}
+	leaf, err := probe.ParseCertificate(chain[0])
+	return err == nil && certificate.SelfIssued(leaf)
 }

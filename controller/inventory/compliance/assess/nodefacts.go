@@ -141,6 +141,8 @@ func addReadinessFacts(f catalog.Facts, i *agentv1.InstanceFacts, report *readin
 	}
 	if seen("certificates") {
 		f["concerns"] = slices.Compact(slices.Sorted(slices.Values(concerns)))
+		f["key_shared"] = slices.Contains(concerns, "shared-key") || slices.Contains(concerns, "key-copied")
+		f["key_readable"] = slices.Contains(concerns, "key-readable")
 		f["public_client_certificate"] = slices.Contains(concerns, "public-ca-client")
 	}
 	if seen("JMX") {

@@ -40,9 +40,18 @@ func memberSubjects(cluster string, nodes []fleet.NodeFacts, report readiness.Re
 		out = append(out, withPorts(Subject{Resource: cluster + "/members/" + id, Label: label + " of " + resource.Last(cluster),
 			Source: source, Unknown: why, Gap: id == "others", Facts: catalog.Facts{"cluster": resource.Last(cluster)}}, nil)...)
 	}
+	agentless := false
 	for _, member := range m.Members {
 		if member.Node == "" && !enrolled[member.HostID] {
 			unseen(member.HostID, "member "+member.Address, "the member has no agent")
+			agentless = true
+		}
+	}
+	if agentless {
+		for _, kind := range []string{catalog.Certificate, catalog.Chain} {
+			out = append(out, Subject{Kind: kind, Resource: cluster + "/members/others", Source: source, Gap: true,
+				Label: "further certificates of " + resource.Last(cluster), Unknown: "a member has no agent",
+				Facts: catalog.Facts{"cluster": resource.Last(cluster)}})
 		}
 	}
 	if len(m.Witnesses) == 0 {

@@ -39,6 +39,7 @@ var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 	Key:       {strings: "purpose algorithm protection", durations: "age"},
 	Authority: {bools: "root publishes_revocations", strings: "name algorithm second_key", durations: "remaining"},
 	Node: {bools: "internode_optional internode_client_auth endpoint_verification client_encryption client_optional " +
+		"key_shared key_readable " +
 		"jmx_protected verifies_post_quantum login_required restart_pending public_client_certificate runs_as_root audit_log",
 		strings: "name cluster version internode_encryption client_auth authenticator authorizer network_authorizer " +
 			"user group java_version log_level",

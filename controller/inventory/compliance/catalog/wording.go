@@ -40,9 +40,11 @@ var labels = map[string]string{
 	"node.endpoint_verification":      "verifies the names of peers",
 	"node.internode_client_auth":      "peer certificate required",
 	"node.internode_optional":         "plaintext peers allowed",
+	"node.key_readable":               "all users can read the key",
+	"node.key_shared":                 "key is shared or copied",
 	"node.verifies_post_quantum":      "verifies post-quantum signatures",
 	"ring.overdue_stores":             "keystores with a late renewal",
-	"system.audit_log":                "audit log shows tampering",
+	"system.audit_log":                "audit log is tamper-evident",
 	"system.audit_retention":          "audit events are kept",
 }
 

@@ -86,7 +86,7 @@ rules:
     advice: Issue a certificate with a shorter lifetime, for a new key.
     actions: [renew, revoke]
   - id: certificate-from-ca
-    title: Served certificates are not self-signed
+    title: Certificates on scanned ports are not self-signed
     problem: A port serves a self-signed certificate
     subject: certificate
     severity: medium
@@ -133,7 +133,7 @@ rules:
     subject: chain
     severity: medium
     require: chain.trust_problems.size() == 0
-    advice: 'Make the server send its intermediate CAs. If the root is your own, add it with `csm certificate import`.'
+    advice: 'Make the server send its intermediate CAs. If the root is your own, add it with `csm certificate import`. Replace a self-signed certificate.'
   - id: chain-name
     title: Served certificates have the name that clients use
     problem: A port serves a certificate for another name
@@ -259,7 +259,7 @@ rules:
     problem: A node's key is shared, or other users can read it
     subject: node
     severity: high
-    require: '!node.concerns.exists(c, c in ["shared-key", "key-copied", "key-readable"])'
+    require: '!node.key_shared && !node.key_readable'
     advice: 'See `csm cluster readiness`.'
   - id: node-tls-settings
     title: cassandra.yaml allows no old TLS version and no broken suite
@@ -362,7 +362,7 @@ rules:
     actions: [rollout]
   - id: access-mfa
     title: Login sessions of CSM need a second factor
-    problem: Login sessions of CSM need no second factor
+    problem: People can log in to CSM without a second factor
     subject: access
     severity: high
     require: access.require_mfa
@@ -410,8 +410,8 @@ rules:
     require: '"change-policy" in access.approval_actions'
     advice: 'Run `csm approval require --action change-policy`.'
   - id: system-audit-log
-    title: Changes are recorded in a log that shows tampering
-    problem: The audit log does not show tampering
+    title: Changes are recorded in a tamper-evident log
+    problem: The audit log is not tamper-evident
     subject: system
     severity: high
     require: system.audit_log

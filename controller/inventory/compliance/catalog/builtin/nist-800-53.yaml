@@ -11,7 +11,7 @@ controls:
     manual: CSM does not know which duties your organisation has chosen to separate.
   - id: "AC-6(7)"
     title: Privileges are reviewed
-    manual: CSM does not record reviews.
+    manual: CSM records reviews of database logins (`csm db review`), but of no other rights.
   - id: "AC-7"
     title: Failed logins to local accounts of CSM are limited
     rules: [access-lockout]

@@ -47,7 +47,7 @@ controls:
     manual: CSM lists only what it issued or was told to scan.
   - id: "7.2.4"
     title: Access rights are reviewed regularly
-    manual: CSM does not record reviews.
+    manual: CSM records reviews of database logins (`csm db review`), but of no other rights.
   - id: "8.2.6"
     title: Unused local accounts of CSM are disabled
     rules: [access-unused-users]
