@@ -176,7 +176,10 @@ var controlColumns = []document.ReportColumn{column("control", "Control", docume
 	column("title", "Requirement", document.Text), column("result", "Result", document.Status), column("basis", "Basis", document.Text)}
 
 func profileSection(a compliance.Assessment, p compliance.ProfileResult) document.ReportSection {
-	s := document.ReportSection{Title: p.Title, Table: &document.ReportTable{Columns: controlColumns}}
+	// Side by side, the basis would get a third of the page.
+	columns := append(slices.Clone(controlColumns), column("text", "Requirement and basis", document.Text))
+	columns[1].DataOnly, columns[3].DataOnly = true, true
+	s := document.ReportSection{Title: p.Title, Table: &document.ReportTable{Columns: columns}}
 	if len(a.Profiles) == 1 {
 		s.Title = "Controls"
 	}
@@ -184,7 +187,11 @@ func profileSection(a compliance.Assessment, p compliance.ProfileResult) documen
 		s.Text = []string{p.Note}
 	}
 	for _, c := range p.Controls {
-		s.Table.Add(c.ID, c.Title, string(c.Result), basis(a, c, func(r *compliance.RuleResult) string { return "• " + r.Title }))
+		lines := basis(a, c, func(r *compliance.RuleResult) string { return "• " + r.Title })
+		if c.Result == compliance.Unknown && c.Reason != "" {
+			lines += "\nUnknown because " + c.Reason + "."
+		}
+		s.Table.Add(c.ID, c.Title, string(c.Result), lines, c.Title+"\n"+lines)
 	}
 	return s
 }

@@ -24,16 +24,17 @@ func (s survey) evidenceSections(rules []compliance.RuleResult) []document.Repor
 		column("title", "Rule", document.Text), subject, result, detail, column("observed", "Observed (UTC)", document.Text)}}
 	all := &document.ReportTable{DataOnly: true, Attachment: "evidence.csv", Columns: []document.ReportColumn{dataColumn("rule"),
 		subject, result, detail, dataColumn("resource"), dataColumn("title"), dataColumn("source"),
-		column("observed", "Observed", document.Time)}}
+		column("observed", "Observed", document.Time), dataColumn("controls")}}
 	population := 0
 	for _, r := range slices.SortedStableFunc(slices.Values(rules), func(a, b compliance.RuleResult) int {
 		return worstFirst[a.Result] - worstFirst[b.Result]
 	}) {
 		population += total(r.Tally)
+		controls := s.controlsOf(r.ID)
 		for i, e := range slices.SortedFunc(slices.Values(s.evidence[r.ID]), func(a, b compliance.RuleEvidence) int {
 			return cmp.Or(worstFirst[a.Result]-worstFirst[b.Result], a.ObserveTime.Compare(b.ObserveTime), strings.Compare(a.Label, b.Label))
 		}) {
-			all.Add(r.ID, e.Label, string(e.Result), e.Detail, e.Resource, r.Title, e.Source, timeCell(e.ObserveTime))
+			all.Add(r.ID, e.Label, string(e.Result), e.Detail, e.Resource, r.Title, e.Source, timeCell(e.ObserveTime), controls)
 			if i == 0 {
 				printed.Add(r.Title+" ("+Verdict(r)+")", e.Label, string(e.Result), e.Detail, Observation(e))
 			} else if i < printedEvidence && e.Result != compliance.Met {
@@ -49,6 +50,19 @@ func (s survey) evidenceSections(rules []compliance.RuleResult) []document.Repor
 	return []document.ReportSection{{Title: "Results by rule", Table: printed, Text: []string{
 		"A rule shows its worst subjects. A rule that is met shows the subject with the oldest observation."}},
 		{Title: "Evidence", Table: all, Text: []string{cmp.Or(s.sampled, extent)}}}
+}
+
+// controlsOf lists the controls that use a rule, so that an assessor can filter the evidence of one.
+func (s survey) controlsOf(rule string) string {
+	var ids []string
+	for _, p := range s.Profiles {
+		for _, c := range p.Controls {
+			if slices.Contains(c.Rules, rule) {
+				ids = append(ids, p.ID+" "+c.ID)
+			}
+		}
+	}
+	return strings.Join(ids, "; ")
 }
 
 // Observation says when and by what a piece of evidence was observed, in UTC.

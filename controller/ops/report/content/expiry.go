@@ -48,7 +48,7 @@ func (r Reader) Expiry(ctx context.Context, days int, filter string) (*document.
 	}
 	summary := fmt.Sprintf("This report covers %s. It lists %d already expired, and %d expiring within %s. %s",
 		count(known, "certificate"), past, len(table.Rows)-past, count(days, "day"),
-		cmp.Or(first, "It lists none that a holder or another CA must renew."))
+		cmp.Or(first, "No certificate in the list depends on an application or another CA for its renewal."))
 	return &document.Document{Title: fmt.Sprintf("Certificates that expire within %d days", days), Subtitle: filterNote(filter),
 		Sections: []document.ReportSection{
 			{Text: append([]string{summary}, incompleteNote(incomplete)...), Chart: chart, Figures: []document.ReportFigure{

@@ -83,6 +83,12 @@ func (r Reader) Posture(ctx context.Context, days int) (*document.Document, erro
 	if err != nil {
 		return nil, err
 	}
+	if err := inventory.EachPort(ctx, r.Store, r.Tenant, func(p inventory.Port) error {
+		covered.addPort(p)
+		return nil
+	}); err != nil {
+		return nil, err
+	}
 	today := *measured[r.Tenant]
 	history, err := trend.Read(ctx, r.Store, r.Tenant, r.Now.UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
 	if err != nil {
@@ -111,8 +117,14 @@ func (r Reader) Posture(ctx context.Context, days int) (*document.Document, erro
 	problems := slices.DeleteFunc(problemsOf(a.Rules), func(r compliance.RuleResult) bool { // only enforced rules have findings
 		return r.Unlisted == 0 && !slices.ContainsFunc(open, func(f compliance.RiskFinding) bool { return f.Rule == r.ID })
 	})
-	summary.Text = []string{fmt.Sprintf("%sThe assessment of %s UTC has %s. %s", known, a.Time.UTC().Format(minuteLayout),
-		count(openFindings(today), "open finding"), worstProblem(problems))}
+	unknown := 0
+	for _, rule := range a.Rules {
+		if rule.Result == compliance.Unknown {
+			unknown++
+		}
+	}
+	summary.Text = []string{fmt.Sprintf("%sThe assessment of %s UTC has %s, and %s with an unknown result. %s", known,
+		a.Time.UTC().Format(minuteLayout), count(openFindings(today), "open finding"), count(unknown, "rule"), worstProblem(problems))}
 	summary.Figures = append(summary.Figures, figure("Open findings", openFindings(today), document.Warning),
 		figure("Critical findings", today.Findings["critical"], document.Bad))
 	d.Sections = []document.ReportSection{summary, covered.section(), fixSection(problems), trendSection(history),

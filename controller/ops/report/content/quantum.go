@@ -8,7 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
+	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // The last years of classical public keys in NIST IR 8547: 112 bits are deprecated after the first, and every size is
@@ -18,12 +21,13 @@ const (
 	disallowedAfter = 2035
 )
 
-// PostQuantum reports which certificates and scanned ports a quantum computer could break.
+// PostQuantum reports which certificates and ports a quantum computer could break.
 func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Document, error) {
 	table := certificateTable("The inventory holds no certificate that is only classical.",
 		"subject", "notAfter", "management", "key", "signature", "owners")
 	classes, keys, exchangeAt := map[string]int{}, map[string]int{}, map[string]string{}
 	known, late, covered := 0, 0, scope{}
+	holders := map[string]bool{}
 	err := r.EachCertificate(ctx, filter, func(c Certificate) error {
 		classes[c.Quantum]++
 		known++
@@ -32,6 +36,8 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 		for _, u := range c.Uses {
 			if u.Endpoint != nil {
 				exchangeAt[u.Location] = cmp.Or(u.Endpoint.KeyExchange, "unknown")
+			} else if u.HasKey {
+				holders[u.Resource] = true
 			}
 		}
 		if c.Quantum != classical && c.Quantum != unknownQuantum {
@@ -42,12 +48,23 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 		}
 		return addBounded(table, c.row(r.Now))
 	})
+	if err != nil {
+		return nil, err
+	}
+	err = inventory.EachPort(ctx, r.Store, r.Tenant, func(p inventory.Port) error {
+		if resource.Segment(p.Resource, "nodes") != "" && p.Encryption != probe.Plaintext && (filter == "" || holders[p.Resource]) {
+			delete(exchangeAt, p.Address) // a scan may have seen the same port, and two rings may use the same address
+			exchangeAt[p.Resource+" "+p.Address] = cmp.Or(p.KeyExchange, "unknown")
+			covered.addPort(p)
+		}
+		return nil
+	})
 	slices.Reverse(table.Rows)
 	exchanges := map[string]int{}
 	for _, name := range exchangeAt {
 		exchanges[name]++
 	}
-	ports := &document.ReportTable{Empty: "No scan has seen a TLS port.", Columns: []document.ReportColumn{
+	ports := &document.ReportTable{Empty: "No agent and no scan has seen a TLS port.", Columns: []document.ReportColumn{
 		column("keyExchange", "Key exchange", document.Text), column("quantum", "Quantum", document.Status),
 		column("ports", "Ports", document.Number)}}
 	exposed := 0
@@ -57,10 +74,10 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 		}
 		ports.Add(name, exchangeClass(name), exchanges[name])
 	}
-	opening := fmt.Sprintf("This report covers %s and %s. A quantum computer could forge %s, and decrypt recorded traffic of %s. "+
-		"Change the key exchange first, and then the certificates that are valid after %d.",
-		count(known, "certificate"), count(len(exchangeAt), "scanned port"),
-		count(classes[classical], "certificate"), count(exposed, "port"), deprecatedAfter)
+	opening := fmt.Sprintf("This report covers %s and %s. A quantum computer could forge the classical signature of %s, "+
+		"and decrypt recorded traffic of %s. Change the key exchange first, and then the certificates that are valid after %d.",
+		count(known, "certificate"), count(len(exchangeAt), "TLS port"),
+		count(classes[classical]+classes[hybrid], "certificate"), count(exposed, "port"), deprecatedAfter)
 	summary := document.ReportSection{
 		Figures: []document.ReportFigure{figure("Classical certificates", classes[classical], ""),
 			figure("Of these, valid after 2030", late, document.Warning), figure("Hybrid", classes[hybrid], ""),
@@ -78,7 +95,7 @@ func (r Reader) PostQuantum(ctx context.Context, filter string) (*document.Docum
 	}
 	return &document.Document{Title: "Post-quantum readiness", Subtitle: filterNote(filter), Sections: append(sections,
 		document.ReportSection{Title: "Key exchange", Table: ports, Text: []string{"Traffic that is recorded today can be " +
-			"decrypted later unless its key exchange resists quantum computers. This is what scanned ports chose."}},
+			"decrypted later unless its key exchange resists quantum computers. This is what the ports chose."}},
 		document.ReportSection{Title: "Classical certificates, longest-lived first", Table: table})}, err
 }
 

@@ -28,6 +28,9 @@ type group struct{ what, where string }
 type coverage struct {
 	count, undated int
 	oldest, newest time.Time
+	// unknown counts those without a current observation, and reason is that of the first.
+	unknown int
+	reason  string
 }
 
 func (s scope) add(what, where string, observed time.Time) {
@@ -68,6 +71,17 @@ func (s scope) addSubject(subject *assess.Subject, now time.Time) {
 		delete(s, group{what, where}) // each kind of subject reports the same gap
 	}
 	s.add(what, where, observed)
+	if c := s[group{what, where}]; subject.Unknown != "" && !subject.Gap {
+		c.unknown, c.reason = c.unknown+1, cmp.Or(c.reason, subject.Label+": "+subject.Unknown)
+	}
+}
+
+func (s scope) addPort(p inventory.Port) {
+	where := "scan " + resource.Last(p.Resource)
+	if ring := resource.Segment(p.Resource, "clusters"); ring != "" {
+		where = "ring " + ring
+	}
+	s.add("Ports", where, p.SeenTime)
 }
 
 // addCertificate counts a certificate once for each scan that saw it. One that no scan saw is known from CSM's records.
@@ -102,7 +116,11 @@ func (s scope) section() document.ReportSection {
 	for _, g := range slices.SortedFunc(maps.Keys(s), func(a, b group) int {
 		return cmp.Or(strings.Compare(a.where, b.where), strings.Compare(a.what, b.what))
 	}) {
-		t.Add(g.what, g.where, s[g].count, s[g].period())
+		c, observed := s[g], s[g].period()
+		if c.unknown > 0 {
+			observed += fmt.Sprintf("\n%d unknown now, such as %s", c.unknown, c.reason)
+		}
+		t.Add(g.what, g.where, c.count, observed)
 	}
 	return document.ReportSection{Title: "Scope", Table: t,
 		Text: []string{"A host that has no agent and is in no scan is not covered."}}

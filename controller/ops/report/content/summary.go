@@ -42,7 +42,15 @@ func fixSection(problems []compliance.RuleResult) document.ReportSection {
 		column("severity", "Severity", document.Status), column("problem", "Problem", document.Text),
 		column("affected", "Affects", document.Text), column("advice", "What to do", document.Text)}}
 	for _, r := range problems[:min(len(problems), firstFixes)] {
-		t.Add(r.Severity, problemOf(r), fmt.Sprintf("%d of %d", r.Tally.NotMet, total(r.Tally)), r.Advice)
+		affected := fmt.Sprintf("%d of %d", r.Tally.NotMet, total(r.Tally))
+		if len(r.Evidence) > 0 && r.Evidence[0].Result == compliance.NotMet {
+			if r.Tally.NotMet == 1 {
+				affected = r.Evidence[0].Label
+			} else {
+				affected += ", such as\n" + r.Evidence[0].Label
+			}
+		}
+		t.Add(r.Severity, problemOf(r), affected, r.Advice)
 	}
 	return document.ReportSection{Title: "What to fix first", Table: t}
 }

@@ -7,10 +7,15 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // withOldPorts lets the fixture assess so many ports that accept TLS 1.0, observed an hour apart.
@@ -36,7 +41,9 @@ func TestAComplianceReportOpensWithItsScopeAndHoldsEverySubject(t *testing.T) {
 	for got, want := range map[string]string{
 		r.Sections[0].Text[0]:          "CSM assessed 0 nodes, 120 ports",
 		r.rows("Scope", 4):             "Ports scan dmz 120 " + period,
-		r.rows("What to fix first", 3): "120 of 120",
+		r.rows("What to fix first", 3): "120 of 120, such as\n192.0.2.",
+		r.rows("Controls", 5):          "Unknown because the manual part is not attested.",
+		r.rows("Evidence", 9):          "pci-dss 4.2.1; pci-dss 12.3.3",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
@@ -76,5 +83,38 @@ func TestPortsThatAcceptTheSameShareARowAndAPartialListSaysSo(t *testing.T) {
 	want := "[[192.0.2.1:443\nshop.test at 192.0.2.1:443 plaintext\nTLS 1.3 TLS_AES_128_GCM_SHA256\n(others not tried)]]"
 	if got := fmt.Sprint(sections[0].Table.Rows); got != want || len(sections[1].Table.Rows) != 2 {
 		t.Errorf("printed %q, attached %v", got, sections[1].Table.Rows)
+	}
+}
+
+func TestTheScopeNamesWhatIsNoLongerObserved(t *testing.T) {
+	t.Parallel()
+	s := scope{}
+	s.addSubject(&assess.Subject{Kind: catalog.Node, Label: "prod/n1", Observed: statetest.Start, Unknown: "it is down"}, statetest.Start)
+	if got := fmt.Sprint(s.section().Table.Rows); !strings.Contains(got, "1 unknown now, such as prod/n1: it is down") {
+		t.Error(got)
+	}
+}
+
+func TestReportsCoverThePortsOfNodesWithoutAScan(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	instance, err := proto.Marshal(&agentv1.InstanceFacts{Observation: &agentv1.Observation{Time: timestamppb.New(f.Now),
+		Ports: []*agentv1.ObservedPort{{Address: "10.0.0.1:7000",
+			Result: probe.Pack(probe.Result{Encryption: probe.TLS, KeyExchange: "X25519"})}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const cluster = "tenants/default/clusters/prod"
+	const node = cluster + "/nodes/n2"
+	f.rows.Insert(t, f.log, "clusters", statetest.Row{"name": cluster})
+	f.rows.Insert(t, f.log, "nodes", statetest.Row{"name": node, "cluster": cluster, "uid": "u", "incarnation": 1, "instance": instance})
+	f.rows.Insert(t, f.log, "agents", statetest.Row{"node": node, "uid": "u", "incarnation": 1, "state": "active"})
+	for filter, want := range map[string]string{"": "X25519 classical 1", "management=issued": ""} {
+		if got := f.must(f.PostQuantum(t.Context(), filter)).rows("Key exchange", 3); got != want {
+			t.Errorf("filter %q: got %q, want %q", filter, got, want)
+		}
+	}
+	if got := f.must(f.Posture(t.Context(), 30)).rows("Scope", 3); !strings.Contains(got, "Ports ring prod 1") {
+		t.Errorf("scope of the posture: %s", got)
 	}
 }
