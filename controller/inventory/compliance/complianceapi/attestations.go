@@ -59,6 +59,9 @@ func (s *service) attestationRoutes(a *rest.API) {
 
 func (s *service) attest(ctx context.Context, ref ControlReference, command *clusterv1.AttestControl) (*controlResponse, error) {
 	ref.Profile = strings.ToLower(ref.Profile)
+	if err := resource.CheckID("profile", ref.Profile); err != nil { // a full name could lead into another tenant
+		return nil, err
+	}
 	c, err := s.control(ctx, command.Tenant, ref)
 	if err != nil {
 		return nil, err
