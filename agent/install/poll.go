@@ -61,10 +61,14 @@ func (t *transaction) watchPorts(ctx context.Context, p pair, until time.Time) e
 		select {
 		case <-timer.Chan():
 		case <-ctx.Done():
-			timer.Stop()
-			return fault.From(ctx.Err())
 		case <-t.stay.Done():
-			timer.Stop()
+		}
+		timer.Stop()
+		// A stop counts even if the timer has fired too.
+		if ctx.Err() != nil {
+			return fault.From(ctx.Err())
+		}
+		if t.stay.Err() != nil {
 			return errLeft
 		}
 	}
