@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto"
@@ -101,6 +102,8 @@ func (c *client) renewLogin(ctx context.Context) {
 	switch left := old.NotAfter.Sub(c.g.Now()); {
 	case err == nil:
 		c.g.Detail("renewed the client certificate in %s", c.login.context.Auth.Cert)
+	case fault.HasReason(err, "login-file-old-root"):
+		c.g.Say("warning: %s", fault.From(err).Error())
 	case left > 0 && left < expiryNotice, left <= 0 && fault.HasReason(err, "login-file"):
 		c.g.Say("warning: the client certificate expires %s and was not renewed: %s", old.NotAfter.UTC().Format(time.DateOnly),
 			fault.From(err).Error())
@@ -134,10 +137,17 @@ func (c *client) exchange(ctx context.Context, pair *tls.Certificate) error {
 	if err != nil {
 		return err
 	}
-	// This process uses the certificate even if its file is read-only.
-	c.login.pair.Store(&tls.Certificate{Certificate: certificate.Raw(chain), PrivateKey: key, Leaf: chain[0]})
-	c.dial()
-	return cmp.Or(c.login.save(got.Certificate+got.CACertificates), c.login.movePin(chain[0], roots))
+	err = c.login.save(got.Certificate + got.CACertificates)
+	// An unsaved certificate is a last resort: its use tells a rotation of the system CA that the holder has moved.
+	if err == nil || pair.Leaf.NotAfter.Sub(c.g.Now()) < expiryNotice {
+		c.login.pair.Store(&tls.Certificate{Certificate: certificate.Raw(chain), PrivateKey: key, Leaf: chain[0]})
+		c.dial()
+	}
+	if err != nil && !bytes.Equal(chain[0].AuthorityKeyId, pair.Leaf.AuthorityKeyId) {
+		err = fault.New(fault.Invalid, "login-file-old-root",
+			"your client certificate stops working when its root of the system CA is retired, and was not renewed: %v", err)
+	}
+	return cmp.Or(err, c.login.movePin(chain[0], roots))
 }
 
 // save replaces the certificates in the login file, and keeps any key in it.
