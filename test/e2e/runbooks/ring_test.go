@@ -111,7 +111,7 @@ func (e *deployment) certificateExpired(t *testing.T) {
 		e.run(a)
 	}
 	out := e.expect("csm doctor -c prod-eu", 10, "prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
-		"next: csm emergency reissue -c prod-eu --dry-run")
+		"next: csm emergency reissue -c prod-eu --reason expired --dry-run")
 	if !strings.HasPrefix(out, "critical prod-eu/n7: do NOT restart Cassandra on ") {
 		t.Errorf("the first line is not the first rule: %s", out)
 	}

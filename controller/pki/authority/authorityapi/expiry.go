@@ -59,6 +59,7 @@ func expirySeverity(e revocation.End, now time.Time) string {
 }
 
 // expiryConditions report the CAs that expire soon and are in use. A root stands for the CAs that end with it.
+// An expired root stands for all its CAs, because it cannot sign their successors.
 func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (out []health.Condition) {
 	for _, e := range ends {
 		severity := expirySeverity(e, now)
@@ -71,7 +72,7 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 			})
 		}
 		hasRoot := rootAfter(time.Time{})
-		if e.Kind != authority.Root && hasRoot && !rootAfter(e.NotAfter.Add(time.Minute)) {
+		if e.Kind != authority.Root && hasRoot && (!rootAfter(e.NotAfter.Add(time.Minute)) || !rootAfter(now)) {
 			continue
 		}
 		out = append(out, health.Condition{Type: "authority-expires", Severity: severity, Resource: e.Issuer,
