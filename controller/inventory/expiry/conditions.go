@@ -21,7 +21,7 @@ const (
 )
 
 // The kinds that this file treats differently.
-const clientCertificate, bundle = "client-certificate", "bundle"
+const clientCertificate, bundle, port = "client-certificate", "bundle", "port"
 
 // severityOf returns the severity of an item's condition, or "" if it has none. usual is Kind.Alert.
 func severityOf(i ExpiringItem, usual string, now time.Time) string {
@@ -77,7 +77,8 @@ func (c *Catalog) rememberOwners(i ExpiringItem) {
 // AlertOwners returns the owners of the item whose expiry an alert announces.
 func (c *Catalog) AlertOwners(ctx context.Context, alertType, name string) ([]string, error) {
 	items, err := c.Items(ctx, func(k Kind) bool {
-		return alertType == "expires-soon" && k.Alert != "" || alertType == "bundle-expires" && k.Name == bundle
+		return alertType == "expires-soon" && k.Alert != "" || alertType == "bundle-expires" && k.Name == bundle ||
+			alertType == "served-certificate-expires" && k.Name == port
 	})
 	for _, i := range items {
 		if i.Resource == name {

@@ -15,6 +15,15 @@ const (
 	managedNodes   = `nodes n JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation AND a.state <> 'revoked'
 		AND n.cluster NOT IN (SELECT cluster FROM cluster_lives WHERE released_ms > 0)`
 	keyRenews = `(keys_renew AND expire_time > now AND k.id IN (SELECT id FROM login_renewing_keys))`
+	// newestIssued has the last certificate of each subject and template, until a week after its expiry. Those with a sealed
+	// subject count apart. The limit keeps a large ledger within the time of one read.
+	newestIssued = `(SELECT tenant, subject, template, sha256, actor, max(not_after) AS not_after FROM (
+		SELECT tenant, subject, template, sha256, actor, not_after FROM certificates
+		WHERE not_after > (SELECT now FROM at) - 7 * 86400000 AND state = 'active' AND node = '' AND identity = '' AND tenant <> ''
+		AND sha256 NOT IN (SELECT sha256 FROM issuers) ORDER BY not_after LIMIT 50000)
+		GROUP BY tenant, template, iif(subject = '', sha256, subject))`
+	ofGateway = `template = 'server' AND instr(subject || ',', 'CN=' || g.host || ',') = 1
+		AND g.cluster LIKE 'tenants/' || c.tenant || '/%'`
 )
 
 // lastID is resource.Last in SQL.
@@ -60,15 +69,26 @@ var certificateKinds = []Kind{
 	{Name: "node", Permission: "node:list", Columns: "stores.not_after_ms", RenewedBy: ByCSM, Query: selectStores(storeRenews)},
 	{Name: "unmanaged-node", Permission: "node:list", RenewedBy: ByPerson, Query: selectStores("NOT " + storeRenews),
 		Remedy: "`csm why {name}` says why CSM does not renew it"},
+	{Name: "gateway", Permission: "gateway:list", RenewedBy: ByCSM,
+		Query: `SELECT g.name, 'newest certificate of the gateway at ' || host, 0, max(not_after), 0, ''
+		FROM ` + newestIssued + ` c JOIN gateways g ON ` + ofGateway + ` GROUP BY g.name`},
+	{Name: "application", Permission: "certificate:list", Columns: "certificates.not_after", RenewedBy: ByPerson,
+		Remedy: "issue it again, unless a program does; `csm inventory list -T {tenant}` lists them all",
+		Query: `SELECT 'tenants/' || tenant || '/certificates/' || lower(hex(sha256)),
+		iif(subject = '', lower(hex(substr(sha256, 1, 6))), subject) || ', the first certificate of an application',
+		0, min(not_after), 0, '' FROM ` + newestIssued + ` c WHERE actor NOT LIKE 'spiffe://%/controller/%'
+		AND NOT EXISTS (SELECT 1 FROM gateways g WHERE ` + ofGateway + `) GROUP BY tenant`},
 	{Name: "file", Permission: "inventory:list", Columns: "found_certificates.not_after", RenewedBy: ByPerson,
 		Remedy: "`csm inventory list --status unmanaged -T {tenant}` lists them all",
 		Query: `SELECT 'tenants/' || tenant || '/inventory/' || lower(hex(sha256)),
 		format('%s, the first of %d certificates of other CAs in files', subject, count(DISTINCT sha256)), 0, min(not_after), 0, ''
-		FROM found_certificates f WHERE NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = f.sha256) GROUP BY tenant`},
-	{Name: "port", Permission: "inventory:list", Columns: "served_certificates.not_after", RenewedBy: ByPerson,
+		FROM at, found_certificates f WHERE NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = f.sha256)
+		AND (f.node LIKE f.cluster || '/imports/%' OR f.node IN (SELECT n.name FROM ` + managedNodes + `))
+		GROUP BY tenant, not_after > now`}, // a root that expired long ago must not hide the next expiry
+	{Name: port, Permission: "inventory:list", Columns: "served_certificates.not_after", RenewedBy: ByPerson,
 		Remedy: "`csm inventory list --source network -T {tenant}` lists them all",
 		Query: `SELECT scan, format('certificate at %s, the first of %d ports of scan %s', address, count(DISTINCT address), ` +
-			lastID("scan") + `), 0, min(not_after), 0, '' FROM served_certificates s
+			lastID("scan") + `), 0, min(not_after), 0, owner FROM served_certificates s JOIN scans ON name = scan
 		WHERE NOT EXISTS (SELECT 1 FROM certificates c WHERE c.sha256 = s.sha256 AND c.node <> '') GROUP BY scan`},
 }
 

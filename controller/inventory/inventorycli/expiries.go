@@ -17,7 +17,7 @@ import (
 func expiries(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "expiries", Short: "List everything that expires, and what renews it", Args: cobra.NoArgs,
 		Long: "Lists CAs, identities, logins, API keys, tokens, bundles and exceptions of the system and all tenants, or with --tenant\n" +
-			"those of one. -o wide shows how to renew each. `csm inventory list` shows the certificates of applications.",
+			"those of one. -o wide shows how to renew each. `csm inventory list` shows each single certificate.",
 		Example: "  csm inventory expiries\n  csm inventory expiries --renewed-by person --expires-within 90d -o wide"}
 	f := c.Flags()
 	f.String("kind", "", "a value of the column KIND, such as api-key")

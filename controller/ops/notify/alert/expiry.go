@@ -14,7 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// The types of expiry alerts. Each groups the certificates of one cluster, application or tenant.
+// The types of expiry alerts. Each groups the certificates of one cluster, application, scan or tenant.
 const (
 	NodeExpiry   = "node-certificate-expires"
 	IssuedExpiry = "certificate-expires"
