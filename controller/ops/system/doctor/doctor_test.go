@@ -105,3 +105,19 @@ func TestTheCallerSetsTheLimitsOfExpiry(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 }
+
+func TestAdviceToRenewPointsToAnEndingCAOfTheSameTenant(t *testing.T) {
+	for tenant, want := range map[string]int{"default": 2, "acme": 0} {
+		f := healthy()
+		expiresIn(-day)(&f)
+		f.Status.Conditions = []api.Condition{{Type: "authority-expires", Severity: "error",
+			Resource: "tenants/" + tenant + "/authorities/main/issuers/root"}}
+		got := 0
+		for _, x := range Diagnose(f, DefaultLimits).Findings {
+			got += strings.Count(x.Next, "uses the CA main")
+		}
+		if got != want {
+			t.Errorf("a CA of %s is named in %d remedies, want %d", tenant, got, want)
+		}
+	}
+}

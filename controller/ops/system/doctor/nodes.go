@@ -39,8 +39,19 @@ func doNotRestart(f Facts, _ Limits) []Finding {
 		Message: "do NOT restart Cassandra on " + listNodes(nodes) + ": the certificate has expired or expires " +
 			"within a day. " +
 			"Open connections continue, but after a restart no peer would accept the node",
-		Next:    "csm emergency reissue -c " + resource.Segment(nodes[0], "clusters") + " --reason expired --dry-run",
+		Next:    "csm emergency reissue -c " + resource.Segment(nodes[0], "clusters") + " --reason expired --dry-run" + caFirst(f, nodes[0]),
 		Runbook: Runbook("certificate-expired")}}
+}
+
+// caFirst qualifies the advice to renew if a CA of the node's tenant is at its end, because no renewal outlasts its CA.
+func caFirst(f Facts, node string) string {
+	for _, c := range f.Status.Conditions {
+		if c.Type == "authority-expires" && c.Severity == health.Error &&
+			resource.Segment(c.Resource, "tenants") == resource.Segment(node, "tenants") {
+			return "   # if the cluster uses the CA " + resource.Segment(c.Resource, "authorities") + ", follow that CA's finding instead"
+		}
+	}
+	return ""
 }
 
 func expiringLeaves(f Facts, l Limits) (out []Finding) {
@@ -51,7 +62,7 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 				continue
 			}
 			x := Finding{Severity: Warning, Code: "leaf-expires", Check: CheckExpiry, Resource: n.Name, Subject: node,
-				Next: "csm node renew " + node + " --wait", Runbook: Runbook("certificate-expired")}
+				Next: "csm node renew " + node + " --wait" + caFirst(f, n.Name), Runbook: Runbook("certificate-expired")}
 			if left <= l.Critical {
 				x.Severity = Critical
 			}
