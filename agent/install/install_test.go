@@ -329,6 +329,13 @@ func TestAReloadThatCannotRunFailsATrustMove(t *testing.T) {
 	}
 }
 
+func TestALeafThatIsBackdatedToBeforeItsCAIsRenewed(t *testing.T) {
+	w := newWorld(t, keystore.PEM)
+	old := w.ca.Leaf(func(c *x509.Certificate) { c.NotBefore = w.ca.Root.NotBefore.Add(-10 * time.Minute) })
+	cassandratest.Write(t, w.store, old, w.ca.Root)
+	w.firstInstall()
+}
+
 func TestAnExpiredOldPairIsNoWayBackUnlessThePlanAllowsIt(t *testing.T) {
 	w := newWorld(t, keystore.PEM)
 	old := w.ca.Leaf(func(c *x509.Certificate) {

@@ -93,7 +93,7 @@ func (t *transaction) reencoded(r *record, disk, saved pair) bool {
 	if !s.TrustUnused && (slices.ContainsFunc(r.Ours, lacks) || slices.ContainsFunc(r.Withdrawn, holds)) {
 		return false
 	}
-	return !keystore.Fatal(s.Check(disk.key, disk.anchors, keystore.Expect{Now: disk.key.Leaf().NotBefore.Add(time.Second)}))
+	return !keystore.Fatal(checkIgnoringDates(s, disk.key, disk.anchors))
 }
 
 // acceptReencoded records the files on disk as CSM's own. Older copies go, because they no longer open.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install/storefs"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -193,7 +194,17 @@ func (t *transaction) between(anchors []*x509.Certificate) error {
 	if t.old.key == nil || t.trustOnly() || t.plan.NoWayBack {
 		return nil
 	}
-	return fatal("intermediate", t.site.Store.Check(t.old.key, anchors, keystore.Expect{Now: t.old.key.Leaf().NotBefore.Add(time.Second)}))
+	return fatal("intermediate", checkIgnoringDates(t.site.Store, t.old.key, anchors))
+}
+
+// checkIgnoringDates checks a pair at the start of its leaf's validity, and else in the middle: the leaf may be backdated to
+// before its CA became valid.
+func checkIgnoringDates(s *cassandra.Store, key *keystore.KeyStore, anchors []*x509.Certificate) []keystore.Problem {
+	leaf := key.Leaf()
+	if problems := s.Check(key, anchors, keystore.Expect{Now: leaf.NotBefore.Add(time.Second)}); !keystore.Fatal(problems) {
+		return problems
+	}
+	return s.Check(key, anchors, keystore.Expect{Now: leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) / 2)})
 }
 
 // fatal turns the first fatal problem into a refusal with that problem's code.
