@@ -64,7 +64,7 @@ var afterRestore = map[string]restorePolicy{
 	"s3":           {live: "check the"},
 	"scan":         {held: "start scheduled scans", waits: "scheduled scans"},
 	"servicelevel": {local: "measure service levels"},
-	"systemca": {held: "rotate the system CA in time", refused: "startSystemRotation retireSystemRotation",
+	"systemca": {live: "rotate the system CA in time", refused: "startSystemRotation retireSystemRotation",
 		waits: "the rotation of the system CA"},
 	"tenant": {held: "shred the keys of deleted tenants", waits: "shredding the keys of deleted tenants"},
 

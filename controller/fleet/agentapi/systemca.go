@@ -11,7 +11,6 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
-	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -19,6 +18,7 @@ import (
 // SystemCA is the part of *systemca.Rotations that this package needs.
 type SystemCA interface {
 	DesiredRoots(ctx context.Context) (systemca.DesiredRoots, error)
+	IsHeld(ctx context.Context) (bool, error)
 	ReportSightings(ctx context.Context, by string, keep bool, seen []systemca.Sighting) error
 }
 
@@ -94,8 +94,7 @@ func (p *pusher) pushSystemCA(ctx context.Context) error {
 	if err != nil || w.Signing == nil {
 		return err
 	}
-	// The agent may have dropped a root after the backup.
-	if held, err := restored.IsHeld(ctx, p.s.Store); err != nil || held {
+	if held, err := p.s.SystemCA.IsHeld(ctx); err != nil || held {
 		return err
 	}
 	c, send := &agentv1.Control{}, false

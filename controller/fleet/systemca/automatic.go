@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/backoff"
 )
@@ -83,11 +84,15 @@ func (r row) retireTime() (at time.Time, ok bool) {
 	return r.since.Add(overlap), r.actor == systemActor && r.phase == phases.Reissued && !r.paused
 }
 
-// Run starts or retires a rotation if that is due. The leader calls it periodically.
+// Run starts or retires a rotation if that is due. The leader calls it periodically. During the hold after a restore,
+// it only replaces an expired root.
 func (s *Scheduler) Run(ctx context.Context) error {
 	now := s.Rotations.clock.Now()
 	due, err := s.Rotations.readSchedule(ctx)
 	if err != nil {
+		return err
+	}
+	if held, err := restored.IsHeld(ctx, s.Rotations.store); err != nil || held && !due.expired {
 		return err
 	}
 	if at, ok := due.newest.retireTime(); ok && !now.Before(at) {

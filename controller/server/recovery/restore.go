@@ -181,8 +181,11 @@ func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Iden
 	if err != nil {
 		return "", err
 	}
-	chain, bundle, err := r.Domain.Issuance.IssueIdentity(ctx, identity.ControllerID(w.in.TrustDomain(), w.in.Name), csr,
-		restorer, "restore-"+w.res.Fingerprint[:32])
+	self := identity.ControllerID(w.in.TrustDomain(), w.in.Name)
+	if err := r.Domain.SystemCA.ReplaceExpired(ctx, self); err != nil {
+		return "", err
+	}
+	chain, bundle, err := r.Domain.Issuance.IssueIdentity(ctx, self, csr, restorer, "restore-"+w.res.Fingerprint[:32])
 	if err != nil {
 		return "", err
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/agentapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
-	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
@@ -25,7 +24,7 @@ func (u *Upkeep) systemCALoop(ctx context.Context, agents *agentapi.Server) erro
 
 func (u *Upkeep) systemCATick(ctx context.Context, agents *agentapi.Server) error {
 	seen := u.Domain.SystemCA.TakeSightings()
-	if held, err := restored.IsHeld(ctx, u.Domain.Store); err != nil || held {
+	if held, err := u.Domain.SystemCA.IsHeld(ctx); err != nil || held {
 		return err
 	}
 	w, err := u.Domain.SystemCA.DesiredRoots(ctx)
