@@ -65,8 +65,12 @@ func (s *Service) Plan(ctx context.Context, cluster string, file *roles.File) (*
 			return nil, err
 		}
 	}
+	recorded, lost, err := s.withoutLostLogins(ctx, actual, recorded)
+	if err != nil {
+		return nil, err
+	}
 	p := newPlan(actual, recorded, file, members)
-	p.cluster, p.Warnings = cluster, append(p.Warnings, r.Status.Warnings...)
+	p.cluster, p.Warnings = cluster, slices.Concat(p.Warnings, lost, r.Status.Warnings)
 	if groups := encode(append([]roles.Group{}, file.Groups...)); !bytes.Equal(groups, encode(r.Groups)) {
 		p.groups, p.Records = groups, append(p.Records, "the directory groups change")
 		for _, g := range file.Groups { // a group without members has no statement yet

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -33,6 +34,11 @@ type Login struct {
 
 // Check returns why the ring would refuse a login. It changes nothing.
 func (s *Service) Check(ctx context.Context, cluster string, l Login) error {
+	if held, err := restored.IsHeld(ctx, s.Store); err != nil {
+		return err
+	} else if held { // the leader would not create the role
+		return restored.ErrHeld()
+	}
 	_, err := s.checkRole(ctx, cluster, FromBundle, l.spec())
 	return err
 }

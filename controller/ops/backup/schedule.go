@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -127,8 +128,19 @@ func surplus(files []File, keep int, records []Backup) []File {
 	})
 }
 
-func (b *Backups) prune(ctx context.Context, actor string) {
+// prunableFiles returns the files that backup.keep applies to. A held system spares all files from before its restore,
+// because the review may show that another of them must be restored.
+func (b *Backups) prunableFiles(ctx context.Context) ([]File, error) {
+	restore, err := state.Read(ctx, b.store, restored.Read)
+	if err != nil {
+		return nil, err
+	}
 	files, err := b.dest.files(ctx)
+	return slices.DeleteFunc(files, func(f File) bool { return restore.Held && f.Header.Created.Before(restore.Time) }), err
+}
+
+func (b *Backups) prune(ctx context.Context, actor string) {
+	files, err := b.prunableFiles(ctx)
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return

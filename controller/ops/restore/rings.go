@@ -132,6 +132,30 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 	return nil
 }
 
+// BlockedRings returns a condition for each ring that renews nothing after the hold, because it has left the backup's CA.
+func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]health.Condition, error) {
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (found []health.Condition, err error) {
+		clusters, err := state.Collect(ctx, q, state.Text, `SELECT DISTINCT n.cluster FROM stores s JOIN nodes n ON n.name = s.node
+			WHERE s.installed < ? AND s.leaf_sha256 <> s.wanted_sha256 ORDER BY 1`, status.Index)
+		for _, cluster := range clusters {
+			t, err := trust.TrustOf(ctx, q, cluster)
+			if err != nil {
+				return nil, err
+			}
+			stores, err := ahead.Stores(ctx, q, cluster, cluster, status.Index)
+			if err != nil {
+				return nil, err
+			}
+			if !t.Released && slices.ContainsFunc(stores, func(s ahead.Store) bool { return len(s.Retired) > 0 }) {
+				found = append(found, health.Condition{Type: "restore-held", Severity: health.Error, Resource: cluster, Since: status.Time,
+					Message: "renewals in " + displayName(cluster) + " wait: the ring has retired a CA that the restored state still uses",
+					Remedy:  restored.Remedy})
+			}
+		}
+		return found, err
+	})
+}
+
 // findSuccessor returns the one authority of the tenant that all changed stores trust, or "" if there is none or several.
 func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores []ahead.Store, now time.Time) (string, error) {
 	names, err := state.Collect(ctx, q, state.Text, `SELECT name FROM authorities WHERE name BETWEEN ?1 || '/' AND ?1 || '0' ORDER BY 1`,

@@ -2,14 +2,12 @@ package restore
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -36,13 +34,7 @@ func (s Service) compareRoles(ctx context.Context) ([]RestoreFinding, error) {
 	group.SetLimit(parallelRings)
 	for i, cluster := range clusters {
 		group.Go(func() error {
-			names, err := s.unknownRoles(ctx, cluster)
-			found[i] = appendNamed(nil, health.Warning, displayName(cluster)+": database roles of CSM that the backup does not know",
-				names, "CSM does not end them. Apply your file of roles again, and drop those that should not stay")
-			if err != nil {
-				found[i] = []RestoreFinding{{health.Warning, displayName(cluster) + ": its database roles cannot be read, so they are unknown",
-					"`csm doctor` shows why"}}
-			}
+			found[i] = s.roleFindings(ctx, cluster)
 			return nil
 		})
 	}
@@ -50,17 +42,18 @@ func (s Service) compareRoles(ctx context.Context) ([]RestoreFinding, error) {
 	return slices.Concat(found...), err
 }
 
-func (s Service) unknownRoles(ctx context.Context, cluster string) ([]string, error) {
-	actual, err := s.Database.ReadRing(ctx, cluster)
+func (s Service) roleFindings(ctx context.Context, cluster string) []RestoreFinding {
+	ring := displayName(cluster)
+	d, err := s.Database.Compare(ctx, cluster)
 	if err != nil {
-		return nil, err
+		return []RestoreFinding{{health.Warning, ring + ": its database roles cannot be read, so they are unknown", "`csm doctor` shows why"}}
 	}
-	recorded, err := s.Database.Roles(ctx, cluster)
-	known := map[string]bool{}
-	for _, r := range recorded {
-		known[r.Name] = r.State != database.Ended
-	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(actual.Roles)), func(name string) bool { return known[name] || !actual.Owns(name) }), err
+	const applyNewest = "apply your newest file of roles. Without -f, `csm db apply` returns to the backup's roles"
+	found := appendNamed(nil, health.Warning, ring+": database roles of CSM that the backup does not know", d.Unknown,
+		"CSM does not end them. Apply your newest file of roles, and drop those that should not stay")
+	found = appendNamed(found, health.Warning, ring+": database roles that the ring no longer has", d.Dropped,
+		"revoke their bundles and delete single roles again; then "+applyNewest)
+	return appendNamed(found, health.Warning, ring+": database roles that differ on the ring", d.Changed, applyNewest)
 }
 
 // newerBackups finds backups from the lost period.
@@ -84,11 +77,10 @@ func (s Service) newerBackups(ctx context.Context, status restored.Status) []Res
 	return appendNamed(nil, health.Warning, "newer backups exist", newer, "unless you chose the older state, restore the newest of them")
 }
 
-// storeFindings returns the conditions of the ledger's keyspace, the archive, and the roles on rings.
+// storeFindings returns the conditions of the ledger's keyspace and of the archive.
 func (s Service) storeFindings(ctx context.Context) (found []RestoreFinding) {
 	for _, c := range s.Health.Conditions(ctx) {
-		if noun, _, _ := strings.Cut(c.Type, "-"); noun == "ledger" || noun == "archive" || c.Type == "role-drift" ||
-			c.Type == health.CheckFailed {
+		if noun, _, _ := strings.Cut(c.Type, "-"); noun == "ledger" || noun == "archive" || c.Type == health.CheckFailed {
 			found = append(found, RestoreFinding{c.Severity, c.Message, c.Remedy})
 		}
 	}

@@ -23,7 +23,7 @@ var processes = []struct{ what, query, next string }{
 	{"database roles to create or change", `SELECT name FROM database_roles WHERE state = 'pending'`,
 		"on resume, CSM writes them to their rings. First remove those that were ended after the backup"},
 	{"expired database roles", `SELECT name FROM database_roles, r WHERE state = 'active' AND expire_ms BETWEEN 1 AND r.now`,
-		"on resume, CSM drops them. First renew those that were extended after the backup"},
+		"on resume, CSM drops them. Until then they can log in, unless you revoke their bundles"},
 	{"remediations", `SELECT name FROM compliance_remediations WHERE state = 'running'`, "on resume, they continue"},
 	{"approvals that may have been used", `SELECT name FROM approvals, r WHERE state = 'approved' AND decide_ms < r.began`,
 		"each can be used again until it expires, unless you cancel it"},

@@ -189,6 +189,7 @@ func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 		r.restoreAndAwaitAgents(backup)
 		r.prints(0, "backup review", "a CA that the backup cannot identify")
 		r.confirms("backup resume")
+		r.awaits("api GET /v1/system", "renewals in prod wait")
 		if got := r.run(r.words("node renew prod/n00001 --wait --timeout 5s")...); got.code == 0 || !slices.Equal(anchors, r.anchors()) {
 			t.Errorf("the retired CA is back: %+v", got)
 		}

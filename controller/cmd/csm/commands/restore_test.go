@@ -115,6 +115,26 @@ func TestARehearsalReachesNothingAndARestoreHoldsItsPushes(t *testing.T) {
 	c.until("the push continues", func() bool { return len(logins) > 0 })
 }
 
+func TestAHeldSystemKeepsTheBackupsOfTheLostPeriod(t *testing.T) {
+	t.Parallel()
+	c := startWithBackups(t)
+	older, newer := c.backUp(), c.backUp()
+	exists := func(file string) bool {
+		_, err := os.Stat(file)
+		return err == nil
+	}
+	c.config.Backup.Keep = 1
+	c.restore(older, false)
+	own := c.backUp()
+	c.backUp()
+	if !exists(older) || !exists(newer) {
+		t.Fatal("the held system removed a backup from before the restore")
+	}
+	c.confirms("backup resume")
+	c.backUp()
+	c.until("backup.keep applies again", func() bool { return !exists(newer) && !exists(own) })
+}
+
 func (u user) until(what string, done func() bool) {
 	u.t.Helper()
 	for deadline, tick := time.After(2*time.Minute), time.Tick(100*time.Millisecond); !done(); {
@@ -201,6 +221,22 @@ func TestAHoldLetsOnlyDueRenewalsPass(t *testing.T) {
 			u.must(claim())
 		})
 	}
+}
+
+func TestARestoreDoesNotReviveARevokedBundle(t *testing.T) {
+	t.Parallel()
+	u, ring := withDatabase(t)
+	u.prints(0, "app register orders")
+	u.prints(0, "bundle create orders --role shop_reader --out ~/orders.zip")
+	role := u.find(`(bundle_orders\w+)`, u.prints(0, "db roles"))
+	u.beginEra(restored.FromBackup)
+	ring.answer("DROP ROLE IF EXISTS '"+role+"'", 0)
+	ring.answer("REVOKE 'shop_reader' FROM 'alice'", 0)
+	u.prints(0, "backup review", "no longer has: "+role, "differ on the ring: alice")
+	u.prints(3, "bundle renew orders-prod --link", "this change waits for a review")
+	u.confirms("backup resume")
+	u.prints(0, "db apply --yes", "revoke or renew the bundle orders-prod")
+	u.prints(0, "backup review", "no longer has: "+role)
 }
 
 func TestAnIncidentOfTheLostPeriodIsResolved(t *testing.T) {

@@ -84,8 +84,11 @@ func (s api) describe(ctx context.Context, _ *rest.Call, p *plan.Plan) error {
 
 func (s api) conditions(ctx context.Context) ([]health.Condition, error) {
 	status, err := state.Read(ctx, s.Store, restored.Read)
-	if err != nil || !status.Held || s.Rehearsal {
+	if err != nil || status.Index == 0 || s.Rehearsal {
 		return nil, err
+	}
+	if !status.Held {
+		return s.BlockedRings(ctx, status)
 	}
 	return []health.Condition{{Type: "restore-held", Severity: health.Error, Resource: "system", Since: status.Time,
 		Message: "the system was restored from " + status.Source + "; unfinished work waits for a review", Remedy: restored.Remedy}}, nil
