@@ -50,6 +50,16 @@ func (h *hostResult) skip(reason string) {
 	h.Skipped, h.Skips = 1, []string{h.target.String() + ": " + reason}
 }
 
+// namedAddresses returns the addresses at which the target's name has an open port.
+func (h *hostResult) namedAddresses() (all []string) {
+	for at := range h.open {
+		if a := at.Addr().String(); h.target.Name != "" && !slices.Contains(all, a) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
 var errNotAllowed = errors.New("outside the allowed ranges")
 
 // examineHost probes the ports of a host one after the other. It fails only if the run cannot go on.

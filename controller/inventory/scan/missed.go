@@ -95,6 +95,19 @@ func (r *runner) reconcile(h *hostResult, stored []Endpoint, c *clusterv1.Record
 	}
 }
 
+// endRenamed ends the results of an address that is no longer a target, if a name on it shows the same certificates.
+func (r *runner) endRenamed(h *hostResult, stored []Endpoint, c *clusterv1.RecordScan) {
+	for _, old := range stored {
+		result, open := h.open[old.addrPort()]
+		lacks := func(chain [][]byte) bool {
+			return !slices.ContainsFunc(result.Chains(), func(c [][]byte) bool { return slices.Equal(c[0], chain[0]) })
+		}
+		if open && !r.scope.covers(old.Host, old.addrPort()) && !slices.ContainsFunc(old.Chains(), lacks) && r.Store.InForce(schemaMissed) {
+			c.Ended = append(c.Ended, &clusterv1.ScannedEndpoint{Host: old.Host, Address: old.Address})
+		}
+	}
+}
+
 // whyNotTried returns "" for a port that belongs to another target, or to none.
 func (r *runner) whyNotTried(h *hostResult, at netip.AddrPort) string {
 	if h.target.Prefix.IsValid() || !hasPort(r.scan.portsOf(h.target), at.Port()) || r.scope.pairs(h.target.Name, at) {

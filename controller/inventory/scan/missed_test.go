@@ -7,6 +7,10 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestOnlyAnObservationEndsAResult(t *testing.T) {
@@ -51,6 +55,42 @@ func TestTargetsWithOneNameKeepEachOthersResults(t *testing.T) {
 	f.await(f.Start(f.Context(), s))
 	if run := f.await(f.Start(f.Context(), s)); run.Missed != 0 || run.Open != 1 || f.items()[0].Uses[0].Missed != "" {
 		t.Errorf("%+v", run)
+	}
+}
+
+func TestANameReplacesTheResultOfItsAddress(t *testing.T) {
+	for name, c := range map[string]struct {
+		also    []string
+		renewed bool
+		want    int
+	}{"same certificate": {want: 1}, "another certificate": {renewed: true, want: 2}, "still listed": {also: []string{"10.2.0.1"}, want: 2}} {
+		f := newFixture(t)
+		old := f.create("10.2.0.1")
+		f.await(f.Start(f.Context(), old))
+		if c.renewed {
+			f.served = f.certificate(time.Hour)
+		}
+		spec, err := scan.Spec{Rate: 1e6}.With(append(c.also, "db.example@10.2.0.1"), []string{"443"})
+		f.must(err)
+		f.must(f.Update(f.Context(), "ada", old, scan.Scan{Name: old.Name, Tenant: old.Tenant, Spec: spec}))
+		s, err := scan.Scans.Get(f.Context(), f.Store, old.Name)
+		f.must(err)
+		f.await(f.Start(f.Context(), s))
+		got := 0
+		for e, err := range s.Endpoints(f.Context(), f.Store, "") {
+			f.must(err)
+			got += len(e.Chain)
+		}
+		if got != c.want {
+			t.Errorf("%s: %d results, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestForgettingIsRefusedUntilTheUpgradeIsFinalized(t *testing.T) {
+	s := &scan.Scanner{Store: statetest.Released(t, scan.Module()).Store}
+	if err := s.Forget(t.Context(), "ada", scan.Scan{}, nil); !fault.HasReason(err, "not-upgraded") {
+		t.Errorf("got %v", err)
 	}
 }
 

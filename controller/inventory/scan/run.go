@@ -90,6 +90,11 @@ func (r *runner) runBatch(ctx context.Context, tally *Tally, hosts []target.Targ
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	for _, h := range results {
+		for _, address := range h.namedAddresses() {
+			names = append(names, address)
+		}
+	}
 	stored, err := readEndpoints(ctx, r.Store, r.scan.Name, `host IN (?`+strings.Repeat(`,?`, len(names)-1)+`)`, names...)
 	if err != nil {
 		return err
@@ -101,6 +106,9 @@ func (r *runner) runBatch(ctx context.Context, tally *Tally, hosts []target.Targ
 	changes := &clusterv1.RecordScan{}
 	for _, h := range results {
 		r.reconcile(&h, byHost[h.target.Host()], changes)
+		for _, address := range h.namedAddresses() {
+			r.endRenamed(&h, byHost[address], changes)
+		}
 		tally.add(h.Tally)
 	}
 	return r.record(ctx, changes, *tally)

@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -25,6 +26,8 @@ type sighting struct {
 	scan.Endpoint
 	scan    *scan.Scan
 	verdict *served.Verdict
+	// digest identifies the first chain.
+	digest [sha256.Size]byte
 }
 
 // Endpoints is the source of the ports that scans found, and of their chains. Of several results for a name, the newest counts.
@@ -49,17 +52,17 @@ func Endpoints(store state.Viewer) Source {
 				if err != nil {
 					return err
 				}
-				verdict := validate(ctx, validator, e.Host, e.Chains())
-				e.Chain, e.OtherChains, e.Suites = nil, nil, nil
-				ports[e.Address] = append(ports[e.Address], sighting{e, &s, verdict})
+				n := sighting{Endpoint: e, scan: &s, verdict: validate(ctx, validator, e.Host, e.Chains()),
+					digest: sha256.Sum256(slices.Concat(e.Chain...))}
+				n.Chain, n.OtherChains, n.Suites = nil, nil, nil
+				ports[e.Address] = append(ports[e.Address], n)
 			}
 		}
 		for _, address := range slices.Sorted(maps.Keys(ports)) {
 			names := ports[address]
 			slices.SortFunc(names, func(a, b sighting) int { return cmp.Or(cmp.Compare(a.Host, b.Host), b.SeenTime.Compare(a.SeenTime)) })
-			names = slices.CompactFunc(names, func(a, b sighting) bool { return a.Host == b.Host })
-			take(mergeSightings(names))
-			takeScannedChains(names, take)
+			take(mergeSightings(slices.CompactFunc(slices.Clone(names), func(a, b sighting) bool { return a.Host == b.Host })))
+			takeScannedChains(chooseChains(names), take)
 		}
 		return nil
 	}
@@ -122,6 +125,26 @@ func refusesWithoutName(s sighting, names []sighting) bool {
 	return !s.hasName() && s.Encryption == probe.TLS && len(s.Protocols) == 0 && slices.ContainsFunc(names, sighting.hasName)
 }
 
+// chooseChains returns one sighting for each name, of sightings sorted by name and age. A run that has not tried all types of
+// keys does not replace one that has, if it shows the same chain or if the port has further ones.
+func chooseChains(all []sighting) (chosen []sighting) {
+	for _, older := range all {
+		if len(chosen) == 0 || chosen[len(chosen)-1].Host != older.Host {
+			chosen = append(chosen, older)
+			continue
+		}
+		switch n := &chosen[len(chosen)-1]; {
+		case n.AllKeyTypes || n.verdict == nil || older.verdict == nil:
+		case older.AllKeyTypes && n.digest == older.digest && older.Missed == "":
+			older.Missed = n.Missed
+			*n = older
+		case len(older.Positions) > 1:
+			n.Problem = cmp.Or(n.Problem, "the port had further certificates; "+needsDeep)
+		}
+	}
+	return chosen
+}
+
 func takeScannedChains(names []sighting, take func(*Subject)) {
 	named := slices.ContainsFunc(names, sighting.hasName)
 	for _, n := range names {
@@ -136,6 +159,9 @@ func takeScannedChains(names []sighting, take func(*Subject)) {
 			take(&certificate)
 		} else {
 			describeChain(s, n.Host, n.verdict)
+			if !n.hasName() || n.Missed == "" { // a finding follows its chain when a name replaces the address as the target
+				s.Places = []string{fmt.Sprintf("chain %s %x", n.Address, n.digest[:8])}
+			}
 			if s.Unknown = cmp.Or(s.Unknown, n.Problem); s.Unknown == "" && !n.AllKeyTypes {
 				// A subject of its own lets a repair of the known chain resolve its finding.
 				others := n.subject(catalog.Chain, id+"/other-keys")
