@@ -63,7 +63,7 @@ const columns: Columns<Finding> = {
   '': (finding) => <Actions finding={finding} />,
 }
 
-function Actions({ finding: { name, state, owner, remedy, missingSince } }: { finding: Finding }) {
+function Actions({ finding: { name, label, state, owner, remedy, missingSince } }: { finding: Finding }) {
   const id = lastId(name)
   return (
     <Group gap={4} justify="end">
@@ -110,6 +110,9 @@ function Actions({ finding: { name, state, owner, remedy, missingSince } }: { fi
         small
         hidden={!missingSince}
         label="Close"
+        title={`Close the finding of ${label}`}
+        confirmLabel="Close the finding"
+        danger
         description="Deletes the finding with its owner and exception. Use it when the subject is retired."
         fields={[reasonField]}
         body={({ reason = '' }) => ({ reason })}

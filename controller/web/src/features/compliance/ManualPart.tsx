@@ -9,7 +9,7 @@ import { Time } from '@/ui/Time'
 /** What CSM cannot observe of a control, and its attestation. */
 export function ManualPart({
   profile,
-  control: { id, manual, attestation },
+  control: { id, title, manual, attestation },
 }: {
   profile: string
   control: Schemas['ControlResult']
@@ -33,7 +33,8 @@ export function ManualPart({
           name={tenant}
           small
           label="Attest"
-          description="You state that the manual part is met. The rules of the control must still be met."
+          title={`Attest control ${id}`}
+          description={`${title}. You state that its manual part is met. Its rules must still be met.`}
           fields={[
             {
               key: 'evidence',
@@ -41,7 +42,12 @@ export function ManualPart({
               description: 'What you checked, and where the records are',
               required: true,
             },
-            { key: 'duration', label: 'Expires after', choices: ['90d', '30d', '180d', '365d'] },
+            {
+              key: 'duration',
+              label: 'Expires after',
+              choices: { '30d': '30 days', '90d': '90 days', '180d': '180 days', '365d': 'A year' },
+              initial: '90d',
+            },
           ]}
           body={({ evidence = '', duration = '' }) => ({ profile, control: id, evidence, duration })}
           command={({ evidence, duration }) => [
@@ -59,6 +65,8 @@ export function ManualPart({
           small
           hidden={!attestation}
           label="Withdraw"
+          title={`Withdraw the attestation of control ${id}`}
+          description="The control cannot be met until it is attested again."
           body={() => ({ profile, control: id })}
           command={() => ['compliance', 'attest', profile, id, '--withdraw']}
         />

@@ -17,6 +17,11 @@ import { firstOf } from './targets'
 const tones = { tls: 'ok', optional: 'warn', plaintext: 'bad', unknown: 'idle' } as const
 const labels = { tls: 'TLS', optional: 'Optional TLS', plaintext: 'Plaintext', unknown: 'Unknown' }
 
+const leavesOf = ({ certificates, otherCertificates }: Schemas['ScanEndpoint']) => [
+  ...(certificates?.slice(0, 1) ?? []),
+  ...(otherCertificates ?? []),
+]
+
 const columnsFor = (tenant: string, scan: string): Columns<Schemas['ScanEndpoint']> => ({
   Address: ({ address, host, missed, seenTime }) => (
     <div>
@@ -39,20 +44,28 @@ const columnsFor = (tenant: string, scan: string): Columns<Schemas['ScanEndpoint
       {weakSuites && <Note>Weak: {weakSuites.join(', ')}</Note>}
     </div>
   ),
-  Certificate: ({ certificates, otherCertificates, chainProblems, problem }) => (
+  Certificate: (endpoint) => (
     <div>
-      {[...(certificates?.slice(0, 1) ?? []), ...(otherCertificates ?? [])].map(({ sha256, subject }) => (
+      {leavesOf(endpoint).map(({ sha256, subject }) => (
         <div key={sha256}>
           <NameLink name={`${tenant}/inventory/${sha256}`}>{subject || sha256.slice(0, 12)}</NameLink>
         </div>
       ))}
-      {problem && <Note>{problem}</Note>}
-      {chainProblems?.map((text) => (
+      {endpoint.problem && <Note>{endpoint.problem}</Note>}
+      {endpoint.chainProblems?.map((text) => (
         <Note key={text}>{text}</Note>
       ))}
     </div>
   ),
-  Expires: ({ certificates }) => certificates?.[0] && <Time value={certificates[0].notAfter} />,
+  Expires: (endpoint) => (
+    <div>
+      {leavesOf(endpoint).map(({ sha256, notAfter }) => (
+        <div key={sha256}>
+          <Time value={notAfter} />
+        </div>
+      ))}
+    </div>
+  ),
   '': ({ address, missed }) => (
     <Action
       operation={api.forgetScanResults}
@@ -81,6 +94,7 @@ export default function ScanScreen() {
               facts={{
                 Targets: firstOf(scan.targets),
                 Ports: scan.ports?.join(', '),
+                Depth: scan.deep ? 'Deep' : 'Quick',
                 'Last run': <LastRun scan={scan} />,
                 'Not reached': firstOf(scan.runs?.[0]?.notReached),
                 Skipped: scan.runs?.[0]?.skips?.join('; '),

@@ -29,19 +29,33 @@ function CreateScan({ tenant }: { tenant: string }) {
           label: 'Ranges, addresses and DNS names',
           description: 'Also HOST:PORT, URLs, and NAME@ADDRESS to send a name as SNI.',
           placeholder: '10.2.0.0/24',
+          type: 'code',
           required: true,
         },
         { key: 'ports', label: 'Ports', description: 'By default, those of HTTPS and Cassandra.' },
         { key: 'every', label: 'Repeat every', placeholder: '24h' },
+        {
+          key: 'depth',
+          label: 'Depth',
+          description: 'A port meets the compliance rules only after a deep scan.',
+          choices: { quick: 'Quick: two connections to a port', deep: 'Deep: all versions, suites and certificates' },
+        },
       ]}
-      body={({ id = '', targets, ports, every }) => ({ id, targets: words(targets), ports: words(ports), every })}
-      command={({ id, targets, ports, every }) => [
+      body={({ id = '', targets, ports, every, depth }) => ({
+        id,
+        targets: words(targets),
+        ports: words(ports),
+        every,
+        deep: depth === 'deep',
+      })}
+      command={({ id, targets, ports, every, depth }) => [
         'scan',
         'create',
         id || 'NAME',
         ...words(targets || 'TARGET'),
         ...(ports ? ['--ports', words(ports).join(',')] : []),
         ...(every ? ['--every', every] : []),
+        ['--deep', depth === 'deep'],
       ]}
     />
   )
