@@ -56,6 +56,8 @@ type Options struct {
 	ArchiveBucket *archivebucket.Store
 	// Omits returns the Description.Omits of a state. It may be nil.
 	Omits func(context.Context, state.Querier) ([]string, error)
+	// KEKs tells when the recovery share was replaced. It may be nil.
+	KEKs func(context.Context) ([]keyring.KEKStatus, error)
 }
 
 // Backups makes, verifies and lists the backups of one controller.
@@ -114,6 +116,10 @@ func (b *Backups) Records(ctx context.Context) ([]Backup, error) {
 	if err != nil {
 		return nil, err
 	}
+	replaced, err := b.shareReplaceTime(ctx)
+	if err != nil {
+		return nil, err
+	}
 	return state.Read(ctx, b.store, func(ctx context.Context, q state.Querier) ([]Backup, error) {
 		shared, err := readDescriptions(ctx, q)
 		if err != nil {
@@ -125,7 +131,9 @@ func (b *Backups) Records(ctx context.Context) ([]Backup, error) {
 			if !known {
 				d = (*b.observed.Load())[k.ID].file.Header.Description
 			}
-			all[i].compareKeys(d, holders)
+			if all[i].compareKeys(d, holders); len(d.Keys) == 0 { // only its writer has read the file
+				all[i].OldShare = k.State != Running && k.Created.Before(replaced)
+			}
 		}
 		return all, err
 	})

@@ -120,7 +120,7 @@ func (d *bucket) refresh(ctx context.Context, stored []s3.File) error {
 }
 
 func (d *bucket) describe(ctx context.Context, s s3.File) (err error) {
-	f := File{Path: d.store.Location(s.Name), access: d.access, bucket: d.store, stored: s}
+	f := File{Path: d.store.Location(s.Name), access: d.access, bucket: d.store, stored: s, modified: s.Versions[0].Modified}
 	if f.Header, f.Size, err = f.Inspect(ctx, false); err == nil {
 		f.Lock, err = d.store.Retention(ctx, s.Versions[0])
 	}

@@ -3,6 +3,7 @@ package backup_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 	"os"
@@ -93,9 +94,37 @@ func TestBackupsInABucket(t *testing.T) {
 		"a locked backup survives its deletion":       {lockedBackups, backup.Config{Keep: 1, Lock: compliance}},
 		"a fault fails the backup and leaves no file": {failedBackups, backup.Config{Keep: 1, Lock: compliance}},
 		"an outage is not taken for a damaged backup": {outageWhileReading, backup.Config{}},
+		"a change that keeps the size is found":       {overwritten, backup.Config{}},
 		"segments are read from the archive's bucket": {segmentsInABucket, backup.Config{}},
 	} {
 		t.Run(name, func(t *testing.T) { c.test(newBucketFixture(t, server, c.config)) })
+	}
+}
+
+func overwritten(f bucketFixture) {
+	o, err := backup.Config{To: "s3://" + f.server.NewBucket(f.t, false) + "/csm"}.Options(f.proxy.Config, "testcluster00000")
+	f.must(err)
+	f.Backups = f.controller("csm1", f.log, o)
+	k := f.backUp()
+	if k := f.checked(f.Backups); !k.Usable() {
+		f.t.Fatalf("before the change: %+v", k)
+	}
+	version := func() s3.Version {
+		file, err := o.Bucket.Find(f.t.Context(), k.ID+backup.Extension)
+		f.must(err)
+		return file.Versions[0]
+	}
+	first := version()
+	r := o.Bucket.Read(f.t.Context(), first)
+	defer r.Close()
+	data, err := io.ReadAll(r)
+	f.must(err)
+	data[len(data)/2]++
+	for version().Same(first) { // the store counts whole seconds
+		f.server.Overwrite(f.t, k.Location, string(data))
+	}
+	if k := f.checked(f.Backups); !k.Lost() {
+		f.t.Errorf("after the change: %+v", k)
 	}
 }
 

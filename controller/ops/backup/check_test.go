@@ -2,6 +2,7 @@ package backup_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,6 +12,11 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -94,5 +100,43 @@ func TestEveryControllerKnowsWhichKeyABackupNeeds(t *testing.T) {
 	k := f.checked(f.controller("csm2", f.log, backup.Options{}))
 	if !strings.Contains(fmt.Sprint(k.Notes()), keyring.Fingerprint(f.recovery.Public())[:16]) {
 		t.Errorf("the notes do not name the earlier share: %q", k.Notes())
+	}
+}
+
+func TestAHeldSystemPrunesOnlyItsOwnBackups(t *testing.T) {
+	var rows statetest.Seeder
+	f, all := newFixture(t), append([]state.Module{members.Module(), rows.Module()}, modules...)
+	migrations, err := state.Numbers(all)
+	f.must(err)
+	f.log, f.migrations = statetest.New(t, all...), migrations
+	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder, Keep: 1})
+	backUp := func() string {
+		defer f.log.Clock.Advance(time.Minute)
+		return f.backUp(b).Location
+	}
+	earlier := backUp()
+	rows.Insert(t, f.log, "eras", statetest.Row{"era": 1, "cause": restored.FromBackup, "begun_ms": f.log.Clock.Now().UnixMilli()})
+	f.log.Clock.Advance(time.Minute)
+	first, second := backUp(), backUp()
+	for path, kept := range map[string]bool{earlier: true, first: false, second: true} {
+		if _, err := os.Stat(path); (err == nil) != kept {
+			t.Errorf("%s: want kept %v, got %v", path, kept, err)
+		}
+	}
+}
+
+func TestABackupWithoutADescriptionNeedsTheShareOfItsTime(t *testing.T) {
+	f := newFixture(t)
+	share := keyring.KEKStatus{Name: keyring.RecoveryRecipient, Renewed: f.log.Clock.Now().Add(time.Minute)}
+	for _, id := range []string{"before", "after"} {
+		_, err := f.log.Propose(t.Context(), state.Proposal{Actor: "ann",
+			Command: &clusterv1.RecordBackup{Id: id, State: backup.Ready, Controller: "csm1"}})
+		f.must(err)
+		f.log.Clock.Advance(time.Hour)
+	}
+	keks := func(context.Context) ([]keyring.KEKStatus, error) { return []keyring.KEKStatus{share}, nil }
+	all, err := f.controller("csm2", f.log, backup.Options{KEKs: keks}).Records(t.Context())
+	if f.must(err); all[0].OldShare || !all[1].OldShare {
+		t.Errorf("%+v", all)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -81,11 +82,27 @@ func (k *Backup) compareKeys(d Description, holders []keyring.Recipient) {
 	k.Description, k.OldControllerKey, k.OldShare = d, replaced(k.Controller), replaced(keyring.RecoveryRecipient)
 }
 
+// shareReplaceTime returns zero if the recovery share was never replaced.
+func (b *Backups) shareReplaceTime(ctx context.Context) (time.Time, error) {
+	if b.KEKs == nil {
+		return time.Time{}, nil
+	}
+	all, err := b.KEKs(ctx)
+	for _, s := range all {
+		if s.Name == keyring.RecoveryRecipient {
+			return s.Renewed, err
+		}
+	}
+	return time.Time{}, err
+}
+
 // Notes says what a ready backup needs or lacks, besides its Problem.
 func (k Backup) Notes() (notes []string) {
 	switch {
 	case k.State != Ready:
 		return nil
+	case k.OldShare && len(k.Keys) == 0:
+		notes = append(notes, "needs an earlier recovery share")
 	case k.OldShare:
 		notes = append(notes, fmt.Sprintf("needs the earlier recovery share %.16s", k.Keys[keyring.RecoveryRecipient]))
 	case k.OldControllerKey:

@@ -21,7 +21,7 @@ type File struct {
 	Size   int64
 	Lock   s3.Retention
 
-	// modified is set by the listing of a folder.
+	// modified is set by listings too. It reveals a change that keeps the size.
 	modified time.Time
 	// access reaches the bucket that Header.Archive names.
 	access s3.Config

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/schedule"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -67,7 +68,7 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 	}
 	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, cmp.Or(every, again))}
 	return !slices.ContainsFunc(all, func(k Backup) bool {
-		replaced := k.State == Ready && (k.OldShare || k.OldControllerKey)
+		replaced := k.State != Running && (k.OldShare || k.OldControllerKey)
 		return !replaced && schedule.Interval(pause[k.State]).Next(k.Created).After(now)
 	})
 }
@@ -137,6 +138,14 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return
+	}
+	hold, err := state.Read(ctx, b.store, restored.Read)
+	if err != nil {
+		b.logger.Warn("failed to remove old backups", "error", err)
+		return
+	}
+	if hold.Held { // the review may show that another of these is the one to restore
+		files = slices.DeleteFunc(files, func(f File) bool { return f.Header.Created.Before(hold.Time) })
 	}
 	locked := 0
 	for _, f := range surplus(files, b.Keep, all) {

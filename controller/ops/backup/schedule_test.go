@@ -17,6 +17,7 @@ func TestWhenABackupIsDue(t *testing.T) {
 		"a new share, no schedule":   {[]Backup{{State: Ready, Created: now, OldShare: true}}, 0, true},
 		"a new share, backed up":     {[]Backup{ago(Ready, time.Hour), {State: Ready, OldShare: true}}, 0, false},
 		"a new share, failed":        {[]Backup{ago(Failed, time.Minute), {State: Ready, OldShare: true}}, 0, false},
+		"a new share, one lost":      {[]Backup{{State: Failed, Created: now, OldShare: true}}, time.Hour, true},
 		"a new controller key":       {[]Backup{{State: Ready, Created: now, OldControllerKey: true}}, time.Hour, true},
 		"the first":                  {nil, time.Hour, true},
 		"young enough":               {[]Backup{ago(Ready, 59*time.Minute)}, time.Hour, false},
