@@ -31,11 +31,18 @@ var (
 // nameFacts are the facts that hold a certificate's names.
 var nameFacts = []string{"subject", "dns", "ips", "uris"}
 
+const noBody = "the ledger's ring has lost the certificate or is down"
+
+// bodyFacts are the facts that an outline lacks.
+var bodyFacts = map[string]string{"hybrid": noBody, "signature": noBody, "key_type": noBody, "key_bits": noBody,
+	"dns": noBody, "ips": noBody, "uris": noBody}
+
 // Certificates is the source of the inventory's certificates. It leaves out a node's replaced certificates, and CAs that
 // were only found in a truststore or a chain: a JVM's truststore alone holds over a hundred.
 func Certificates(store state.Viewer, bodies ledger.BodySource) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		s := &Subject{Kind: catalog.Certificate, Facts: catalog.Facts{}, Targets: map[string]string{}}
+		ctx = ledger.OptionalBodies(ctx)
 		return inventory.Each(ctx, store, inventory.Query{Tenant: tenant, Bodies: bodies, Now: now}, func(i inventory.Item) error {
 			hasKey := slices.ContainsFunc(i.Uses, func(u inventory.Use) bool { return u.HasKey })
 			if !i.Idle() && (hasKey || i.Status != inventory.Unmanaged || !i.Certificate.IsCA) {
@@ -60,9 +67,9 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	f["age"], f["lifetime"], f["remaining"] = now.Sub(c.NotBefore), c.NotAfter.Sub(c.NotBefore), c.NotAfter.Sub(now)
 	f["managed"], f["revoked"] = managed, i.Revoked
 	addKeyFacts(f, c)
-	if i.Outline != nil {
-		f["self_signed"], f["key_algorithm"] = false, i.Outline.Algorithm
-		for _, unknown := range []string{"hybrid", "signature", "dns", "ips", "uris"} {
+	if s.Missing = nil; i.Outline != nil {
+		f["self_signed"], f["key_algorithm"], s.Missing = false, i.Outline.Algorithm, bodyFacts
+		for unknown := range bodyFacts {
 			delete(f, unknown)
 		}
 	}

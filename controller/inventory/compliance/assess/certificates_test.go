@@ -1,8 +1,17 @@
 package assess
 
 import (
+	"context"
+	"errors"
+	"slices"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
@@ -23,5 +32,35 @@ func TestAPortIsFreeOfWeakChoicesOnlyAfterAnExhaustiveScan(t *testing.T) {
 		if f["tls"] != true || f["plaintext"] != true || f["port"] != 9042 {
 			t.Errorf("%s: %v", name, f)
 		}
+	}
+}
+
+// ringDown is a ledger whose ring does not answer.
+type ringDown struct{}
+
+func (ringDown) Fill(ctx context.Context, missing []*ledger.Certificate) error {
+	if !ledger.BodiesAreOptional(ctx) {
+		return errors.New("the ring is down")
+	}
+	for _, c := range missing {
+		c.Withheld = true
+	}
+	return nil
+}
+
+func TestRulesThatNeedABodyAreUnknownWhileTheLedgersRingIsDown(t *testing.T) {
+	t.Parallel()
+	var rows statetest.Seeder
+	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+		rows.Module())
+	now := l.Clock.Now()
+	rows.Insert(t, l, "certificates", statetest.Row{"sha256": make([]byte, 32), "tenant": "default", "state": "active",
+		"algorithm": "P-384", "not_before": now.UnixMilli(), "not_after": now.Add(800 * day).UnixMilli(), "der": []byte{}})
+	var got []string
+	err := Certificates(l.Store, ringDown{})(t.Context(), "default", now, func(s *Subject) {
+		got = append(got, verdict(t, s), s.Missing["signature"])
+	})
+	if want := []string{"lifetime key-strength? signature?", noBody}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
