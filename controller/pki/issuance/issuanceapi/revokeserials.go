@@ -92,6 +92,9 @@ func (s *api) revokeSerials(ctx context.Context, in *revokeSerialsRequest) (*res
 			cmd.Revocations = append(cmd.Revocations, o.entry)
 		}
 	}
+	if err := checkUnrecorded(ctx, s.Env.Store, out.Outcomes, maxUnrecorded); err != nil {
+		return nil, err
+	}
 	if len(cmd.Revocations) > 0 {
 		_, err = s.Env.Log.Propose(ctx, state.Proposal{Command: cmd, Actor: rest.Actor(ctx), Tenant: in.Tenant})
 	} else if !in.ValidateOnly {
