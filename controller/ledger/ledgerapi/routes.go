@@ -9,6 +9,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/cassandra"
+	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
@@ -102,6 +103,9 @@ func (s service) describe(ctx context.Context) (Ledger, error) {
 		l.Phase, l.SinceTime = string(status.Phase), status.Since
 		all, err := outbox.ReadAccess(ctx, q, controllers...)
 		for _, a := range all {
+			if a.Controller == s.env.Controller && s.config.Configured() {
+				a = ownAccess(a, s.migrator.Keyspace.Status(), s.env.Clock.Now())
+			}
 			l.Controllers = append(l.Controllers, LedgerAccess{a.Controller, a.Problem, a.Since})
 		}
 		if err == nil && status.Phase == outbox.Cassandra {
@@ -119,6 +123,14 @@ func (s service) describe(ctx context.Context) (Ledger, error) {
 	}
 	l.Conditions = judge(l, s.config.Kind, last, s.env.Clock.Now())
 	return l, err
+}
+
+// ownAccess corrects a report from before a restart or a restore, while this controller is still connecting.
+func ownAccess(reported outbox.Access, live keyspace.Status, now time.Time) outbox.Access {
+	if reported.Problem == "" && !live.Connected && live.Problem == nil {
+		reported.Problem, reported.Since = keyspace.Unreachable, now
+	}
+	return reported
 }
 
 func (s service) checkMigration(ctx context.Context, m LedgerMigration) (outbox.Status, cassandra.Task, error) {
