@@ -68,7 +68,7 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 	}
 	pause := map[string]time.Duration{Running: lost, Ready: every, Failed: min(again, cmp.Or(every, again))}
 	return !slices.ContainsFunc(all, func(k Backup) bool {
-		replaced := k.State == Ready && (k.OldShare || k.OldControllerKey)
+		replaced := k.State != Running && (k.OldShare || k.OldControllerKey)
 		return !replaced && schedule.Interval(pause[k.State]).Next(k.Created).After(now)
 	})
 }
