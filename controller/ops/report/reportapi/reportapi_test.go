@@ -87,7 +87,7 @@ func TestAnEmptyTenantGetsEveryReport(t *testing.T) {
 	u := newAdmin(t)
 	u.csm(0, "tenant create empty")
 	for report, text := range map[string]string{"compliance": "0 nodes, 0 ports", "posture": "no figures of earlier days",
-		"expiry": "No certificate expires", "post-quantum": "No scan has seen", "service-levels": "Nothing was measured"} {
+		"expiry": "No certificate expires", "post-quantum": "no scan has seen", "service-levels": "Nothing was measured"} {
 		u.csm(0, "report run -T empty --out - --format html "+report, text)
 	}
 	u.csm(0, "report run -T empty --out - compliance", "%PDF")
