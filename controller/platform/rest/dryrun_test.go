@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 )
@@ -90,6 +91,7 @@ func TestEveryChangeIsRefusedByItsDryRunOrDone(t *testing.T) {
 			tries = []string{`{"reason":"x"}`}
 		}
 		for _, body := range tries {
+			w.Log.Clock.Advance(time.Second) // refills the rate limit, which would refuse both requests alike
 			w.WaitForJobs()
 			before := w.Log.Store.Applied()
 			dry := c.do("POST", path+"?validateOnly=true", body)
