@@ -36,8 +36,9 @@ func commands(t *testing.T) map[string][]string {
 }
 
 func TestEveryRunbookIsRehearsed(t *testing.T) {
-	rehearsed := []string{"long-absence"}      // by TestASystemThatWasOffFor400DaysComesBack
-	rehearsed = append(rehearsed, "vault-out") // by TestTheRunbookOfVault
+	rehearsed := []string{"long-absence"}       // by TestASystemThatWasOffFor400DaysComesBack
+	rehearsed = append(rehearsed, "vault-out")  // by TestTheRunbookOfVault
+	rehearsed = append(rehearsed, "ca-expired") // by TestAnExpiredSystemCAAndRootComeBack
 	for _, b := range ofTheControlPlane {
 		rehearsed = append(rehearsed, b.name)
 	}
