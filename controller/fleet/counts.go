@@ -170,7 +170,7 @@ func (f *Fleet) AgentsByController(ctx context.Context) (map[string]int, error) 
 				out[controller] = n
 			}
 			return struct{}{}, err
-		}, `SELECT controller, count(*) FROM agents WHERE connected = 1 AND state = 'active' GROUP BY controller`)
+		}, `SELECT controller, count(*) FROM agents WHERE connected = 1 GROUP BY controller`) // an index answers; only active agents are connected
 		return out, err
 	})
 }

@@ -21,13 +21,13 @@ type Trouble struct {
 // Troubles summarises the problems of all nodes, worst first.
 func (f *Fleet) Troubles(ctx context.Context) ([]Trouble, error) {
 	sum := troubleSum{}
-	err := f.eachVerdict(ctx, func(node string, v *verdict) { sum.add(node, v.conditions) })
+	err := f.eachVerdict(ctx, func(node string, v *verdict) { sum.add(node, v.Conditions) })
 	return sum.list(), err
 }
 
 // NodeConditions returns the conditions that Troubles counts, in no order.
 func (f *Fleet) NodeConditions(ctx context.Context) (all []Condition, err error) {
-	err = f.eachVerdict(ctx, func(_ string, v *verdict) { all = append(all, v.conditions...) })
+	err = f.eachVerdict(ctx, func(_ string, v *verdict) { all = append(all, v.Conditions...) })
 	return slices.DeleteFunc(all, func(c Condition) bool { return c.Severity == "info" }), err
 }
 

@@ -31,10 +31,10 @@ type verdicts struct {
 	revision uint64
 }
 
-// A verdict holds the conditions of one node. It also holds the inputs that can change without a change to the node's rows.
+// A verdict holds the outline of one node. It also holds the inputs that can change without a change to the node's rows.
 type verdict struct {
-	conditions []Condition
-	version    string
+	Outline
+	version string
 	// controller holds the agent's stream according to the state. orphaned is true if it was unreachable.
 	controller string
 	orphaned   bool
@@ -44,7 +44,7 @@ type verdict struct {
 }
 
 func verdictOf(n Node, now time.Time) *verdict {
-	v := &verdict{conditions: n.Conditions, version: n.Agent.Version, orphaned: n.Agent.orphaned, made: now}
+	v := &verdict{Outline: outlineOf(n), version: n.Agent.Version, orphaned: n.Agent.orphaned, made: now}
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
 	}
@@ -189,14 +189,8 @@ func (f *Fleet) outdatedNodes(ctx context.Context, c changedNames) ([]string, er
 
 // judgeAgain replaces the verdicts of some nodes, and drops those of nodes that no longer exist.
 func (f *Fleet) judgeAgain(ctx context.Context, names []string) error {
-	list, err := json.Marshal(names)
-	if err != nil {
-		return err
-	}
 	now := f.clock.Now()
-	nodes, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
-		return f.readNodes(ctx, q, (*nodeLoader).addConditions, `n.name IN (SELECT value FROM json_each(?))`, verdictPage, string(list))
-	})
+	nodes, err := f.readNamed(ctx, names, (*nodeLoader).addConditions)
 	if err != nil {
 		return err
 	}
@@ -207,4 +201,15 @@ func (f *Fleet) judgeAgain(ctx context.Context, names []string) error {
 		f.verdicts.byNode[n.Name] = verdictOf(n, now)
 	}
 	return nil
+}
+
+// readNamed reads up to verdictPage nodes in one transaction.
+func (f *Fleet) readNamed(ctx context.Context, names []string, fill func(*nodeLoader, context.Context, *Node) error) ([]Node, error) {
+	list, err := json.Marshal(names)
+	if err != nil {
+		return nil, err
+	}
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]Node, error) {
+		return f.readNodes(ctx, q, fill, `n.name IN (SELECT value FROM json_each(?))`, verdictPage, string(list))
+	})
 }

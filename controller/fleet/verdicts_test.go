@@ -3,6 +3,7 @@ package fleet_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"reflect"
 	"testing"
@@ -14,7 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
-// troublesOfAll compares the cached troubles with those of a Fleet that judges every node.
+// troublesOfAll compares the cached troubles and outlines with those of a Fleet that judges every node.
 func (w *world) troublesOfAll(cached *fleet.Fleet, holds func(string) bool) ([]fleet.Trouble, error) {
 	got, err := cached.Troubles(ctx)
 	if err != nil {
@@ -25,6 +26,12 @@ func (w *world) troublesOfAll(cached *fleet.Fleet, holds func(string) bool) ([]f
 	want, err := fresh.Troubles(ctx)
 	if err == nil && !reflect.DeepEqual(got, want) {
 		err = fmt.Errorf("cached troubles %+v, of all nodes %+v", got, want)
+	}
+	all := func(string) bool { return true }
+	kept, keptErr := cached.Outlines(ctx, all)
+	read, readErr := fresh.Outlines(ctx, all)
+	if err = errors.Join(err, keptErr, readErr); err == nil && !reflect.DeepEqual(kept, read) {
+		err = fmt.Errorf("cached outlines %+v, of all nodes %+v", kept, read)
 	}
 	return got, err
 }

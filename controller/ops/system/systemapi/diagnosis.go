@@ -76,7 +76,7 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 	rest.RequestOf(ctx).Leave() // other controllers may be slow to answer
 	var nodes []wire.Node
 	if !in.SkipNodes {
-		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach); err != nil {
+		if nodes, err = s.visibleNodes(ctx, resource.Cluster(in.Tenant, cmp.Or(in.Cluster, "-")), reach, limits); err != nil {
 			return nil, err
 		}
 	}
@@ -95,8 +95,9 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 	return &rest.Body[doctor.Diagnosis]{Body: doctor.Diagnose(facts, limits)}, nil
 }
 
-func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach) (out []wire.Node, err error) {
-	if tenant := resource.Segment(cluster, "tenants"); resource.Last(cluster) != "-" && s.Exists != nil {
+func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach, limits doctor.Limits) ([]wire.Node, error) {
+	tenant, all := resource.Segment(cluster, "tenants"), resource.Last(cluster) == "-"
+	if !all && s.Exists != nil {
 		if !reach.Covers(cluster) { // refuse first, so that the answer does not reveal whether the cluster exists
 			return nil, rest.Refusal(ctx, "diagnosis:get", cluster)
 		}
@@ -104,31 +105,35 @@ func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach
 			return nil, err
 		}
 	}
-	for page := (fleet.Page{Size: 500}); ; {
-		nodes, next, err := s.Fleet.ListNodes(ctx, cluster, page)
-		if err != nil {
-			return nil, err
-		}
-		for _, n := range nodes {
-			if reach.Covers(n.Name) {
-				out = append(out, nodeFacts(n))
-			}
-		}
-		if page.Token = next; next == "" {
-			return out, nil
+	prefix := cluster + "/"
+	if all { // "-" stands for all clusters, and maybe all tenants
+		prefix = prefix[:strings.Index(prefix, "/-/")+1]
+	}
+	nodes, err := s.Fleet.Outlines(ctx, func(node string) bool { return strings.HasPrefix(node, prefix) && reach.Covers(node) })
+	if err != nil {
+		return nil, err
+	}
+	var expiring []string // the doctor says only of these why they do not move
+	now := s.Clock.Now()
+	for _, n := range nodes {
+		if slices.ContainsFunc(n.Stores, func(s fleet.StoreOutline) bool { return s.ExpiresWithin(limits.Warning, now) }) {
+			expiring = append(expiring, n.Name)
 		}
 	}
+	why, err := s.Fleet.Explain(ctx, expiring)
+	out := make([]wire.Node, len(nodes))
+	for i, n := range nodes {
+		out[i] = nodeFacts(n, why[n.Name])
+	}
+	return out, err
 }
 
 // nodeFacts copies the fields that the doctor reads.
-func nodeFacts(n fleet.Node) wire.Node {
-	out := wire.Node{Name: n.Name, Why: n.Why, Conditions: conditionFacts(n.Conditions)}
-	out.Agent.Connected, out.Instance.Running = n.Agent.Connected, n.Instance.Running
-	if o := n.Obstacle; o != nil && (o.Code == "released" || o.Code == "agent-revoked") {
-		return out // no agent reports its stores any more
-	}
+func nodeFacts(n fleet.Outline, why string) wire.Node {
+	out := wire.Node{Name: n.Name, Why: why, Conditions: conditionFacts(n.Conditions)}
+	out.Agent.Connected, out.Instance.Running = n.Connected, n.Running
 	for _, s := range n.Stores {
-		out.Stores = append(out.Stores, wire.Store{Name: s.Name, NotAfter: s.NotAfter, RenewAt: s.RenewAt})
+		out.Stores = append(out.Stores, wire.Store{Name: s.Name, State: s.State, NotAfter: s.NotAfter, RenewAt: s.RenewAt})
 	}
 	if n.Frozen != nil {
 		out.Frozen = new(freezeFacts(*n.Frozen))

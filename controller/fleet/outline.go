@@ -1,0 +1,65 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+// Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
+type Outline struct {
+	Name               string
+	Connected, Running bool
+	Conditions         []Condition
+	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
+	Stores []StoreOutline
+	Frozen *freeze.Freeze
+}
+
+// StoreOutline is the part of a Store that a diagnosis needs.
+type StoreOutline struct {
+	Name, State string
+	health.Leaf
+}
+
+func outlineOf(n Node) Outline {
+	o := Outline{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
+	if n.lifecycle.Released > 0 || n.State == record.Revoked {
+		return o
+	}
+	for _, s := range n.Stores {
+		o.Stores = append(o.Stores, StoreOutline{s.Name, s.State, s.times()})
+	}
+	o.Frozen = n.Frozen
+	return o
+}
+
+// Outlines returns the wanted nodes, sorted by name. It reads only the nodes that have changed.
+func (f *Fleet) Outlines(ctx context.Context, wanted func(node string) bool) (out []Outline, err error) {
+	err = f.eachVerdict(ctx, func(node string, v *verdict) {
+		if wanted(node) {
+			out = append(out, v.Outline)
+		}
+	})
+	slices.SortFunc(out, func(a, b Outline) int { return strings.Compare(a.Name, b.Name) })
+	return out, err
+}
+
+// Explain returns Node.Why for each of the nodes. It depends on other nodes and on the time, so it is not cached.
+func (f *Fleet) Explain(ctx context.Context, names []string) (map[string]string, error) {
+	why := map[string]string{}
+	for page := range slices.Chunk(names, verdictPage) {
+		nodes, err := f.readNamed(ctx, page, (*nodeLoader).addDetails)
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range nodes {
+			why[n.Name] = n.Why
+		}
+	}
+	return why, nil
+}
