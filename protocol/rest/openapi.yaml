@@ -2646,6 +2646,82 @@ components:
             - compliance
           type: string
       type: object
+    BackupSettings:
+      additionalProperties: false
+      properties:
+        destinations:
+          description: the choices for to, from backup.destinations
+          examples:
+            - - file:///var/backups/csm
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        enabled:
+          description: the controller has a destination
+          type: boolean
+        etag:
+          examples:
+            - '"1850"'
+          type: string
+        every:
+          description: interval between backups; 0s for no schedule
+          examples:
+            - 6h0m0s
+          type: string
+        fixed:
+          description: its controller.yaml sets backup.to, so the settings can be changed only there
+          type: boolean
+        keep:
+          description: number of backups to keep; 0 keeps all
+          examples:
+            - 30
+          format: int64
+          type: integer
+        name:
+          examples:
+            - system/backupSettings
+          type: string
+        to:
+          description: folder or bucket; absent until backups are set up
+          examples:
+            - file:///var/backups/csm
+          type: string
+      required:
+        - name
+        - etag
+        - every
+        - keep
+        - enabled
+        - fixed
+        - destinations
+      type: object
+    BackupSettingsChange:
+      additionalProperties: false
+      properties:
+        every:
+          description: 1m to 31d, or 0 for no schedule
+          examples:
+            - 6h
+          maxLength: 32
+          type: string
+        keep:
+          description: 0 keeps all
+          examples:
+            - 30
+          format: int64
+          maximum: 10000
+          minimum: 0
+          type: integer
+          x-csm-zero-differs: true
+        to:
+          description: one of the destinations
+          examples:
+            - file:///var/backups/csm
+          maxLength: 1024
+          type: string
+      type: object
     BatchIssueBody:
       additionalProperties: false
       properties:
@@ -21709,6 +21785,100 @@ paths:
       tags:
         - rotations
       x-csm-permission: systemRotation:plan
+  /v1/system/backupSettings:
+    get:
+      operationId: getBackupSettings
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BackupSettings'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the destination and schedule of backups
+      tags:
+        - backups
+      x-csm-permission: backupSettings:get
+  /v1/system/backupSettings:update:
+    post:
+      operationId: updateBackupSettings
+      parameters:
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/BackupSettingsChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BackupSettings'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Change the destination and schedule of backups
+      tags:
+        - backups
+      x-csm-permission: backupSettings:update
   /v1/system/backups:
     get:
       description: |-

@@ -273,6 +273,16 @@ func GetSystemAuthority(name string) Request[api.Authority] {
 	return request[api.Authority]("GET", named(name, "", "system/authorities/{authority}"), nil, nil)
 }
 
+// GetBackupSettings: Get the destination and schedule of backups.
+func GetBackupSettings() Request[api.BackupSettings] {
+	return request[api.BackupSettings]("GET", target{path: "system/backupSettings"}, nil, nil)
+}
+
+// UpdateBackupSettings: Change the destination and schedule of backups.
+func UpdateBackupSettings(body api.BackupSettingsChange) Request[api.BackupSettings] {
+	return request[api.BackupSettings]("POST", target{path: "system/backupSettings:update"}, body, nil)
+}
+
 // ListBackups: List recorded backups, and other backups in the folder or bucket of the controller that answers.
 func ListBackups() Request[Page[api.Backup]] {
 	return request[Page[api.Backup]]("GET", target{path: "system/backups"}, nil, nil)

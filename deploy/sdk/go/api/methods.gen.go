@@ -254,6 +254,16 @@ func (m Methods) GetSystemAuthority(ctx context.Context, authority string, opts 
 	return callJSON[Authority](ctx, m, "GET", fillPath("/v1/system/authorities/%s", authority), nil, opts)
 }
 
+// GetBackupSettings: Get the destination and schedule of backups.
+func (m Methods) GetBackupSettings(ctx context.Context, opts ...option.Option) (*BackupSettings, error) {
+	return callJSON[BackupSettings](ctx, m, "GET", "/v1/system/backupSettings", nil, opts)
+}
+
+// UpdateBackupSettings: Change the destination and schedule of backups.
+func (m Methods) UpdateBackupSettings(ctx context.Context, body BackupSettingsChange, opts ...option.Option) (*BackupSettings, error) {
+	return callJSON[BackupSettings](ctx, m, "POST", "/v1/system/backupSettings:update", body, opts)
+}
+
 // ListBackups: List recorded backups, and other backups in the folder or bucket of the controller that answers.
 func (m Methods) ListBackups(ctx context.Context, opts ...option.Option) iter.Seq2[Backup, error] {
 	return callPages[Backup](ctx, m, "GET", "/v1/system/backups", nil, opts)

@@ -502,6 +502,23 @@ type BackupLock struct {
 	Mode       string    `json:"mode,omitzero"`      // (known values: governance, compliance)
 }
 
+type BackupSettings struct {
+	Destinations []string `json:"destinations"` // the choices for to, from backup.destinations
+	Enabled      bool     `json:"enabled"`      // the controller has a destination
+	ETag         string   `json:"etag"`
+	Every        string   `json:"every"` // interval between backups; 0s for no schedule
+	Fixed        bool     `json:"fixed"` // its controller.yaml sets backup.to, so the settings can be changed only there
+	Keep         int64    `json:"keep"`  // number of backups to keep; 0 keeps all
+	Name         string   `json:"name"`
+	To           string   `json:"to,omitzero"` // folder or bucket; absent until backups are set up
+}
+
+type BackupSettingsChange struct {
+	Every *string `json:"every,omitzero"` // 1m to 31d, or 0 for no schedule
+	Keep  *int64  `json:"keep,omitzero"`  // 0 keeps all
+	To    *string `json:"to,omitzero"`    // one of the destinations
+}
+
 type BatchIssueBody struct {
 	Requests []BatchIssueRequest `json:"requests"`
 }
