@@ -100,7 +100,7 @@ func (p restorePolicy) gate(env feature.Env, loops []feature.Loop) (gated []feat
 }
 
 func (s Services) restore() feature.Feature {
-	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, BackupTo: s.Config.Backup.To, S3: s.Config.S3}
+	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, Backups: s.Backups}
 	var refused []string
 	for _, name := range slices.Sorted(maps.Keys(afterRestore)) {
 		p := afterRestore[name]

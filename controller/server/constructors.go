@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
@@ -49,6 +50,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulesapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3/s3api"
 	"github.com/cassandra-security-manager/csm/controller/server/causage"
 	"github.com/cassandra-security-manager/csm/controller/server/drillwork"
@@ -202,11 +204,14 @@ func (s Services) archive() feature.Feature {
 }
 
 func (s Services) buckets() feature.Feature {
-	segments := s3api.Use{Section: "archive"}
-	if s.ArchiveBucket != nil {
-		segments.Bucket = s.ArchiveBucket.Bucket
+	backups, segments := s3api.Use{Section: "backup"}, s3api.Use{Section: "archive"}
+	if s.Config.Backup.UsesBucket() {
+		backups.Bucket = s.Backups.CurrentBucket
 	}
-	return s3api.Feature(s.Env, s3api.Use{Section: "backup", Bucket: s.Backups.Bucket}, segments)
+	if s.ArchiveBucket != nil {
+		segments.Bucket = func(context.Context) *s3.Bucket { return s.ArchiveBucket.Bucket }
+	}
+	return s3api.Feature(s.Env, backups, segments)
 }
 
 func (s Services) keyspace() feature.Feature {

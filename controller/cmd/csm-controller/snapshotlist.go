@@ -23,7 +23,8 @@ type listedBackup struct {
 func snapshotList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list [LOCATION]", Short: "List the backups in a folder or bucket, newest first", Args: cobra.MaximumNArgs(1),
-		Long: "LOCATION defaults to backup.to. The command needs no controller and no key, and shows the backups of all systems there.\n" +
+		Long: "LOCATION defaults to backup.to, or to the only entry of backup.destinations.\n" +
+			"The command needs no controller and no key, and shows the backups of all systems there.\n" +
 			"It reads only their headers; `csm-controller backup inspect` checks that one is complete.",
 		Example: "  csm-controller backup list\n  csm-controller backup list s3://acme-backups/csm",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -31,11 +32,14 @@ func snapshotList() *cobra.Command {
 			if err != nil && (len(args) == 0 || s3.IsLocation(args[0])) { // a folder needs no configuration
 				return err
 			}
-			location := append(args, cfg.Backup.To)[0]
-			if location == "" {
-				return fault.New(fault.Invalid, "usage", "the configuration has no backup.to").Do("name a folder or s3://BUCKET/PREFIX")
+			if len(args) == 0 {
+				args = cfg.Backup.Locations()
 			}
-			files, err := backup.Search(cmd.Context(), cfg.S3, location)
+			if len(args) != 1 {
+				return fault.New(fault.Invalid, "usage", "the configuration has no backup.to").
+					Do("name a folder or s3://BUCKET/PREFIX; backup.destinations has %q", args)
+			}
+			files, err := backup.Search(cmd.Context(), cfg.S3, args[0])
 			if err != nil {
 				return err
 			}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -27,13 +26,15 @@ type Store interface {
 	View(ctx context.Context, fn func(ctx context.Context, q state.Querier) error) error
 	Pin() (*state.Pinned, error)
 	Applied() uint64
+	InForce(schema int) bool
 }
 
 // Options configures the backups of one controller.
 type Options struct {
-	// Folder or Bucket is where this controller writes backups. With neither, it writes none.
-	Folder string
-	Bucket *s3.Bucket
+	// Folder or Bucket is what backup.to, To, names. With neither, the stored settings select one of Choices, and replace Every and Keep.
+	To, Folder string
+	Bucket     *s3.Bucket
+	Choices    []Place
 	// S3 reaches the bucket to which a backup leaves its segments.
 	S3 s3.Config
 	// Every is the interval between scheduled backups, which the leader makes; 0 disables the schedule.
@@ -63,7 +64,6 @@ type Options struct {
 // Backups makes, verifies and lists the backups of one controller.
 type Backups struct {
 	Options
-	dest   destination
 	store  Store
 	log    state.Log
 	kek    *keyring.KEK
@@ -72,6 +72,9 @@ type Backups struct {
 	clock  clockwork.Clock
 	logger *slog.Logger
 
+	// fixed is the destination of backup.to, or nil. offered holds those of Choices.
+	fixed   destination
+	offered map[string]destination
 	// slot holds a value while a backup or verification runs, so that there is only one at a time.
 	slot chan struct{}
 	// handover is what a request passes to the first attempt of its job, together with the slot.
@@ -90,24 +93,11 @@ func New(store Store, log state.Log, kek *keyring.KEK, who func(ctx context.Cont
 	b.slot = make(chan struct{}, 1)
 	b.observed.Store(&map[string]observation{})
 	b.life, b.stop = context.WithCancel(context.Background())
-	if o.Bucket != nil {
-		b.dest = &bucket{store: o.Bucket, access: o.S3, system: o.SystemID, spool: filepath.Join(o.Scratch, "backup-upload"), logger: logger}
-	} else if o.Folder != "" {
-		b.dest = folder{path: o.Folder, system: o.SystemID, access: o.S3}
+	b.fixed, b.offered = b.newDestination(Place{Folder: o.Folder, Bucket: o.Bucket}), map[string]destination{}
+	for _, p := range o.Choices {
+		b.offered[p.To] = b.newDestination(p)
 	}
 	return b
-}
-
-// Enabled reports whether this controller has a destination for backups.
-func (b *Backups) Enabled() bool { return b.dest != nil }
-
-// CheckEnabled returns a fault unless Enabled.
-func (b *Backups) CheckEnabled() error {
-	if b.Enabled() {
-		return nil
-	}
-	return fault.New(fault.Refused, "no-backup-folder", "%s has no folder or bucket for backups", b.Controller).
-		Do("set backup.to in its controller.yaml, for example file:///var/backups/csm, and start it again")
 }
 
 // Records returns the backups recorded in the state, newest first. It reads no file.
@@ -146,7 +136,11 @@ const listTimeout = 5 * time.Second
 // destination. After a restore, those are newer than the state.
 func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 	out, err := b.Records(ctx)
-	if err != nil || !b.Enabled() {
+	if err != nil {
+		return nil, err
+	}
+	t, err := b.Target(ctx)
+	if err != nil || !t.Enabled() {
 		return out, err
 	}
 	holders, err := b.who(ctx)
@@ -155,7 +149,7 @@ func (b *Backups) List(ctx context.Context) ([]Backup, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTimeout)
 	defer cancel()
-	files, err := b.dest.files(ctx)
+	files, err := t.dest.files(ctx)
 	if err != nil {
 		b.logger.Debug("failed to list the backup files", "error", err)
 	}
@@ -242,15 +236,19 @@ func (b *Backups) here(ctx context.Context, id string) (Backup, File, error) {
 		return k, File{}, fault.New(fault.Refused, "backup-not-ready", "the backup %s is %s", id, k.State).
 			Do("choose another one from `csm backup list`")
 	}
-	if b.Enabled() {
-		files, err := b.dest.files(ctx)
-		if err != nil && b.Bucket != nil {
+	t, err := b.Target(ctx)
+	if err != nil {
+		return k, File{}, err
+	}
+	if t.Enabled() {
+		files, err := t.dest.files(ctx)
+		if err != nil && t.Bucket() != nil {
 			return k, File{}, err
 		}
 		if i := slices.IndexFunc(files, func(f File) bool { return f.Header.ID == id }); i >= 0 {
 			return k, files[i], nil
 		}
-		if (b.Bucket != nil || k.Controller == b.Controller) && k.Location == b.dest.location(id) {
+		if (t.Bucket() != nil || k.Controller == b.Controller) && k.Location == t.dest.location(id) {
 			return k, File{}, fault.New(fault.NotFound, "backup-gone", "%s was deleted or is no longer a backup", k.Location).
 				Do("check the mount or the bucket's lifecycle rules, and what else writes there; then run `csm backup create`")
 		}

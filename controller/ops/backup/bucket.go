@@ -44,6 +44,8 @@ type described struct {
 func (d *bucket) location(id string) string { return d.store.Location(id + Extension) }
 func (d *bucket) discard(string)            { os.RemoveAll(d.spool) }
 
+func (d *bucket) check(ctx context.Context) error { return d.store.Check(ctx) }
+
 func (d *bucket) stage(ctx context.Context, now time.Time) (string, error) {
 	if err := d.store.Check(ctx); err != nil {
 		return "", err

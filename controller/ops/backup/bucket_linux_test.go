@@ -90,6 +90,7 @@ func TestBackupsInABucket(t *testing.T) {
 		config backup.Config
 	}{
 		"the schedule writes one":                     {scheduled, backup.Config{Every: time.Hour}},
+		"stored settings select it":                   {chosenBucket, backup.Config{}},
 		"pruning leaves locked and foreign files":     {pruning, backup.Config{Keep: 1}},
 		"a locked backup survives its deletion":       {lockedBackups, backup.Config{Keep: 1, Lock: compliance}},
 		"a fault fails the backup and leaves no file": {failedBackups, backup.Config{Keep: 1, Lock: compliance}},
@@ -98,6 +99,22 @@ func TestBackupsInABucket(t *testing.T) {
 		"segments are read from the archive's bucket": {segmentsInABucket, backup.Config{}},
 	} {
 		t.Run(name, func(t *testing.T) { c.test(newBucketFixture(t, server, c.config)) })
+	}
+}
+
+func chosenBucket(f bucketFixture) {
+	ctx := f.t.Context()
+	o, err := backup.Config{Destinations: []string{f.to + "/", "s3://missing"}}.Options(f.proxy.Config, "testcluster00000")
+	f.must(err)
+	f.Backups = f.controller("csm1", f.log, o)
+	if err := f.SaveSettings(ctx, backup.Target{To: "s3://missing"}, "ann"); !fault.HasReason(err, "backup-destination-unusable") {
+		f.t.Errorf("a missing bucket: %v", err)
+	}
+	f.must(f.SaveSettings(ctx, backup.Target{To: f.to, Keep: 2}, "ann"))
+	f.backUp()
+	f.wantStored(f.backUp(), f.backUp())
+	if deleted, err := f.CheckSettings(ctx, backup.Target{To: f.to, Keep: 1}); deleted != 2 || err != nil {
+		f.t.Errorf("keeping one would delete %d, %v", deleted, err)
 	}
 }
 

@@ -51,12 +51,13 @@ type observation struct {
 // Folders may be local, so a backup is checked by its writer. The leader checks those in a bucket, and those whose writer
 // has left. It must not be called concurrently.
 func (b *Backups) CheckFiles(ctx context.Context) error {
-	if !b.Enabled() {
-		return nil
+	t, err := b.Target(ctx)
+	if err != nil || !t.Enabled() {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	records, err := b.recordsToCheck(ctx)
+	records, err := b.recordsToCheck(ctx, t)
 	if err != nil || len(records) == 0 {
 		return err
 	}
@@ -64,8 +65,8 @@ func (b *Backups) CheckFiles(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	files, err := b.dest.files(ctx)
-	if err != nil && b.Bucket != nil { // an outage says nothing about the files, and has a condition of its own
+	files, err := t.dest.files(ctx)
+	if err != nil && t.Bucket() != nil { // an outage says nothing about the files, and has a condition of its own
 		return nil
 	}
 	byID := map[string]File{}
@@ -81,7 +82,7 @@ func (b *Backups) CheckFiles(ctx context.Context) error {
 		if changed := f.Size != o.file.Size || !f.modified.Equal(o.file.modified); changed || !seen {
 			o = observation{file: f}
 		} else if !present { // twice in a row, because pruning removes the file before the record
-			o.defect = "is missing or unreadable at " + b.dest.location(k.ID)
+			o.defect = "is missing or unreadable at " + t.dest.location(k.ID)
 		}
 		if age := b.clock.Since(o.read); present && reads < readsPerCheck && (age > rereadOthers || i == 0 && age > rereadNewest) {
 			reads++
@@ -97,7 +98,7 @@ func (b *Backups) CheckFiles(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-func (b *Backups) recordsToCheck(ctx context.Context) ([]Backup, error) {
+func (b *Backups) recordsToCheck(ctx context.Context, t Target) ([]Backup, error) {
 	holders, err := b.who(ctx)
 	if err != nil {
 		return nil, err
@@ -106,7 +107,7 @@ func (b *Backups) recordsToCheck(ctx context.Context) ([]Backup, error) {
 	return slices.DeleteFunc(all, func(k Backup) bool {
 		mine := k.Controller == b.Controller
 		left := !slices.ContainsFunc(holders, func(h keyring.Recipient) bool { return h.Name == k.Controller })
-		if left || b.Bucket != nil && k.Location == b.dest.location(k.ID) {
+		if left || t.Bucket() != nil && k.Location == t.dest.location(k.ID) {
 			mine = b.leads()
 		}
 		return !mine || k.State != Ready && !k.Lost()

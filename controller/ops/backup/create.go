@@ -18,6 +18,7 @@ import (
 // prepared is a backup that is recorded as running and whose state is pinned. For a verification it is empty.
 type prepared struct {
 	order  Order
+	target Target
 	record *clusterv1.RecordBackup
 	pinned *state.Pinned
 }
@@ -29,9 +30,6 @@ func (b *Backups) Create(ctx context.Context, actor, reason string) (Backup, err
 }
 
 func (b *Backups) begin(ctx context.Context, actor, reason string, scheduled bool) (Backup, error) {
-	if err := b.CheckEnabled(); err != nil {
-		return Backup{}, err
-	}
 	if !b.tryAcquire() {
 		return Backup{}, busy(b.Controller)
 	}
@@ -55,15 +53,20 @@ func (b *Backups) begin(ctx context.Context, actor, reason string, scheduled boo
 func (b *Backups) nextID() string { return name(b.clock.Now(), b.store.Applied()) }
 
 func (b *Backups) prepare(ctx context.Context, params jobParams, actor, reason string) (*prepared, error) {
+	t, err := b.RequireTarget(ctx)
+	if err != nil {
+		return nil, err
+	}
 	holders, err := b.who(ctx)
 	if err != nil {
 		return nil, err
 	}
 	p := &prepared{
+		target: t,
 		order: Order{ID: params.Backup, Controller: b.Controller, Version: b.Version, Holders: holders,
 			Further: b.Further, Now: b.clock.Now()},
 		record: &clusterv1.RecordBackup{Id: params.Backup, State: Running, Controller: b.Controller, Version: b.Version,
-			Scheduled: params.Scheduled, Location: b.dest.location(params.Backup)},
+			Scheduled: params.Scheduled, Location: t.dest.location(params.Backup)},
 	}
 	// Propose before pinning the state. This controller may be a follower, and the write ensures that it has applied
 	// everything that was acknowledged earlier.
@@ -80,13 +83,13 @@ func (b *Backups) prepare(ctx context.Context, params jobParams, actor, reason s
 // write writes a prepared backup and records the result.
 func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 	defer p.pinned.Release()
-	defer b.dest.discard(p.order.ID)
+	defer p.target.dest.discard(p.order.ID)
 	began := b.clock.Now()
 	w, err := b.writeFile(ctx, run, p)
 	p.pinned.Release() // the rest may wait for a store or a leader
 	if err == nil {
 		run.Report(writeShare, 100, "storing "+p.order.ID)
-		err = b.dest.publish(ctx, w)
+		err = p.target.dest.publish(ctx, w)
 	}
 	if err != nil {
 		p.record.State, p.record.Problem = Failed, clip.Bytes(err.Error(), maxProblem)
@@ -102,7 +105,7 @@ func (b *Backups) write(ctx context.Context, run *jobs.Run, p *prepared) error {
 }
 
 func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (w Written, err error) {
-	if p.order.Folder, err = b.dest.stage(ctx, p.order.Now); err != nil {
+	if p.order.Folder, err = p.target.dest.stage(ctx, p.order.Now); err != nil {
 		return w, err
 	}
 	run.Report(0, 100, "copying the state")
@@ -122,7 +125,7 @@ func (b *Backups) writeFile(ctx context.Context, run *jobs.Run, p *prepared) (w 
 		if p.order.Segments, err = archive.Segments(ctx, p.pinned.Querier(), archive.Query{}); err != nil {
 			return Written{}, err
 		}
-		b.addSegments(ctx, &p.order)
+		b.addSegments(ctx, &p.order, p.target.Bucket())
 	}
 	for _, s := range p.order.Segments {
 		size += s.Size

@@ -18,4 +18,4 @@ func Resum(b []byte) []byte {
 }
 
 // AddSegments is addSegments.
-func (b *Backups) AddSegments(ctx context.Context, o *Order) { b.addSegments(ctx, o) }
+func (b *Backups) AddSegments(ctx context.Context, o *Order) { b.addSegments(ctx, o, b.Bucket) }

@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,8 @@ import (
 // destination is where a controller keeps its backups: a folder or a bucket.
 type destination interface {
 	location(id string) string
+	// check returns a fault if a backup cannot go there. It leaves no file.
+	check(ctx context.Context) error
 	// stage returns the local folder into which Write puts the next backup.
 	stage(ctx context.Context, now time.Time) (string, error)
 	// publish makes a written backup visible at its location.
@@ -37,6 +40,14 @@ func (d folder) location(id string) string              { return filepath.Join(d
 func (d folder) publish(context.Context, Written) error { return nil }
 func (d folder) discard(id string)                      { os.Remove(partialPath(d.path, id)) }
 func (d folder) remove(_ context.Context, f File) error { return os.Remove(f.Path) }
+
+func (d folder) check(context.Context) error {
+	probe, err := os.CreateTemp(d.path, ".*"+Extension+partial)
+	if err != nil {
+		return cannotWrite(d.path, err)
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
 
 // stage removes partial files left by a crash, once they are too old to be still in progress.
 func (d folder) stage(_ context.Context, now time.Time) (string, error) {

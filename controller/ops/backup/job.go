@@ -23,7 +23,7 @@ type jobParams struct {
 // JobKinds returns the kinds of jobs that create and verify backups.
 func (b *Backups) JobKinds() []jobs.Kind {
 	return []jobs.Kind{
-		{Name: createJob, Permission: "backup:create", Run: b.runCreate, CanRun: func(jobs.Job) bool { return b.Enabled() }},
+		{Name: createJob, Permission: "backup:create", Run: b.runCreate, CanRun: b.canCreate},
 		{Name: verifyJob, Permission: "backup:verify", Run: b.runVerify, CanRun: b.canVerify},
 	}
 }
@@ -93,8 +93,9 @@ func (b *Backups) runCreate(ctx context.Context, run *jobs.Run) (any, error) {
 	}
 	run.Report(writeShare, 100, "verifying "+params.Backup)
 	err = b.verify(ctx, params.Backup, run.Actor)
-	if ctx.Err() == nil {
-		b.prune(ctx, run.Actor)
+	// A destination that was chosen meanwhile lacks the new backup, so it is not pruned.
+	if t, targetErr := b.RequireTarget(ctx); targetErr == nil && ctx.Err() == nil && (p == nil || p.target.To == t.To) {
+		b.prune(ctx, t, run.Actor)
 	}
 	return params, err
 }
@@ -119,6 +120,11 @@ func (b *Backups) resume(ctx context.Context, run *jobs.Run, params *jobParams) 
 		return nil, err
 	}
 	return b.prepare(ctx, *params, run.Actor, run.Reason)
+}
+
+func (b *Backups) canCreate(jobs.Job) bool {
+	_, err := b.RequireTarget(b.life)
+	return err == nil
 }
 
 func (b *Backups) canVerify(job jobs.Job) bool {

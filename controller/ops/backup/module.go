@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -51,14 +52,16 @@ func Module() state.Module {
 	return state.Module{
 		Name: "backup",
 		Migrations: []state.Migration{{Number: 700, SQL: schema},
-			{Number: descriptionSchema, SQL: descriptionTable, Opens: "every controller shows which recovery share a backup needs"}},
+			{Number: descriptionSchema, SQL: descriptionTable, Opens: "every controller shows which recovery share a backup needs"},
+			{Number: settingsSchema, SQL: settingsTable, Opens: "setting up backups without a restart (csm backup settings)"}},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, record)
 			state.Handle(r, forget)
 			state.HandleSince(r, descriptionSchema, describe)
+			stored.Handle(r, settingsSchema, SettingsUpdated, applySettings)
 			r.Routine(&clusterv1.DescribeBackup{})
 		},
-		SystemTables: "backups backup_descriptions",
+		SystemTables: "backups backup_descriptions backup_settings",
 	}
 }
 

@@ -29,7 +29,7 @@ func (b *Backups) Run(ctx context.Context) error {
 	defer tick.Stop()
 	for {
 		b.settle(ctx)
-		if b.Enabled() && b.leads() {
+		if b.leads() {
 			b.onSchedule(ctx)
 		}
 		select {
@@ -41,15 +41,19 @@ func (b *Backups) Run(ctx context.Context) error {
 }
 
 func (b *Backups) onSchedule(ctx context.Context) {
+	t, err := b.Target(ctx)
+	if err != nil || !t.Enabled() {
+		return
+	}
 	// The records usually decide, which saves a request to the store.
-	if recorded, err := b.Records(ctx); err != nil || !due(recorded, b.Every, b.clock.Now()) {
+	if recorded, err := b.Records(ctx); err != nil || !due(recorded, t.Every, b.clock.Now()) {
 		return
 	}
-	if all, err := b.List(ctx); err != nil || !due(all, b.Every, b.clock.Now()) {
+	if all, err := b.List(ctx); err != nil || !due(all, t.Every, b.clock.Now()) {
 		return
 	}
-	reason := "every " + b.Every.String()
-	if b.Every == 0 {
+	reason := "every " + t.Every.String()
+	if t.Every == 0 {
 		reason = "the recovery share was replaced"
 	}
 	if _, err := b.begin(ctx, scheduler, reason, true); err != nil {
@@ -97,8 +101,8 @@ func (b *Backups) settle(ctx context.Context) {
 
 // abandon records a running backup as failed, and removes its partial file if this controller has it.
 func (b *Backups) abandon(ctx context.Context, k Backup, actor, problem string) error {
-	if b.Enabled() {
-		b.dest.discard(k.ID)
+	if t, err := b.RequireTarget(ctx); err == nil {
+		t.dest.discard(k.ID)
 	}
 	cmd := k.command()
 	cmd.State, cmd.Problem = Failed, problem
@@ -130,17 +134,17 @@ func surplus(files []File, keep int, records []Backup) []File {
 
 // prunableFiles returns the files that backup.keep applies to. A held system spares all files from before its restore,
 // because the review may show that another of them must be restored.
-func (b *Backups) prunableFiles(ctx context.Context) ([]File, error) {
+func (b *Backups) prunableFiles(ctx context.Context, t Target) ([]File, error) {
 	restore, err := state.Read(ctx, b.store, restored.Read)
 	if err != nil {
 		return nil, err
 	}
-	files, err := b.dest.files(ctx)
+	files, err := t.dest.files(ctx)
 	return slices.DeleteFunc(files, func(f File) bool { return restore.Held && f.Header.Created.Before(restore.Time) }), err
 }
 
-func (b *Backups) prune(ctx context.Context, actor string) {
-	files, err := b.prunableFiles(ctx)
+func (b *Backups) prune(ctx context.Context, t Target, actor string) {
+	files, err := b.prunableFiles(ctx, t)
 	if err != nil {
 		b.logger.Warn("failed to remove old backups", "error", err)
 		return
@@ -151,12 +155,12 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 		return
 	}
 	locked := 0
-	for _, f := range surplus(files, b.Keep, all) {
+	for _, f := range surplus(files, t.Keep, all) {
 		if f.Lock.Active(time.Now()) { // it stays listed, with its lock
 			locked++
 			continue
 		}
-		if err := b.dest.remove(ctx, f); err != nil {
+		if err := t.dest.remove(ctx, f); err != nil {
 			b.logger.Warn("failed to remove an old backup", "file", f.Path, "error", err)
 			continue
 		}
@@ -167,6 +171,6 @@ func (b *Backups) prune(ctx context.Context, actor string) {
 		}
 	}
 	if locked > 0 {
-		b.logger.Info("object lock keeps more backups than backup.keep", "keep", b.Keep, "more", locked)
+		b.logger.Info("object lock keeps more backups than backup.keep", "keep", t.Keep, "more", locked)
 	}
 }

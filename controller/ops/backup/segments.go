@@ -103,9 +103,9 @@ func (r *Reader) fetchSegments(ctx context.Context, take segmentFunc) error {
 
 // addSegments tells an order where its segments come from. A backup in a bucket leaves out each segment that the
 // archive's bucket holds intact, and under a lock that is no weaker than the backup's own.
-func (b *Backups) addSegments(ctx context.Context, o *Order) {
+func (b *Backups) addSegments(ctx context.Context, o *Order, to *s3.Bucket) {
 	copies := b.ArchiveBucket
-	if b.Bucket == nil || len(o.Segments) == 0 {
+	if to == nil || len(o.Segments) == 0 {
 		copies = nil
 	} else if copies != nil {
 		o.Archive = copies.Bucket.Location("")
@@ -119,7 +119,7 @@ func (b *Backups) addSegments(ctx context.Context, o *Order) {
 		if err != nil {
 			b.logger.Warn("the archive's bucket failed, so the backup holds the remaining segments itself", "error", err)
 			copies = nil
-		} else if lock.Covers(b.Bucket.Lock, time.Now().Add(lost)) { // the backup's lock begins with its upload
+		} else if lock.Covers(to.Lock, time.Now().Add(lost)) { // the backup's lock begins with its upload
 			return nil, nil
 		}
 		return file, nil
@@ -154,10 +154,11 @@ func (r *Reader) RestoreArchive(ctx context.Context, into archive.Store) (restor
 
 // RecoverSegments copies segments from the backups that this controller's key opens into a store, newest backup first.
 func (b *Backups) RecoverSegments(ctx context.Context, ids []string, into archive.Store) error {
-	if !b.Enabled() {
-		return nil
+	t, err := b.Target(ctx)
+	if err != nil || !t.Enabled() {
+		return err
 	}
-	files, err := b.dest.files(ctx)
+	files, err := t.dest.files(ctx)
 	wanted := slices.Clone(ids)
 	take := func(ctx context.Context, id string, file []byte) error {
 		i := slices.Index(wanted, id)

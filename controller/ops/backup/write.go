@@ -172,7 +172,7 @@ func cannotWrite(folder string, err error) error {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return fault.Wrap(err, fault.Unavailable, "backup-disk-full",
 			"the backup does not fit into %s; earlier ones are untouched", folder).
-			Do("free some space there or lower backup.keep, then run `csm backup create`")
+			Do("free some space there or keep fewer backups, then run `csm backup create`")
 	case errors.As(err, &f):
 		return err
 	case errors.Is(err, os.ErrNotExist):

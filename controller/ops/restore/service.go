@@ -10,10 +10,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
-	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -25,9 +25,8 @@ type Service struct {
 	Database *database.Service
 	// Health supplies what the ledger's keyspace and the archive's bucket have shown.
 	Health *health.Sources
-	// BackupTo and S3 say where to look for newer backups.
-	BackupTo string
-	S3       s3.Config
+	// Backups says where to look for newer backups.
+	Backups *backup.Backups
 	// Waiting describes the work that waits during a hold, one line for each feature.
 	Waiting []string
 }
@@ -56,7 +55,7 @@ var repeatByHand = []string{
 	"revocations: `csm certificate revoke --from FILE --dry-run` reads a saved CRL or audit export; " +
 		"`csm system ledger verify --wait` reads the ledger's keyspace",
 	"removals of users, API keys, role bindings, join tokens, bundles and nodes, and changed passwords",
-	"freezes, suspensions, legal holds and released clusters",
+	"freezes, suspensions, legal holds, released clusters and changes of `csm backup settings`",
 	"incidents that began after the backup and have ended: `csm notify resolve CHANNEL KEY`",
 }
 

@@ -56,25 +56,29 @@ func (s Service) roleFindings(ctx context.Context, cluster string) []RestoreFind
 	return appendNamed(found, health.Warning, ring+": database roles that differ on the ring", d.Changed, applyNewest)
 }
 
-// newerBackups finds backups from the lost period.
-func (s Service) newerBackups(ctx context.Context, status restored.Status) []RestoreFinding {
-	if s.BackupTo == "" {
+// newerBackups finds backups from the lost period. It searches all destinations, because the settings may have changed in that period.
+func (s Service) newerBackups(ctx context.Context, status restored.Status) (found []RestoreFinding) {
+	if target, err := s.Backups.Target(ctx); err == nil && target.To == "" {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, askWithin)
 	defer cancel()
-	files, err := backup.Search(ctx, s.S3, s.BackupTo)
-	if err != nil {
-		return []RestoreFinding{{health.Warning, "backup.to cannot be read, so it is unknown whether a newer backup exists",
-			"`csm-controller backup list` shows why"}}
-	}
-	var newer []string
-	for _, f := range files {
-		if h := f.Header; h.SystemID == s.SystemID && h.Index > status.Index-members.EraLeap && h.Created.Before(status.Time) {
-			newer = append(newer, h.ID)
+	for _, to := range s.Backups.Destinations() {
+		files, err := backup.Search(ctx, s.Backups.S3, to)
+		if err != nil {
+			found = append(found, RestoreFinding{health.Warning, to + " cannot be read, so it is unknown whether a newer backup exists",
+				"`csm-controller backup list " + to + "` shows why"})
 		}
+		var newer []string
+		for _, f := range files {
+			if h := f.Header; h.SystemID == s.SystemID && h.Index > status.Index-members.EraLeap && h.Created.Before(status.Time) {
+				newer = append(newer, h.ID)
+			}
+		}
+		found = appendNamed(found, health.Warning, "newer backups exist", newer,
+			"unless you chose the older state, restore the newest of them from "+to)
 	}
-	return appendNamed(nil, health.Warning, "newer backups exist", newer, "unless you chose the older state, restore the newest of them")
+	return found
 }
 
 // storeFindings returns the conditions of the ledger's keyspace and of the archive.

@@ -233,7 +233,7 @@ func findings(f Facts) []UpgradeFinding {
 		}
 	}
 	if f.Backup.IsZero() {
-		add("csm backup create --wait   # after `backup:` is set in controller.yaml", "there is no verified backup")
+		add("csm backup create --wait   # after backups are set up", "there is no verified backup")
 	} else if f.Phase != Waiting && f.Phase != Finalizing && f.Phase != Rolling && f.Now.Sub(f.Backup) >= freshBackup {
 		add("csm backup create --wait", "the last verified backup was made %s", cli.Ago(f.Now, f.Backup))
 	}

@@ -146,6 +146,12 @@ const Scheme = "s3://"
 // IsLocation reports whether text is meant as a location in a bucket. It may still be malformed.
 func IsLocation(text string) bool { return strings.HasPrefix(strings.ToLower(text), "s3:") }
 
+// ValidLocation reports whether text is a well-formed location in a bucket.
+func ValidLocation(text string) bool {
+	_, _, err := parseLocation(text)
+	return err == nil
+}
+
 // maxPath leaves room for CSM's own names in a key of 1024 bytes, and in the location of a backup's record.
 const maxPath = 700
 

@@ -42,7 +42,7 @@ func Command() *cobra.Command {
 	c := &cobra.Command{Use: "dev", Short: "Run a trial controller on this machine, and print the next commands", Args: cobra.NoArgs,
 		Long: "dev starts one controller on 127.0.0.1 with a root CA, an administrator, the cluster dev, its gateway and a context for csm.\n" +
 			"It runs until Ctrl-C and continues from its folder at the next start. It is for a Cassandra on the same machine.\n" +
-			"Do not use it in production: the folder holds the CA and the key that opens it, and there is no backup.",
+			"Do not use it in production: the folder holds the CA, the key that opens it, and any backups.",
 		Example: "  csm-controller dev\n  csm-controller dev --dir ./trial --port 19640",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("config") {
@@ -133,6 +133,9 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 	}
 	if err := createGateway(s, cfg); err != nil {
 		s.Say("no gateway for applications: %v; %s", err, fault.From(err).Remedy)
+	}
+	if err := setUpBackups(s); err != nil {
+		s.Say("no folder for backups: %v; %s", err, fault.From(err).Remedy)
 	}
 	name, isDefault, err := cli.SaveContext(s.Env, s.Target)
 	if err != nil {

@@ -67,8 +67,12 @@ func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg setti
 	if err := f.claim(port); err != nil {
 		return cfg, err
 	}
+	cfg = settings.DefaultConfig()
+	if err := f.offerBackups(&cfg); err != nil {
+		return cfg, f.unwritable(err)
+	}
 	// The environment is left out: its CSM_* variables may belong to a real controller on this host.
-	if cfg, err = config.Load(settings.DefaultConfig(), config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
+	if cfg, err = config.Load(cfg, config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
 		return cfg, err
 	}
 	if port != 0 && cfg.Listen.API != address(port) {

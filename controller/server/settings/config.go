@@ -86,7 +86,7 @@ type Config struct {
 	Backup backup.Config `yaml:"backup"`
 	// A further copy of the archive, in a bucket ([s3.md](../guides/s3.md)).
 	Archive archivebucket.Config `yaml:"archive"`
-	// The S3-compatible store that holds the buckets of `backup.to` and `archive.to`.
+	// The S3-compatible store that holds the buckets of `backup` and `archive`.
 	S3 s3.Config `yaml:"s3"`
 	// `true`: grave changes, such as a freeze or a shred, need the hash of their plan from every client, not only from `csm`
 	// ([approvals.md](../guides/approvals.md)).
@@ -152,7 +152,7 @@ func DefaultConfig() Config {
 		Limits:    defaultLimits(),
 		Push:      push.DefaultConfig(),
 		Ledger:    keyspace.DefaultConfig(),
-		Backup:    backup.Config{Keep: 30},
+		Backup:    backup.DefaultConfig(),
 		Tenants:   tenant.Config{CreateOnWrite: true},
 		Vault:     vault.DefaultConfig(),
 		Login:     login.DefaultConfig(),
@@ -190,7 +190,7 @@ func (c *Config) Check(p *config.Problems) {
 	c.checkSeal(p)
 	c.Backup.Check(p)
 	c.Archive.Check(p)
-	c.S3.Check(p, s3.IsLocation(c.Backup.To) || s3.IsLocation(c.Archive.To))
+	c.S3.Check(p, c.Backup.UsesBucket() || s3.IsLocation(c.Archive.To))
 	c.Push.Check(p)
 	c.Ledger.Check(p)
 	c.Limits.check(p)

@@ -9,5 +9,6 @@ func (c Config) ForRehearsal() Config {
 	r.Listen, r.Metrics, r.Log, r.APITLS, r.TrustedProxies, r.PKIURL = c.Listen, c.Metrics, c.Log, c.APITLS, c.TrustedProxies, c.PKIURL
 	r.Seal, r.HSM, r.Vault, r.Signer = c.Seal, c.HSM, c.Vault, c.Signer
 	r.Login, r.LDAP, r.OIDC = c.Login, c.LDAP, c.OIDC
+	r.Backup.Destinations = nil // the restored settings name the original's
 	return r
 }

@@ -418,6 +418,80 @@ func (x *DescribeBackup) GetDescription() []byte {
 	return nil
 }
 
+// SetBackupSettings sets the destination and schedule for the controllers without backup.to. If the destination changes, it
+// deletes the records of the backups in the previous one. Replies Empty.
+type SetBackupSettings struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// file:///PATH or s3://BUCKET/PREFIX, without a slash at the end.
+	To string `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	// 0 means no schedule.
+	EveryNs int64 `protobuf:"varint,2,opt,name=every_ns,json=everyNs,proto3" json:"every_ns,omitempty"`
+	// 0 keeps all.
+	Keep int64 `protobuf:"varint,3,opt,name=keep,proto3" json:"keep,omitempty"`
+	// The revision to replace, or 0 for the first settings.
+	Revision      uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetBackupSettings) Reset() {
+	*x = SetBackupSettings{}
+	mi := &file_cluster_v1_backup_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetBackupSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetBackupSettings) ProtoMessage() {}
+
+func (x *SetBackupSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_backup_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetBackupSettings.ProtoReflect.Descriptor instead.
+func (*SetBackupSettings) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_backup_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *SetBackupSettings) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *SetBackupSettings) GetEveryNs() int64 {
+	if x != nil {
+		return x.EveryNs
+	}
+	return 0
+}
+
+func (x *SetBackupSettings) GetKeep() int64 {
+	if x != nil {
+		return x.Keep
+	}
+	return 0
+}
+
+func (x *SetBackupSettings) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
 var File_cluster_v1_backup_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_backup_proto_rawDesc = "" +
@@ -451,7 +525,12 @@ const file_cluster_v1_backup_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\"T\n" +
 	"\x0eDescribeBackup\x12\x16\n" +
 	"\x02id\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x02id\x12*\n" +
-	"\vdescription\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\vdescriptionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\vdescription\x18\x02 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x01R\vdescription\"w\n" +
+	"\x11SetBackupSettings\x12\x17\n" +
+	"\x02to\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x02to\x12\x19\n" +
+	"\bevery_ns\x18\x02 \x01(\x03R\aeveryNs\x12\x12\n" +
+	"\x04keep\x18\x03 \x01(\x03R\x04keep\x12\x1a\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevisionBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_backup_proto_rawDescOnce sync.Once
@@ -465,18 +544,19 @@ func file_cluster_v1_backup_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_backup_proto_rawDescData
 }
 
-var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_cluster_v1_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_cluster_v1_backup_proto_goTypes = []any{
-	(*BeginEra)(nil),       // 0: csm.cluster.v1.BeginEra
-	(*EraReply)(nil),       // 1: csm.cluster.v1.EraReply
-	(*RaiseTargets)(nil),   // 2: csm.cluster.v1.RaiseTargets
-	(*RecordBackup)(nil),   // 3: csm.cluster.v1.RecordBackup
-	(*ForgetBackup)(nil),   // 4: csm.cluster.v1.ForgetBackup
-	(*DescribeBackup)(nil), // 5: csm.cluster.v1.DescribeBackup
-	(*Member)(nil),         // 6: csm.cluster.v1.Member
+	(*BeginEra)(nil),          // 0: csm.cluster.v1.BeginEra
+	(*EraReply)(nil),          // 1: csm.cluster.v1.EraReply
+	(*RaiseTargets)(nil),      // 2: csm.cluster.v1.RaiseTargets
+	(*RecordBackup)(nil),      // 3: csm.cluster.v1.RecordBackup
+	(*ForgetBackup)(nil),      // 4: csm.cluster.v1.ForgetBackup
+	(*DescribeBackup)(nil),    // 5: csm.cluster.v1.DescribeBackup
+	(*SetBackupSettings)(nil), // 6: csm.cluster.v1.SetBackupSettings
+	(*Member)(nil),            // 7: csm.cluster.v1.Member
 }
 var file_cluster_v1_backup_proto_depIdxs = []int32{
-	6, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
+	7, // 0: csm.cluster.v1.BeginEra.members:type_name -> csm.cluster.v1.Member
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
@@ -496,7 +576,7 @@ func file_cluster_v1_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_backup_proto_rawDesc), len(file_cluster_v1_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

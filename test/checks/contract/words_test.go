@@ -63,7 +63,7 @@ var ownWords = map[string]string{
 	"csm approval":             "cancel fetch require rules waive",
 	"csm audit":                "actions checkpoint custody keys prove retention search",
 	"csm audit retention":      "abandon hold segments",
-	"csm backup":               "restore review",
+	"csm backup":               "restore review settings",
 	"csm bundle":               "download link",
 	"csm ca":                   "ceremony chain create-issuer crl cross-remove cross-sign csr install rekey retire sign",
 	"csm ca ceremony":          "sign witness",

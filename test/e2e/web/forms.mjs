@@ -327,6 +327,7 @@ const elsewhere = {
   'migration.mjs': 'resumeMigration backMigration',
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
     deleteAcmeAccount resumeRestore unlockUser resetMfaUser`,
+  'journeys.mjs': 'updateBackupSettings',
   'not forms': 'testPolicy testTemplate',
 }
 

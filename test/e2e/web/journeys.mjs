@@ -27,7 +27,7 @@ let invitation
 
 scenario('an administrator sets up the system from the checklist', async () => {
   const receiver = await startReceiver()
-  await see(page, 'no verified backup')
+  await button(page, 'Set up backups').waitFor()
   await look(page, 'new-system')
   await page.getByRole('link', { name: 'setup checklist' }).click()
   await see(page, '0 of 6 steps')
@@ -35,6 +35,7 @@ scenario('an administrator sets up the system from the checklist', async () => {
   invitation = (await submit(page, 'Invite a person', { 'User name': 'olga', Role: 'auditor' }))[0]
   await submit(page, 'Add a channel', { Name: 'ops', Type: 'webhook', URL: receiver.url, Signing: 'a'.repeat(32) })
   await submit(page, 'Allow a range', { Range: '127.0.0.1/32' })
+  await submit(page, 'Set up backups', { Schedule: 'Only on request' })
   await see(page, '4 of 6 steps')
   await look(page, 'checklist')
   await page.getByRole('link', { name: 'A channel' }).click()
@@ -48,7 +49,12 @@ scenario('the button of a problem solves it', async () => {
   await page.getByRole('dialog').waitFor()
   await confirm(page)
   await visit(page, `/${tenant}/setup`)
+  await see(page, '1 verified backup')
   await see(page, '5 of 6 steps')
+  await page.getByRole('link', { name: 'Backups' }).click()
+  await submit(page, 'Edit settings', { Schedule: 'Every day', 'Backups to keep': '14' })
+  await see(page, 'The newest 14')
+  await look(page, 'backups')
 })
 
 scenario('an invited person chooses a password, and returns with it', async () => {

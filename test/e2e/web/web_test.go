@@ -85,8 +85,12 @@ func startControllers(t *testing.T, root string, regions ...string) *controllers
 	hosts, err := process.Claim(150, len(regions), 9640, 9641, 9642, 9643, 9644)
 	must(t, err)
 	t.Cleanup(hosts.Release)
+	backup := "to: file://" + t.TempDir()
+	if root == "none" { // the administrator of a new system sets up backups too
+		backup = "destinations: [file://" + t.TempDir() + "]"
+	}
 	plane, err := controllers.Start(t.Context(), controllers.Options{Dir: t.TempDir(), Bin: bin, Host: hosts.Host, Regions: regions,
-		Root: root, Extra: "login: {max_failures: 3}\nbackup: {to: file://" + t.TempDir() + "}\n"})
+		Root: root, Extra: "login: {max_failures: 3}\nbackup: {" + backup + "}\n"})
 	if plane != nil {
 		t.Cleanup(plane.Stop)
 	}

@@ -3,6 +3,7 @@ package backupapi
 
 import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -22,6 +23,7 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{
 		Permissions: permissions,
+		Events:      []events.Type{backup.SettingsUpdated},
 		Routes:      d.routes,
 		Conditions:  d.conditions,
 		Metrics:     []feature.Metrics{d.metrics()},
@@ -34,4 +36,5 @@ func Feature(d Deps) feature.Feature {
 func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.backups()
+	s.settingsRoutes()
 }

@@ -118,7 +118,8 @@ func (s *api) backups() {
 			}
 		}) (*rest.One[Backup], error) {
 			if in.ValidateOnly {
-				return &rest.One[Backup]{}, s.Backups.CheckEnabled()
+				_, err := s.Backups.RequireTarget(ctx)
+				return &rest.One[Backup]{}, err
 			}
 			return one(s.Backups.Create(ctx, rest.Actor(ctx), in.Body.Reason))
 		})

@@ -22,21 +22,24 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	if err != nil {
 		return nil, err
 	}
+	target, err := d.Backups.Target(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var newest backup.Backup
 	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {
 		newest = all[i]
 	}
 	last := newest.Created
 	limit, now := oldBackup, d.Env.Clock.Now()
-	if d.Backups.Every > 0 {
-		limit = missedBackups * d.Backups.Every
+	if target.Every > 0 {
+		limit = missedBackups * target.Every
 	}
 	c := health.Condition{Type: "no-backup", Severity: health.Warning, Resource: "system"}
 	switch {
-	case !d.Backups.Enabled():
+	case !target.Enabled():
 		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
-		c.Remedy = "set `backup: {to: \"file:///…\", every: 6h, keep: 30}` in controller.yaml on each controller and " +
-			"restart it"
+		c.Remedy = d.Backups.SetupRemedy(target)
 	case newest.Lost():
 		c.Type, c.Message = "backup-unusable", "the newest backup is lost: "+newest.Problem
 		c.Remedy = "check the mount or the bucket's lifecycle rules, and what else writes there; then run `csm backup create`"

@@ -31,7 +31,7 @@ func lockText(l *api.BackupLock) string {
 // Command returns the `csm backup` command.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("backup", "Create, verify and restore backups of CSM's state",
-		create(a), list(a), verify(a), restore(a), review(a), resume(a))
+		settings(a), create(a), list(a), verify(a), restore(a), review(a), resume(a))
 }
 
 func table(s *cli.Session, items []api.Backup) *ui.Table {
@@ -79,8 +79,8 @@ func list(a *cli.App) *cobra.Command {
 
 func create(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "create", Short: "Create a backup on the controller that answers, and verify it", Args: cobra.NoArgs,
-		Long: "The controller copies the current state, encrypts it to every controller and to the recovery share, and writes it into the folder\n" +
-			"or bucket of backup.to. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
+		Long: "The controller copies the current state, encrypts it to every controller and to the recovery share, and writes it into its folder\n" +
+			"or bucket. Then it decrypts the backup and restores it as a test. With --wait the command returns after that.",
 		Example: "  csm backup create --wait --timeout 10m\n  csm backup create --server https://csm2.example:9640"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		b, raw, err := cli.Send(s, op.CreateBackup(api.CreateBackupRequest{Reason: s.Reason}))

@@ -20,10 +20,11 @@ const (
 	checkTimeout = 30 * time.Second
 )
 
-// Use is a bucket and the section of controller.yaml that names it. Bucket is nil if the section names none.
+// Use is a bucket and the section of controller.yaml that names it. Bucket is nil if the section names none, and
+// returns nil while none is in use.
 type Use struct {
 	Section string
-	Bucket  *s3.Bucket
+	Bucket  func(context.Context) *s3.Bucket
 }
 
 type monitor struct {
@@ -64,14 +65,17 @@ func (m *monitor) run(ctx context.Context) error {
 func (m *monitor) check(life context.Context) {
 	ctx, cancel := context.WithTimeout(life, checkTimeout)
 	defer cancel()
-	err := m.Bucket.Check(ctx)
+	var err error
+	if bucket := m.Bucket(ctx); bucket != nil {
+		err = bucket.Check(ctx)
+	}
 	if err == nil || life.Err() != nil {
 		m.problem.Store(nil)
 		return
 	}
 	f := fault.From(err)
 	c := &health.Condition{Type: m.Section + "-bucket-unusable", Severity: health.Error, Resource: resource.Controller(m.env.Controller),
-		Message: m.env.Controller + " cannot use the bucket of " + m.Section + ".to: " + f.Message, Remedy: f.Remedy,
+		Message: m.env.Controller + " cannot use the " + m.Section + " bucket: " + f.Message, Remedy: f.Remedy,
 		Since: m.env.Clock.Now()}
 	if previous := m.problem.Load(); previous != nil {
 		c.Since = previous.Since

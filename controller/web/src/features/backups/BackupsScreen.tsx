@@ -1,5 +1,6 @@
 import { DatabaseBackup } from 'lucide-react'
-import { api, type Schemas, useList } from '@/api'
+import { api, type Schemas, useList, useRead } from '@/api'
+import { useCan } from '@/session/permissions'
 import { isSet } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
@@ -11,6 +12,7 @@ import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { BackUp } from './BackUp'
 import { RestoreReview } from './RestoreReview'
+import { Settings } from './Settings'
 
 function Lock({ lock }: { lock: Schemas['Backup']['lock'] }) {
   if (!lock) return 'No'
@@ -64,13 +66,15 @@ const columns: Columns<Schemas['Backup']> = {
 
 export default function BackupsScreen() {
   const backups = useList(api.listBackups, '', { query: { orderBy: 'name desc' } })
+  const settings = useRead(api.getBackupSettings, '', { enabled: useCan(api.getBackupSettings, '') }).data
   return (
     <Page
       title="Backups"
       description="Encrypted copies of the whole state. A locked backup stays until its lock ends, even beyond the number to keep."
-      actions={<BackUp />}
+      actions={settings?.enabled !== false && <BackUp />}
     >
       <RestoreReview />
+      {settings && <Settings settings={settings} />}
       <Section>
         <ListTable
           label="Backups"
@@ -78,7 +82,11 @@ export default function BackupsScreen() {
           list={backups}
           columns={columns}
           empty={
-            <Empty icon={DatabaseBackup} title="No backups" hint="Set backup.to and backup.every in controller.yaml." />
+            <Empty
+              icon={DatabaseBackup}
+              title="No backups"
+              hint="Without one, the CAs are lost with the controllers."
+            />
           }
         />
       </Section>

@@ -6,12 +6,13 @@ import { api, useList, useRead } from '@/api'
 import { useTenant } from '@/app/location'
 import { CreateAuthority } from '@/features/authorities/CreateAuthority'
 import { BackUp } from '@/features/backups/BackUp'
+import { EditSettings } from '@/features/backups/Settings'
 import { AllowRange } from '@/features/discovery/Ranges'
 import { CreateChannel } from '@/features/notifications/EditChannel'
 import { Invite } from '@/features/people/Invite'
 import { useCan } from '@/session/permissions'
 import { useUser } from '@/session/session'
-import { count, isSet, someOf } from '@/text/format'
+import { capitalize, count, isSet, someOf } from '@/text/format'
 import { actorName, isWithin, lastId } from '@/text/names'
 import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
@@ -55,7 +56,8 @@ function useChecklist(tenant: string): Item[] {
   const backups = useAll(api.listBackups, '')
   const system = useRead(api.getSystem, '', { enabled: !!backups })
   const backupProblem = system.data?.conditions?.find(({ type }) => /^(no-backup|backup-)/.test(type))
-  const unconfigured = backupProblem?.remedy?.includes('controller.yaml')
+  const settings = useRead(api.getBackupSettings, '', { enabled: useCan(api.getBackupSettings, '') }).data
+  const unconfigured = settings && !settings.enabled
   const ranges = useAll(api.listScanRanges, tenant)
   const clusters = useAll(api.listClusters, tenant)
   const verified = backups?.data?.filter(
@@ -97,13 +99,13 @@ function useChecklist(tenant: string): Item[] {
     {
       title: 'Backups',
       screen: 'system/backups',
-      why: unconfigured
-        ? 'Add `backup: {to: file:///var/backups/csm, every: 6h}` to each controller.yaml, and restart the controllers. See docs/guides/backup.md.'
-        : (backupProblem?.message ?? 'They bring back the CAs if all controllers are lost.'),
+      why:
+        (!unconfigured && capitalize(backupProblem?.message ?? '')) ||
+        'They bring back the CAs if all controllers are lost.',
       source: backups && { data: system.data && backups.data, error: backups.error ?? system.error },
       found: verified?.length && system.data && !backupProblem ? [count(verified.length, 'verified backup')] : [],
-      begun: unconfigured ? 'Not configured' : !!backups?.data?.length && 'No recent verified backup',
-      action: !unconfigured && <BackUp small />,
+      begun: !!backups?.data?.length && 'No recent verified backup',
+      action: unconfigured ? <EditSettings settings={settings} /> : <BackUp small />,
     },
     {
       title: 'Scan ranges',

@@ -43,6 +43,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['ca renew', 'Open the authority', api.getAuthority, 'authority'],
   ['ca create', 'Create an authority', api.createAuthority, 'tenant', 'authorities'],
   ['bundle', 'Open the bundle', api.getBundle, 'bundle'],
+  ['backup settings', 'Set up backups', api.updateBackupSettings, 'system', 'system/backups'],
   ['backup create', 'Back up now', api.createBackup, 'system', 'system/backups'],
   ['backup', 'Open the backups', api.listBackups, 'system', 'system/backups'],
   ['inventory expiries', 'See what expires', api.whoami, 'system', 'system/expiries'],

@@ -11,6 +11,7 @@ timers: wan
 pki_url: http://pki.example.net
 backup:
   to: file:///var/backups/csm
+  destinations: [file:///var/backups/csm]
   every: 1m
   keep: 0
   recipients: [age1s4txf5l35uefkpamdkpfucrkcr30fhpddk7q4fkqx7l8t4e2yv6qyz2pnm]
