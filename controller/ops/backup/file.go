@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"io"
+	"net/url"
 	"os"
 	"path"
 	"strings"
@@ -54,7 +55,11 @@ func Locate(ctx context.Context, access s3.Config, location string) (f File, err
 // Search returns the backups of all systems in a folder or under an s3:// location, oldest first.
 func Search(ctx context.Context, access s3.Config, location string) ([]File, error) {
 	if !s3.IsLocation(location) {
-		return folder{path: strings.TrimPrefix(location, "file://")}.files(ctx)
+		dir, isURL := strings.CutPrefix(location, folderScheme)
+		if plain, err := url.PathUnescape(dir); isURL && err == nil {
+			dir = plain
+		}
+		return folder{path: dir}.files(ctx)
 	}
 	b, err := s3.Open(access, location, s3.Lock{})
 	if err != nil {

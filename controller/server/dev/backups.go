@@ -10,9 +10,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 )
 
-// offerBackups replaces the default destination, which may belong to a real controller on this host.
+func (f folder) backupsURL() string { return (&url.URL{Scheme: "file", Path: f.file("backups")}).String() }
+
+// offerBackups creates the folder, and makes it the default for the trials of earlier releases. The usual default may belong to a
+// real controller on this host.
 func (f folder) offerBackups(defaults *settings.Config) error {
-	defaults.Backup.Destinations = []string{(&url.URL{Scheme: "file", Path: f.file("backups")}).String()}
+	defaults.Backup.Destinations = []string{f.backupsURL()}
 	return os.MkdirAll(f.file("backups"), 0o700)
 }
 

@@ -135,7 +135,7 @@ func announce(cmd *cobra.Command, f folder, cfg settings.Config) error {
 		s.Say("no gateway for applications: %v; %s", err, fault.From(err).Remedy)
 	}
 	if err := setUpBackups(s); err != nil {
-		s.Say("no folder for backups: %v; %s", err, fault.From(err).Remedy)
+		s.Say("no folder for backups: %v", err)
 	}
 	name, isDefault, err := cli.SaveContext(s.Env, s.Target)
 	if err != nil {

@@ -110,6 +110,7 @@ func (f folder) claim(port int) error {
 	text := marker + fmt.Sprintf("name: dev\nregion: local\nadvertise: 127.0.0.1\ndata_dir: %q\n"+
 		"listen: {api: %q, agents: %q, cluster: %q, pki: %q}\nmetrics: %q\nlog: {level: error, format: text}\n",
 		f.file("data"), address(port), address(port+1), address(port+2), address(port+3), address(port+4)) + gatewayConfig(port+5)
+	text += fmt.Sprintf("backup: {destinations: [%q]}\n", f.backupsURL())
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return f.unwritable(err)
 	}

@@ -97,4 +97,5 @@ func TestThreeCommandsSecureAStockCassandra(t *testing.T) {
 		t.Errorf("the default password: %v", err)
 	}
 	m.eventually("csm audit search --action cassandra.login -o json", "cql:cassandra")
+	m.open("csm backup create --wait").exits(0) // what the doctor recommends
 }

@@ -24,7 +24,7 @@ export function EditSettings({ settings }: Props) {
       operation={api.updateBackupSettings}
       name=""
       label={enabled ? 'Edit settings' : 'Set up backups'}
-      description="If all controllers are lost, only the recovery share from the installation opens a backup. Keep both off the controllers."
+      description="If all controllers are lost, only the recovery share opens a backup. Keep the share and a copy of the backups on other machines."
       confirmLabel="Save"
       small
       hidden={fixed}
