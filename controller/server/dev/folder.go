@@ -67,8 +67,12 @@ func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg setti
 	if err := f.claim(port); err != nil {
 		return cfg, err
 	}
+	cfg = settings.DefaultConfig()
+	if err := f.offerBackups(&cfg); err != nil {
+		return cfg, f.unwritable(err)
+	}
 	// The environment is left out: its CSM_* variables may belong to a real controller on this host.
-	if cfg, err = config.Load(settings.DefaultConfig(), config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
+	if cfg, err = config.Load(cfg, config.Options{Path: f.configFile(), Environ: []string{}}); err != nil {
 		return cfg, err
 	}
 	if port != 0 && cfg.Listen.API != address(port) {
@@ -106,6 +110,7 @@ func (f folder) claim(port int) error {
 	text := marker + fmt.Sprintf("name: dev\nregion: local\nadvertise: 127.0.0.1\ndata_dir: %q\n"+
 		"listen: {api: %q, agents: %q, cluster: %q, pki: %q}\nmetrics: %q\nlog: {level: error, format: text}\n",
 		f.file("data"), address(port), address(port+1), address(port+2), address(port+3), address(port+4)) + gatewayConfig(port+5)
+	text += fmt.Sprintf("backup: {destinations: [%q]}\n", f.backupsURL())
 	if err := os.MkdirAll(string(f), 0o700); err != nil {
 		return f.unwritable(err)
 	}
