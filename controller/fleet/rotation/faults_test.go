@@ -2,6 +2,8 @@ package rotation_test
 
 import (
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,6 +58,16 @@ func (w *world) finishRotation(name string) rotation.Rotation {
 	}
 	w.t.Fatalf("it does not end: %+v", w.get(name))
 	return rotation.Rotation{}
+}
+
+func TestTheRemedyLiftsTheFreezeThatStopsTheRotation(t *testing.T) {
+	t.Parallel()
+	w, name := at(t, phases.Distribute)
+	w.must(w.fleet.Freeze(ctx, resource.Parent(cluster), "incident", time.Time{}, ann))
+	liftsIt := func(r rotation.Reason) bool { return strings.Contains(r.Remedy, "`csm tenant unfreeze ") }
+	if reasons := w.get(name).Reasons; !slices.ContainsFunc(reasons, liftsIt) {
+		t.Errorf("no remedy names the tenant: %+v", reasons)
+	}
 }
 
 func TestAFreezeInAnyPhaseStopsItThereAndNothingElse(t *testing.T) {

@@ -134,7 +134,7 @@ func frozenGate(v View, _ string) []Reason {
 	if v.Frozen == "" {
 		return nil
 	}
-	return []Reason{{Message: v.Frozen, Remedy: "lift the freeze: `csm cluster unfreeze`"}}
+	return []Reason{{Message: v.Frozen, Remedy: v.FreezeRemedy}}
 }
 
 func pausedGate(v View, _ string) []Reason {

@@ -37,7 +37,7 @@ var faults = []struct {
 	gate, name string
 	breakIt    func(v *View)
 }{
-	{"frozen", "the cluster is frozen", func(v *View) { v.Frozen = "prod is frozen" }},
+	{"frozen", "the cluster is frozen", func(v *View) { v.Frozen, v.FreezeRemedy = "prod is frozen", "lift it" }},
 	{"paused", "a person paused it", func(v *View) { v.Paused = true }},
 	{"ring-known", "two views differ", func(v *View) { v.Doubts = []string{"n1 sees n4, n2 does not"} }},
 	{"ring-known", "no member is known", func(v *View) { v.Members = nil }},

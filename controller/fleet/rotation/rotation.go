@@ -36,8 +36,8 @@ type View struct {
 	Phase  phases.Phase
 	Kind   Kind
 	Paused bool
-	// Frozen describes the freeze that stops the rotation, if there is one.
-	Frozen string
+	// Frozen describes the freeze that stops the rotation, if there is one. FreezeRemedy says how to lift it.
+	Frozen, FreezeRemedy string
 	// Doubts say why the list of members is uncertain.
 	Doubts []string
 	// Members holds every member that two peers report, whether or not it is enrolled or up.

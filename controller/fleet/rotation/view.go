@@ -66,7 +66,7 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 	if z != nil {
-		v.Frozen = z.Describe()
+		v.Frozen, v.FreezeRemedy = z.Describe(), z.Remedy()
 	}
 	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err
