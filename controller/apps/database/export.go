@@ -30,6 +30,16 @@ func (s *Service) Export(ctx context.Context, cluster string) (*roles.File, []st
 	return export(actual, r.Connection, recorded)
 }
 
+// Applied returns the roles file that was last applied, in its normal form. It does not read the ring.
+func (s *Service) Applied(ctx context.Context, cluster string) (*roles.File, error) {
+	c, err := s.Connection(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	recorded, err := s.Roles(ctx, cluster)
+	return appliedFile(c, recorded), err
+}
+
 func export(actual *roles.Ring, c Connection, recorded []Role) (file *roles.File, notes []string, err error) {
 	specs, omitted, err := actual.Export()
 	if err != nil {

@@ -30,6 +30,12 @@ type ExportedRoles struct {
 	File string `json:"file" example:"roles: [{name: reader}]" doc:"YAML; its comments name the roles that it leaves out"`
 }
 
+type exportRequest struct {
+	rest.ClusterPath
+	rest.Read
+	Applied bool `query:"applied" doc:"get the file that was last applied, without drift and without the ring's other roles"`
+}
+
 type planRequest struct {
 	rest.ClusterPath
 	rest.Created
@@ -38,13 +44,7 @@ type planRequest struct {
 
 func (s api) planRoutes() {
 	rest.Handle(s.API, operation("exportDatabase", http.MethodGet, "/database:export", "Get the roles of a ring as a roles file"),
-		"database:plan", func(ctx context.Context, in *getRequest) (*rest.Body[ExportedRoles], error) {
-			file, notes, err := s.db.Export(ctx, in.Name())
-			if err != nil {
-				return nil, err
-			}
-			return &rest.Body[ExportedRoles]{Body: ExportedRoles{file.YAML(notes)}}, nil
-		})
+		"database:plan", s.export)
 	rest.Handle(s.API, operation("planDatabase", http.MethodPost, "/database:plan", "Compare a roles file with a ring"), "database:plan",
 		func(ctx context.Context, in *planRequest) (*rest.Body[*DatabasePlan], error) {
 			p, err := s.plan(ctx, in.Name(), in.Body)
@@ -53,6 +53,20 @@ func (s api) planRoutes() {
 	rest.Handle(s.API, operation("applyDatabase", http.MethodPost, "/database:apply", "Declare the roles of a ring; the leader then changes it"),
 		"database:apply", s.apply)
 	s.Dangerous(rest.Danger{Action: plan.RemoveAccess, Also: []string{plan.ReachData}, Describe: s.describeApply}, "applyDatabase")
+}
+
+func (s api) export(ctx context.Context, in *exportRequest) (_ *rest.Body[ExportedRoles], err error) {
+	var file *roles.File
+	var notes []string
+	if in.Applied {
+		file, err = s.db.Applied(ctx, in.Name())
+	} else {
+		file, notes, err = s.db.Export(ctx, in.Name())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Body[ExportedRoles]{Body: ExportedRoles{file.YAML(notes)}}, nil
 }
 
 func (s api) plan(ctx context.Context, cluster string, body RolesFile) (*database.Plan, error) {

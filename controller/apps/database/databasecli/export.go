@@ -14,7 +14,8 @@ func export(a *cli.App) *cobra.Command {
 		Long:    "Applying the file changes nothing on the cluster. It holds no passwords and no superusers.",
 		Example: "  csm db export -c prod-eu > roles.yaml"}
 	return inCluster(a, c, func(s *cli.Session, cluster string, _ []string) error {
-		return cli.PrintGet(s, op.ExportDatabase(cluster), func(s *cli.Session, d api.ExportedRoles) ui.View {
+		request := op.ExportDatabase(cluster, op.ExportDatabaseQuery{})
+		return cli.PrintGet(s, request, func(s *cli.Session, d api.ExportedRoles) ui.View {
 			if len(d.File) > maxFile {
 				s.Say("the file is larger than the %d KiB that apply takes; remove roles that CSM need not manage", maxFile>>10)
 			}

@@ -1,5 +1,6 @@
 import { Stack, Text } from '@mantine/core'
-import { api, call, type Schemas } from '@/api'
+import { api, call, type Schemas, useRead } from '@/api'
+import { useCan } from '@/session/permissions'
 import { someOf } from '@/text/format'
 import { Action } from '@/ui/Action'
 import { CodeBlock } from '@/ui/CodeBlock'
@@ -7,12 +8,14 @@ import type { Field, Values } from '@/ui/Fields'
 import { Findings } from '@/ui/Notice'
 import { useCluster } from './cluster'
 
-const fileField: Field = {
-  key: 'file',
-  label: 'Roles file (YAML)',
-  description: 'Leave it empty to apply the last file again, which undoes drift',
-  placeholder: 'roles:\n  - name: shop_reader\n    grants:\n      - {keyspace: shop, permissions: [SELECT]}',
-  type: 'code',
+const example = 'roles:\n  - name: shop_reader\n    grants:\n      - {keyspace: shop, permissions: [SELECT]}\n'
+
+function fileField(applied: string | undefined): Field {
+  const field = { key: 'file', label: 'Roles file (YAML)', type: 'code' } as const
+  if (applied === undefined) return { ...field, description: 'Leave it empty to apply the last file again' }
+  return applied.trim() === 'roles: []'
+    ? { ...field, initial: example, description: 'An example. To take over the cluster’s roles, paste their export.' }
+    : { ...field, initial: applied, description: 'The file that was last applied. Apply it unchanged to undo drift.' }
 }
 
 const bodyOf = ({ file }: Values) => ({ file: file?.trim() ? file : undefined })
@@ -46,6 +49,11 @@ function Difference({ plan }: { plan: Schemas['DatabasePlan'] }) {
 
 export function ApplyRoles() {
   const cluster = useCluster()
+  const applied = useRead(api.exportDatabase, cluster.name, {
+    query: { applied: true },
+    follows: [`${cluster.name}/databaseRoles`],
+    enabled: useCan(api.exportDatabase, cluster.name),
+  })
   return (
     <Action
       operation={api.applyDatabase}
@@ -53,7 +61,10 @@ export function ApplyRoles() {
       label="Apply roles"
       primary
       description="A role that the last file declared and this one lacks is dropped. You see the statements first."
-      fields={[fileField]}
+      hidden={applied.isLoading}
+      fields={[fileField(applied.data?.file)]}
+      // The plan's hash covers the declared roles, so the request needs no ETag.
+      edits={{}}
       plan={(values) => call(api.planDatabase, cluster.name, { body: bodyOf(values) })}
       showPlan={(plan) => <Difference plan={plan} />}
       body={bodyOf}
