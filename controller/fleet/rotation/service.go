@@ -258,6 +258,26 @@ func (r *Rotations) List(ctx context.Context, trustDomain string) ([]Rotation, e
 	})
 }
 
+// Unfinished returns the running rotations of the selected trust domains. Unlike List, it finds out whether they have halted.
+func (r *Rotations) Unfinished(ctx context.Context, selected func(trustDomain string) bool) ([]Rotation, error) {
+	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (out []Rotation, err error) {
+		rows, err := queryRows(ctx, q, `WHERE ended_ms = 0 ORDER BY name`)
+		for _, x := range rows {
+			if !selected(x.trust) {
+				continue
+			}
+			detailed, err := r.withDetails(ctx, q, x)
+			if err != nil {
+				return nil, err
+			}
+			brief := toRotation(x)
+			brief.State = detailed.State
+			out = append(out, brief)
+		}
+		return out, err
+	})
+}
+
 // Phases returns the phase number of each running rotation by trust domain, for csm_rotation_phase.
 func (r *Rotations) Phases(ctx context.Context) (map[string]int, error) {
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (map[string]int, error) {

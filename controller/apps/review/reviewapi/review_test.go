@@ -121,3 +121,14 @@ func TestAnInterruptedReviewCannotBeDecidedOrPassAsClosed(t *testing.T) {
 	f.call(f.Ada, name, "", "no-review")
 	f.propose("review-exists", &clusterv1.StartAccessReview{Name: f.review, Title: "again"})
 }
+
+func TestTheOpenReviewsOfAllClustersAreListedWithinTheCallersReach(t *testing.T) {
+	f := newFixture(t)
+	const all = "tenants/default/clusters/-/accessReviews"
+	neighbour, _, _ := f.Holder("olga", "operator", f.Cluster("staging"))
+	f.call(f.dev, all, "", f.review)
+	f.call(neighbour, all, "", `"items":[]`)
+	f.call(neighbour, f.cluster+"/accessReviews", "", `"status":403`)
+	f.call(f.Ada, f.review+":close", "{}", "closed")
+	f.call(f.Ada, all, "", `"items":[]`)
+}

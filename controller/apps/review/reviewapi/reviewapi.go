@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -119,8 +120,9 @@ func operation(id, method, path, summary string) huma.Operation {
 
 func (s api) reviewRoutes() {
 	s.Kind("accessReviews", func(ctx context.Context, name string) (any, error) { return s.reviews.Get(ctx, name) })
-	rest.Handle(s.API, s.Watchable(operation("listAccessReviews", http.MethodGet, "", "List the access reviews of a ring")),
-		"accessReview:list", s.list)
+	list := operation("listAccessReviews", http.MethodGet, "", "List the access reviews of a ring")
+	list.Description = "Use - as the cluster for the open reviews of all clusters."
+	rest.Handle(s.API, s.Watchable(rest.Filtered(list)), "accessReview:list", s.list)
 	rest.Handle(s.API, operation("getAccessReview", http.MethodGet, "/{accessReview}", "Get the progress of an access review"),
 		"accessReview:get", func(ctx context.Context, in *getRequest) (*response, error) { return s.get(ctx, in.name()) })
 
@@ -139,12 +141,23 @@ func (s api) get(ctx context.Context, name string) (*response, error) {
 }
 
 func (s api) list(ctx context.Context, in *listRequest) (*rest.PageOutput[review.AccessReview], error) {
-	if err := cmp.Or(rest.PlainList(in.List, "access reviews"), s.Lookup(ctx, in.Name())); err != nil {
+	if err := rest.PlainList(in.List, "access reviews"); err != nil {
 		return nil, err
 	}
-	all, err := s.reviews.List(ctx, in.Name())
+	all, err := s.reviewsOf(ctx, in.Name())
 	return rest.Listed(ctx, s.API, in.List, all, err, func(r review.AccessReview) review.AccessReview { return r },
 		func(r review.AccessReview) string { return r.Name })
+}
+
+func (s api) reviewsOf(ctx context.Context, cluster string) ([]review.AccessReview, error) {
+	if resource.Last(cluster) == "-" {
+		open, err := s.reviews.AllOpen(ctx)
+		return slices.DeleteFunc(open, func(r review.AccessReview) bool { return !rest.Selects(cluster, r.Name) }), err
+	}
+	if err := cmp.Or(rest.Authorize(ctx, "accessReview:list", rest.Target(ctx)), s.Lookup(ctx, cluster)); err != nil {
+		return nil, err
+	}
+	return s.reviews.List(ctx, cluster)
 }
 
 func (s api) create(ctx context.Context, in *createRequest) (*response, error) {

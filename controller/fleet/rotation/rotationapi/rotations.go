@@ -89,18 +89,9 @@ type RotationRetire struct {
 func (s *api) rotations() {
 	tags := []string{"rotations"}
 	const base = "/v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations"
-	rest.Handle(s.API, s.Watchable(huma.Operation{OperationID: "listRotations", Method: http.MethodGet, Path: base,
-		Tags: tags, Summary: "List the rotations of a trust domain, without members and timelines"}), "rotation:list",
-		func(ctx context.Context, in *struct {
-			fleetapi.TrustDomainPath
-			rest.List
-		}) (*rest.PageOutput[Rotation], error) {
-			if err := rest.PlainList(in.List, "rotations"); err != nil {
-				return nil, err
-			}
-			all, err := s.Rotations.List(ctx, in.Name())
-			return rest.Listed(ctx, s.API, in.List, all, err, rotationOf, func(r rotation.Rotation) string { return r.Name })
-		})
+	rest.Handle(s.API, s.Watchable(rest.Filtered(huma.Operation{OperationID: "listRotations", Method: http.MethodGet, Path: base,
+		Tags: tags, Summary: "List the rotations of a trust domain, without members and timelines",
+		Description: "Use - as the trust domain for the unfinished rotations of all trust domains."})), "rotation:list", s.listRotations)
 	rest.Handle(s.API, huma.Operation{OperationID: "getRotation", Method: http.MethodGet, Path: base + "/{rotation}",
 		Tags: tags, Summary: "Get a rotation: phase, open checks, nodes and timeline"}, "rotation:get",
 		func(ctx context.Context, in *struct {
@@ -144,6 +135,23 @@ func (s *api) rotations() {
 	s.rotationVerb("resume", "Let a paused or halted rotation go on")
 	s.rotationVerb("rollback", "Turn round: leaves of the CA before again, then the new anchors go. Until the retire begins")
 	s.operatorRoutes(tags, base+"/{rotation}")
+}
+
+func (s *api) listRotations(ctx context.Context, in *struct {
+	fleetapi.TrustDomainPath
+	rest.List
+}) (*rest.PageOutput[Rotation], error) {
+	err := rest.PlainList(in.List, "rotations")
+	if err != nil {
+		return nil, err
+	}
+	var all []rotation.Rotation
+	if in.TrustDomain == "-" {
+		all, err = s.Rotations.Unfinished(ctx, func(name string) bool { return rest.Selects(in.Name(), name) })
+	} else {
+		all, err = s.Rotations.List(ctx, in.Name())
+	}
+	return rest.Listed(ctx, s.API, in.List, all, err, rotationOf, func(r rotation.Rotation) string { return r.Name })
 }
 
 // clusterOf returns the full name of the trust domain's cluster.

@@ -60,6 +60,8 @@ type Diagnosis struct {
 	Nodes          int       `json:"nodes" example:"12" doc:"nodes that were examined"`
 	ConnectedNodes int       `json:"connectedNodes" example:"12" doc:"nodes whose agent is connected"`
 	FirstExpiry    time.Time `json:"firstExpiry,omitzero" doc:"when the first certificate in the nodes' stores expires"`
+
+	Omitted []OmittedFindings `json:"omitted,omitempty" doc:"only in a brief diagnosis: one entry for each finding"`
 }
 
 // Facts are all that the rules read.

@@ -25,6 +25,7 @@ type diagnosisRequest struct {
 	rest.Read
 	Cluster   string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"examine only the nodes of this cluster"`
 	SkipNodes bool   `query:"skipNodes" doc:"examine no nodes, which is quicker in a large fleet"`
+	Brief     bool   `query:"brief" doc:"list only the first finding of each code and severity, and count the others"`
 	Warning   string `query:"warning" maxLength:"32" example:"21d" doc:"a node's certificate that expires within this time is a warning"`
 	Critical  string `query:"critical" maxLength:"32" example:"7d" doc:"a node's certificate that expires within this time is critical"`
 }
@@ -92,7 +93,11 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 			facts.Errors = append(facts.Errors, c.Message)
 		}
 	}
-	return &rest.Body[doctor.Diagnosis]{Body: doctor.Diagnose(facts, limits)}, nil
+	d := doctor.Diagnose(facts, limits)
+	if in.Brief {
+		d = d.Brief()
+	}
+	return &rest.Body[doctor.Diagnosis]{Body: d}, nil
 }
 
 func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach) (out []wire.Node, err error) {
