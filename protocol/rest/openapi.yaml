@@ -5398,6 +5398,13 @@ components:
             - 12
           format: int64
           type: integer
+        omitted:
+          description: 'only in a brief diagnosis: one entry for each finding'
+          items:
+            $ref: '#/components/schemas/OmittedFindings'
+          type:
+            - array
+            - "null"
       required:
         - findings
         - nodes
@@ -10234,6 +10241,36 @@ components:
         - code
         - message
         - remedy
+      type: object
+    OmittedFindings:
+      additionalProperties: false
+      properties:
+        clusters:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: how many of them concern each cluster, by its full name
+          type: object
+        code:
+          examples:
+            - leaf-expires
+          type: string
+        count:
+          examples:
+            - 11
+          format: int64
+          type: integer
+        severity:
+          enum:
+            - critical
+            - warning
+            - info
+          type: string
+      required:
+        - severity
+        - code
+        - count
+        - clusters
       type: object
     OperationListBody:
       additionalProperties: false
@@ -31996,7 +32033,10 @@ paths:
       x-csm-permission: accessRequest:revoke
   /v1/tenants/{tenant}/clusters/{cluster}/accessReviews:
     get:
-      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      description: |-
+        Use - as the cluster for the open reviews of all clusters.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listAccessReviews
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -32630,6 +32670,12 @@ paths:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/cluster'
         - $ref: '#/components/parameters/consistency'
+        - description: get the file that was last applied, without drift and without the ring's other roles
+          explode: false
+          in: query
+          name: applied
+          schema:
+            type: boolean
       responses:
         "200":
           content:
@@ -37440,6 +37486,12 @@ paths:
           name: skipNodes
           schema:
             type: boolean
+        - description: list only the first finding of each code and severity, and count the others
+          explode: false
+          in: query
+          name: brief
+          schema:
+            type: boolean
         - description: a node's certificate that expires within this time is a warning
           example: 21d
           explode: false
@@ -41878,7 +41930,10 @@ paths:
       x-csm-permission: anchor:remove
   /v1/tenants/{tenant}/trustDomains/{trustDomain}/rotations:
     get:
-      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      description: |-
+        Use - as the trust domain for the unfinished rotations of all trust domains.
+
+        With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listRotations
       parameters:
         - $ref: '#/components/parameters/tenant'

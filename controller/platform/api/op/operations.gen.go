@@ -1439,9 +1439,14 @@ func DisconnectDatabase(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, "/database:disconnect", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// ExportDatabaseQuery holds the query parameters of ExportDatabase.
+type ExportDatabaseQuery struct {
+	Applied bool `query:"applied"`
+}
+
 // ExportDatabase: Get the roles of a ring as a roles file.
-func ExportDatabase(name string) Request[api.ExportedRoles] {
-	return request[api.ExportedRoles]("GET", named(name, "/database:export", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+func ExportDatabase(name string, query ExportDatabaseQuery) Request[api.ExportedRoles] {
+	return request[api.ExportedRoles]("GET", named(name, "/database:export", "tenants/{tenant}/clusters/{cluster}"), nil, query)
 }
 
 // PlanDatabase: Compare a roles file with a ring.
@@ -1908,6 +1913,7 @@ func ListDailyFigures(name string, query ListDailyFiguresQuery) Request[api.Dail
 type GetDiagnosisQuery struct {
 	Cluster   string `query:"cluster"`
 	SkipNodes bool   `query:"skipNodes"`
+	Brief     bool   `query:"brief"`
 	Warning   string `query:"warning"`
 	Critical  string `query:"critical"`
 }

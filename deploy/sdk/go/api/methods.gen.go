@@ -1374,7 +1374,7 @@ func (m Methods) DisconnectDatabase(ctx context.Context, tenant, cluster string,
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:disconnect", tenant, cluster), nil, opts)
 }
 
-// ExportDatabase: Get the roles of a ring as a roles file.
+// ExportDatabase: Get the roles of a ring as a roles file. For option.Query: applied.
 func (m Methods) ExportDatabase(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ExportedRoles, error) {
 	return callJSON[ExportedRoles](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database:export", tenant, cluster), nil, opts)
 }
@@ -1829,7 +1829,7 @@ func (m Methods) ListDailyFigures(ctx context.Context, tenant string, opts ...op
 	return callJSON[DailyFiguresList](ctx, m, "GET", fillPath("/v1/tenants/%s/dailyFigures", tenant), nil, opts)
 }
 
-// GetDiagnosis: List problems, most serious first, each with the next command. For option.Query: cluster, skipNodes, warning, critical.
+// GetDiagnosis: List problems, most serious first, each with the next command. For option.Query: cluster, skipNodes, brief, warning, critical.
 func (m Methods) GetDiagnosis(ctx context.Context, tenant string, opts ...option.Option) (*Diagnosis, error) {
 	return callJSON[Diagnosis](ctx, m, "GET", fillPath("/v1/tenants/%s/diagnosis", tenant), nil, opts)
 }

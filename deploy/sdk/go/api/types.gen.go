@@ -1228,10 +1228,11 @@ type DeviceLogin struct {
 }
 
 type Diagnosis struct {
-	ConnectedNodes int64           `json:"connectedNodes"`       // nodes whose agent is connected
-	Findings       []DoctorFinding `json:"findings"`             // worst first
-	FirstExpiry    time.Time       `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
-	Nodes          int64           `json:"nodes"`                // nodes that were examined
+	ConnectedNodes int64             `json:"connectedNodes"`       // nodes whose agent is connected
+	Findings       []DoctorFinding   `json:"findings"`             // worst first
+	FirstExpiry    time.Time         `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
+	Nodes          int64             `json:"nodes"`                // nodes that were examined
+	Omitted        []OmittedFindings `json:"omitted,omitzero"`     // only in a brief diagnosis: one entry for each finding
 }
 
 type DirectoryUser struct {
@@ -2529,6 +2530,13 @@ type Obstacle struct {
 	Message string `json:"message"`
 	Remedy  string `json:"remedy"`         // what the operator must do
 	Store   string `json:"store,omitzero"` // store that it concerns; empty: the whole node
+}
+
+type OmittedFindings struct {
+	Clusters map[string]int64 `json:"clusters"` // how many of them concern each cluster, by its full name
+	Code     string           `json:"code"`
+	Count    int64            `json:"count"`
+	Severity string           `json:"severity"` // (known values: critical, warning, info)
 }
 
 type OperationListBody struct {
