@@ -75,7 +75,7 @@ scenario('an auditor filters the log by local time, and exports it', async () =>
   await see(auditor, 'No event matches')
   assert.match(readFileSync(await exported('csv'), 'utf8'), /^seq,time,.*\n$/)
   await field(auditor, 'Until').fill(inTokyo(1))
-  await see(auditor, 'authority.create')
+  await see(auditor, 'Authority created')
   await look(auditor, 'audit')
   assert.match(readFileSync(await exported('csv'), 'utf8'), /user:ada,.*,authority\.create,/)
   execFileSync(`${process.env.CSM_PROGRAMS}/csm`, ['audit', 'verify', '--allow-withheld', await exported('signed')])

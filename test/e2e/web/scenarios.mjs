@@ -204,7 +204,7 @@ scenario('a silence is added and ended, and the audit log finds it by its shown 
   await see(page.getByRole('table', { name: 'Silences of this tenant' }), markup)
   await (await act(page, 'End', {}, 'End')).waitFor({ state: 'detached' })
   await page.goto(`/${tenant}/auditEntries?actor=ada&resource=rack-move&since=1h`)
-  await see(page, 'silence.delete')
+  await see(page, 'Silence deleted')
   await page.getByLabel(/^Actor/).fill('adda')
   await see(page, 'check the spelling')
 })

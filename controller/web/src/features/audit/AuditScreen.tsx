@@ -1,4 +1,5 @@
 import { Button, Group, Modal } from '@mantine/core'
+import { Link } from '@tanstack/react-router'
 import { SearchX } from 'lucide-react'
 import { useState } from 'react'
 import { api, type Schemas, useList } from '@/api'
@@ -17,6 +18,7 @@ import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { EntryDetails } from './EntryDetails'
 import { ExportLog } from './ExportLog'
+import { eventTitle } from './title'
 
 function filterOf({ actor, action, resource, only, since, from, until }: Filters): string {
   const terms = Object.entries({ actor, action, resource }).flatMap(([field, value]) =>
@@ -88,12 +90,20 @@ export default function AuditScreen() {
           fixedOrder
           list={entries}
           rowKey={({ id }) => id}
-          empty={<Empty icon={SearchX} title="No event matches" hint="Type names as the table shows them." />}
+          empty={
+            <Empty
+              icon={SearchX}
+              title="No event matches"
+              hint="Type names as the table shows them. To filter by an action, choose it in a row."
+            />
+          }
           columns={{
-            Event: ({ action, message }) => (
+            Event: (entry) => (
               <>
-                {action}
-                <Detail text={message} />
+                <Link to="." search={{ ...filters, action: entry.action }} title={`Show only ${entry.action}`}>
+                  {eventTitle(entry)}
+                </Link>
+                <Detail text={entry.message} />
               </>
             ),
             Result: ({ result }) => <Status state={result}>{result === 'ok' ? 'OK' : undefined}</Status>,
@@ -118,7 +128,7 @@ export default function AuditScreen() {
           }}
         />
       </Section>
-      <Modal opened={!!open} onClose={() => setOpen(undefined)} title={open?.action}>
+      <Modal opened={!!open} onClose={() => setOpen(undefined)} title={open && eventTitle(open)}>
         {open && <EntryDetails entry={open} />}
       </Modal>
     </Page>

@@ -36,6 +36,7 @@ export function EntryDetails({ entry }: { entry: Entry }) {
       <Facts
         facts={{
           Time: <Time value={entry.time} exact />,
+          Action: entry.action,
           Actor: entry.actor,
           'On behalf of': entry.onBehalfOf,
           Address: entry.source,

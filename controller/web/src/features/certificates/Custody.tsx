@@ -1,5 +1,6 @@
 import { Text } from '@mantine/core'
 import { api, useRead } from '@/api'
+import { eventTitle } from '@/features/audit/title'
 import { useHolds } from '@/session/permissions'
 import { actorName, ancestor } from '@/text/names'
 import { Loaded } from '@/ui/Loaded'
@@ -24,7 +25,7 @@ export function Custody({ certificate: { name } }: { certificate: Certificate })
             {entries?.map(({ id, action, message, actor, time, result }) => (
               <TimelineItem key={id} tone={toneOf(result)}>
                 <Text>
-                  <Prose text={message || action.replace('.', ': ')} />
+                  <Prose text={message || eventTitle({ action, result })} />
                 </Text>
                 <Note>
                   {actorName(actor)}, <Time value={time} />
