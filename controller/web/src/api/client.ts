@@ -42,6 +42,12 @@ export async function callUnchecked<Id extends OperationId>(
   return (text ? JSON.parse(text) : undefined) as ResultOf<Id>
 }
 
+/** Reads a resource with the ETag for a later If-Match. Some resources have it only in the header. */
+export async function getForUpdate<Id extends OperationId>(operation: Operation<Id>, name: string) {
+  const response = await send(operation, name, {})
+  return { resource: (await response.json()) as ResultOf<Id>, etag: response.headers.get('ETag') ?? '' }
+}
+
 /** Asks what a planned operation would do. It changes nothing. */
 export async function planOf<Id extends OperationId>(operation: Operation<Id>, name: string, options: CallOptions<Id>) {
   const query = { planOnly: true } as QueryOf<Id>

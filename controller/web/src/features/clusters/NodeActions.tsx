@@ -42,7 +42,7 @@ export function NodeActions({ node }: { node: Node }) {
         confirmLabel="Save"
         hidden={state === 'revoked'}
         description="They apply to the next certificate."
-        edits={{}}
+        edits={node}
         fields={[{ ...namesField, initial: [...(names.ips ?? []), ...(names.dns ?? [])].join('\n') }]}
         body={namesIn}
         command={(values) => command('set-names', values, ...nameFlags(namesIn(values)))}

@@ -81,6 +81,8 @@ function Actions({ finding: { name, label, state, owner, remedy, missingSince } 
         name={name}
         small
         label="Assign"
+        // Each assessment can change a finding's ETag, so only the owner is compared.
+        edits={{}}
         fields={[{ ...ownerField, initial: owner }]}
         body={({ owner = '' }) => ({ owner })}
         command={({ owner = '' }) => ['compliance', 'finding', 'assign', id, owner]}

@@ -16,8 +16,10 @@ type Missing = ReturnType<typeof missingNames>
 
 export function KeepNames({ cluster, missing }: { cluster: string; missing: Missing }) {
   async function run(_: Values, planned: Missing) {
-    const { failed } = await forEach(planned, async ({ node, all }) => {
-      await call(api.setNodeNames, node.name, { body: splitNames(all) })
+    const { failed } = await forEach(planned, async ({ node, added }) => {
+      const { names, etag } = await call(api.getNode, node.name)
+      const all = new Set([...(names.ips ?? []), ...(names.dns ?? []), ...added])
+      await call(api.setNodeNames, node.name, { body: splitNames([...all]), headers: { 'If-Match': etag } })
       // The agent has refused a first certificate without these names. A renewal ends its back-off.
       if (node.agent.mode === 'manage' && lacksFiles(node))
         await call(api.renewNode, node.name, { body: { reason: 'names added' } })

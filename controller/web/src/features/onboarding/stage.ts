@@ -54,7 +54,7 @@ export function missingNames(nodes: Node[], report: Report) {
     )
     const present = [...(node.names.dns ?? []), ...(node.names.ips ?? [])]
     const added = [...new Set([...(dns ?? []), ...(ips ?? []), ...addresses])].filter((name) => !present.includes(name))
-    return added.length > 0 ? [{ node, added, all: [...present, ...added] }] : []
+    return added.length > 0 ? [{ node, added }] : []
   })
 }
 

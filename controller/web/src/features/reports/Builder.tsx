@@ -1,6 +1,7 @@
 import { Code, MultiSelect, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
-import { api, call, type Schemas, useRead } from '@/api'
+import { api, Problem, type Schemas, useRead } from '@/api'
+import { getForUpdate } from '@/api/client'
 import { label } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
@@ -78,6 +79,16 @@ function Preview({ tenant, definition }: { tenant: string; definition: Definitio
   )
 }
 
+async function readSaved(name: string) {
+  try {
+    const { resource, etag } = await getForUpdate(api.getReport, name)
+    return { saved: resource.definition, etag }
+  } catch (error) {
+    if (error instanceof Problem && error.status === 404) return {}
+    throw error
+  }
+}
+
 function Save({ tenant, draft: { id = '', definition, base }, onChange }: Props) {
   const { source, filter, columns, groupBy, sum, chart } = definition
   return (
@@ -92,17 +103,20 @@ function Save({ tenant, draft: { id = '', definition, base }, onChange }: Props)
         { key: 'id', label: 'Name', initial: id, required: true },
         { key: 'title', label: 'Title', initial: definition.title },
       ]}
-      plan={async (values) => {
-        const { items } = await call(api.listReports, tenant, { query: { pageSize: 1000 } })
-        const saved = items?.find(({ name }) => lastId(name) === values.id)?.definition
-        return { saved, unseen: !!saved && (values.id !== id || asText(saved) !== asText(base)) }
-      }}
-      showPlan={({ saved, unseen }, { title }) => (
-        <>
-          {unseen && <Notice tone="warn" title="This replaces a version of the report that you have not opened" />}
-          {saved ? <Diff before={asText(saved)} after={asText({ ...definition, title })} /> : 'This adds a new report.'}
-        </>
-      )}
+      plan={(values) => readSaved(`${tenant}/reports/${values.id}`)}
+      etagOf={({ etag }) => etag}
+      showPlan={({ saved }, values) =>
+        saved ? (
+          <>
+            {(values.id !== id || asText(saved) !== asText(base)) && (
+              <Notice tone="warn" title="This replaces a version of the report that you have not opened" />
+            )}
+            <Diff before={asText(saved)} after={asText({ ...definition, title: values.title })} />
+          </>
+        ) : (
+          'This adds a new report.'
+        )
+      }
       onDone={({ name, definition: saved = definition }) =>
         onChange({ id: lastId(name), definition: saved, base: saved })
       }

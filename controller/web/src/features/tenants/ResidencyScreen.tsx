@@ -68,6 +68,7 @@ function Lines({ title, lines }: { title: string; lines?: string[] | null }) {
 
 function Actions({ tenant, regions }: { tenant: string; regions: string[] }) {
   const id = lastId(tenant)
+  const etag = useRead(api.getTenant, tenant).data?.etag
   return (
     <>
       <Action
@@ -85,7 +86,7 @@ function Actions({ tenant, regions }: { tenant: string; regions: string[] }) {
         operation={api.bindTenant}
         name={tenant}
         label="Set regions"
-        edits={{}}
+        edits={{ etag }}
         title={`Bind ${id}`}
         primary
         fields={[
