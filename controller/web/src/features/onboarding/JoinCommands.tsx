@@ -1,4 +1,5 @@
-import { Group, Stack, Text } from '@mantine/core'
+import { Group, SegmentedControl, Stack, Text } from '@mantine/core'
+import { useState } from 'react'
 import type { Schemas } from '@/api'
 import { api, useList, useRead } from '@/api'
 import { useCan } from '@/session/permissions'
@@ -21,6 +22,13 @@ export const rightsField: Field = {
   required: true,
 }
 
+const instructions = {
+  Linux: 'as root or as the user of Cassandra. The node needs the package csm-agent: see docs/start/packages.md',
+  Windows:
+    'as an administrator, in Cassandra’s folder. On Windows the agent cannot edit cassandra.yaml or restart Cassandra. ' +
+    'To install csm-agent.exe and its service, see docs/start/packages.md',
+}
+
 /** The command for each node of a cluster. It makes way for a badge when its host has joined. */
 export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][]; rights?: string }) {
   const cluster = ancestor(tokens[0]?.node ?? '', 'clusters')
@@ -31,12 +39,19 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
     enabled: useCan(api.listJoinTokens, cluster),
   })
   const requests = useJoinRequests(cluster)
+  const [platform, setPlatform] = useState<keyof typeof instructions>('Linux')
   return (
     <Loaded query={system}>
       {(system) => (
         <>
+          <SegmentedControl
+            aria-label="Operating system of the nodes"
+            data={['Linux', 'Windows']}
+            value={platform}
+            onChange={setPlatform}
+          />
           <Text>
-            <Prose text="Paste the command on its node, as root or as the user of Cassandra. The node needs the package csm-agent: see docs/start/packages.md" />
+            <Prose text={`Paste the command on its node, ${instructions[platform]}`} />
           </Text>
           <Stack mah="55dvh" tabIndex={0} style={{ overflowY: 'auto' }}>
             {tokens.map((token) => {
@@ -57,7 +72,7 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
                   {state === 'open' && (
                     <CodeBlock
                       label={`the command for ${lastId(token.node)}`}
-                      code={joinCommand(system, token, rights)}
+                      code={joinCommand(system, token, rights, platform === 'Windows')}
                     />
                   )}
                 </Stack>

@@ -33,17 +33,20 @@ export function parseNodes(text: string | undefined) {
     .map(([node = '', ...names]) => ({ node, ...splitNames(names) }))
 }
 
-/** The same as `csm cluster join-command` prints. The token goes to standard input, because other users can read arguments. */
+/** The same as `csm cluster join-command` prints. On Unix the token goes to standard input, because other users can read arguments. */
 export function joinCommand(
   system: Pick<Schemas['Status'], 'agentAddresses' | 'caPin'>,
   { node, token, rejoin }: Schemas['JoinToken'],
   rights = 'observe',
+  windows = false,
 ): string {
   const words = [
     ...['csm-agent', 'join', '--start', '--controllers', system.agentAddresses?.join(',') ?? ''],
     ...['--pin', system.caPin ?? '', '--cluster', ancestor(node, 'clusters'), '--node', lastId(node)],
-    ...agentRights[rights as keyof typeof agentRights].flags,
+    ...agentRights[windows && rights === 'restart' ? 'manage' : (rights as keyof typeof agentRights)].flags,
     ...(rejoin ? ['--rejoin'] : []),
   ]
+  // cmd and PowerShell have no here-document, and share only double quotes.
+  if (windows) return `${[...words, '--token', token ?? ''].map(shellQuote).join(' ').replaceAll("'", '"')}\n`
   return `${words.map(shellQuote).join(' ')} --token - <<'EOF'\n${token}\nEOF\n`
 }
