@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { after } from 'node:test'
-import { act, browser, button, checkAccessible, phone, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, checkAccessible, field, phone, scenario, see, submit, visit } from './browser.mjs'
 import { admin, createUser, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
@@ -26,6 +26,12 @@ scenario('an administrator sees the statements before applying a file', async ()
   await button(dialog, 'Apply roles').click()
   await see(page.getByRole('row').filter({ hasText: markup }), 'Active')
   await checkAccessible(page)
+
+  await act(page, 'Apply roles', {})
+  assert.match(await field(dialog, 'Roles file').inputValue(), /name: billing/)
+  await button(dialog, 'Show the plan').click()
+  await see(dialog, 'No statements')
+  await page.keyboard.press('Escape')
 })
 
 scenario('on a phone, a developer gets temporary access and ends it', async () => {
@@ -48,10 +54,23 @@ scenario('on a phone, a developer gets temporary access and ends it', async () =
   await checkAccessible(developer)
 })
 
+scenario('an administrator is offered all roles, and a developer those that she knows', async () => {
+  for (const [user, role] of [[page, 'billing'], [developer, 'shop_reader']]) {
+    await visit(user, `${cluster}/accessRequests`)
+    const dialog = await act(user, 'Request access', {})
+    await field(dialog, 'Cassandra role').click()
+    await user.getByRole('option', { name: role }).click()
+    assert.equal(await field(dialog, 'Cassandra role').inputValue(), role)
+    await button(dialog, 'Cancel').click()
+  }
+})
+
 scenario('an owner revokes a role in a review, and the result is exported', async () => {
   await visit(page, `${cluster}/accessReviews`)
   await act(page, 'Start a review', { Name: 'web' }, 'Start a review')
-  await page.getByRole('link', { name: 'web', exact: true }).click()
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  await visit(page, `/${tenant}`)
+  await page.getByRole('link', { name: /^Review: Access review/ }).click()
   await see(page, 'SUPERUSER')
 
   await visit(developer, `${cluster}/accessReviews/web`)

@@ -3,6 +3,7 @@ import { useDisclosure, useHotkeys } from '@mantine/hooks'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { SearchIcon } from 'lucide-react'
 import { type KeyboardEvent, useId, useState } from 'react'
+import { useTenants } from '@/session/tenants'
 import { Note } from '@/ui/Page'
 import classes from './Search.module.css'
 import { useSearchResults } from './useSearchResults'
@@ -40,6 +41,7 @@ export function Search() {
 function Results({ onChoose }: { onChoose: () => void }) {
   const id = useId()
   const navigate = useNavigate()
+  const { current, all } = useTenants()
   const [text, setText] = useState('')
   const [position, setPosition] = useState(0)
   const { results, busy, incomplete } = useSearchResults(text.trim())
@@ -99,6 +101,7 @@ function Results({ onChoose }: { onChoose: () => void }) {
           </Link>
         ))}
       </div>
+      {all.length > 1 && <Note>This searches the tenant {current}. Type another tenant’s name to go there.</Note>}
       {incomplete.length > 0 && <Note>Not all {incomplete.join(', ')} could be searched.</Note>}
     </>
   )

@@ -19,7 +19,8 @@ const perKind = 5
 
 /** What the user may open in the current tenant, by a part of its name. The controller searches the certificates. */
 export function useSearchResults(text: string) {
-  const tenant = `tenants/${useTenants().current}`
+  const tenants = useTenants()
+  const tenant = `tenants/${tenants.current}`
   const holds = useHolds(tenant)
   const [query] = useDebouncedValue(text, 150)
   const all = (operation: Operation) => ({ whole: true, enabled: !!text && holds(operation) })
@@ -58,6 +59,7 @@ export function useSearchResults(text: string) {
   const search = { q: text }
   const results: Result[] = [
     ...best(pages),
+    ...best(tenants.all.filter((id) => id !== tenants.current).map((id) => result('Tenant', `tenants/${id}`, [], id))),
     ...best(lists.clusters.data?.map(({ name }) => result('Cluster', name))),
     ...best(
       lists.nodes.data?.map(({ name, instance, names }) =>

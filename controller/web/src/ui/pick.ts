@@ -48,7 +48,14 @@ export function useDatabaseRoles({ cluster }: Values) {
   const name = cluster ? `${tenant}/clusters/${cluster}` : open
   const enabled = useCan(api.listDatabaseRoles, name || undefined)
   const roles = useList(api.listDatabaseRoles, name, { whole: true, enabled }).data ?? []
-  return roles.filter(({ login }) => !login).map(({ role }) => role)
+  // A developer may not list roles, and knows only those of earlier requests and of bundles.
+  const asks = useCan(api.listAccessRequests, name || undefined) && !enabled
+  const requests = useList(api.listAccessRequests, name, { whole: true, enabled: asks }).data ?? []
+  const bundles = useAll(api.listBundles).filter((bundle) => !enabled && bundle.cluster === name)
+  return [
+    ...[...roles.filter(({ login }) => !login), ...requests].map(({ role }) => role),
+    ...bundles.flatMap((bundle) => bundle.roles ?? []),
+  ]
 }
 
 /** Users and groups. The role bindings name them to those who may not list the system's users. */
