@@ -9,10 +9,12 @@ import { createRoot } from 'react-dom/client'
 import { queryClient } from './api/queries'
 import { router } from './app/router'
 import { cssVariables, theme } from './app/theme'
+import { prefetchSession } from './session/SessionGate'
 
 // The content security policy accepts a style element only with this response's nonce.
 const nonce = document.querySelector<HTMLElement>('meta[name=style-nonce]')?.nonce ?? ''
 setNonce(nonce)
+void prefetchSession()
 
 createRoot(document.getElementById('root') as HTMLElement).render(
   <StrictMode>

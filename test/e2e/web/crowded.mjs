@@ -1,7 +1,7 @@
 // The search, tables and forms on a system with 140 users and 300 certificates.
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
-import { act, browser, button, checkAccessible, desktop, field, openPage, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, checkAccessible, confirm, desktop, field, openPage, scenario, see, submit, visit } from './browser.mjs'
 import { admin, allProved, createUser, issue, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
@@ -122,7 +122,7 @@ scenario('an invited user chooses a password', async () => {
 
 scenario('a rotation waits on the overview, and its clients are excepted by application', async () => {
   const fits = async () => assert.ok((await dialog.evaluate((box) => box.scrollHeight)) < 2 * desktop.viewport.height)
-  async function confirm(label) {
+  async function confirmByName(label) {
     await dialog.getByLabel('Type “staging” to confirm').fill('staging')
     await fits()
     await button(dialog, label).click()
@@ -130,18 +130,22 @@ scenario('a rotation waits on the overview, and its clients are excepted by appl
   }
   await page.goto(`/${tenant}/clusters/staging`)
   await act(page, 'Rotate the CA', { 'New authority': 'next', 'Pause between': '1s', Reason: 'new root' }, 'Show the plan')
-  await confirm('Start the rotation')
+  await confirmByName('Start the rotation')
   await visit(page, `/${tenant}`)
   await page.getByRole('link', { name: 'Clusters 1 waiting' }).waitFor()
   await page.getByRole('link', { name: 'Continue: Rotation of staging' }).click()
   await see(page, /The rotation waits for \d+ clients/)
+  await admin(`${tenant}:freeze`, { reason: 'incident' })
+  await see(page, 'csm tenant unfreeze default')
+  await submit(page, 'Unfreeze the tenant', { Reason: 'over' })
+  await visit(page, `/${tenant}/clusters/staging`)
   await act(page, 'Retire the old CA', { Reason: 'all moved' })
   await see(dialog, 'orders · 30 clients')
   for (const group of await dialog.getByLabel(/^All of/).all()) await group.check()
   await fits()
   await checkAccessible(page)
   await button(dialog, 'Show the plan').click()
-  await confirm('Retire the old CA')
+  await confirmByName('Retire the old CA')
   await see(page.getByRole('table', { name: 'Recent changes' }), 'Done')
 })
 
@@ -171,4 +175,65 @@ scenario('the report builder keeps its draft, and shows a change that it would r
   await act(page, 'Save', {}, 'Show the plan')
   await see(dialog, 'that you have not opened')
   await see(dialog, 'Of a colleague')
+  await admin(`${tenant}/reports/keys:set`, { source: 'certificates', title: 'Even newer' })
+  await button(dialog, 'Save').click()
+  await see(dialog.getByRole('alert'), /changed/)
+  await button(dialog, 'Show the plan').click()
+  await see(dialog, 'Even newer')
+  await button(dialog, 'Save').click()
+  await closed()
+  assert.equal((await admin(`${tenant}/reports/keys`)).definition.chart, 'line')
+})
+
+scenario('a silence of the system offers the controllers', async () => {
+  await page.goto(`/${tenant}/channels`)
+  const silences = page.getByRole('region', { name: 'Silences of the system' })
+  await button(silences, 'Add a silence').click()
+  for (const name of ['Name', 'Reason']) await field(dialog, name).fill('repair')
+  await field(dialog, 'Resource').click()
+  await page.getByRole('option', { name: 'system/controllers/' }).click()
+  await confirm(page)
+  assert.match((await admin('system/silences')).items[0].resource, /^system\/controllers\//)
+})
+
+scenario('a node on Windows gets its join command in one line', async () => {
+  await page.goto(`/${tenant}/clusters/staging`)
+  await act(page, 'Add nodes', { Nodes: 'w1 127.0.0.9', 'The agent may': 'restart' }, 'Show the commands')
+  await dialog.getByText('Windows', { exact: true }).click()
+  assert.match(await dialog.locator('pre').textContent(), /^csm-agent join [^'\n]* --node w1 --mode manage --token \S{20,}\n$/)
+  await checkAccessible(page)
+})
+
+scenario('an audit event is named in words, which filter by its code', async () => {
+  await admin('tenants', { id: 'payments' })
+  await page.goto(`/${tenant}/auditEntries`)
+  await page.getByRole('link', { name: 'Tenant created' }).first().click()
+  await page.waitForURL(/action=tenant.create/)
+})
+
+scenario('the search names its tenant, and leads to the others', async () => {
+  await admin('tenants', { id: 'retail' })
+  await page.goto(`/${tenant}/jobs`)
+  await page.getByRole('button', { name: /^Search/ }).click()
+  await see(dialog, 'This searches the tenant default')
+  await dialog.getByRole('combobox').fill('retail')
+  await dialog.getByRole('option', { name: 'retail Tenant' }).click()
+  await page.waitForURL('/tenants/retail')
+})
+
+scenario('the overview of 100 clusters stays under 300 kB, and asks nothing about a single cluster', async () => {
+  for (let i = 0; i < 98; i++) await admin(`${tenant}/clusters`, { id: `c${i}`, authority: 'root' })
+  for (let i = 0; i < 6; i++) await admin(`${tenant}/clusters/c${i}:freeze`, { reason: `incident ${i}` })
+  const fresh = await openPage({ ...desktop, storageState: await page.context().storageState() })
+  await fresh.goto('/', { waitUntil: 'networkidle' })
+  await see(fresh, '1–20 of at least 20')
+  const loaded = await fresh.evaluate(() => performance.getEntries().map((entry) => entry.toJSON()))
+  assert.deepEqual(loaded.filter(({ name }) => /(clusters|trustDomains)\/\w/.test(name)), [])
+  const bytes = loaded.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)
+  assert.ok(bytes < 300_000, `${bytes} bytes`)
+
+  for (const more of await fresh.getByRole('button', { name: /^Show more/ }).all()) await more.click()
+  await fresh.getByText(/^5 more of this kind/).click()
+  await button(fresh, 'Show more (1 left)').click()
+  await see(fresh, 'incident 5')
 })

@@ -39,6 +39,9 @@ async function readUser(): Promise<User | null> {
   return user
 }
 
+/** Asks who the user is while the first screen still loads. */
+export const prefetchSession = () => queryClient.prefetchQuery({ queryKey, queryFn: readUser })
+
 /** Shows its children to a logged-in user, and the login to all others. The address stays, so deep links survive. */
 export function SessionGate({ children }: { children: ReactNode }) {
   const {

@@ -7,6 +7,7 @@ import { LateNames } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
 import { needsSetup, servesForeign } from '@/features/onboarding/stage'
+import { findingsOf } from '@/features/overview/diagnosis'
 import { NextSteps } from '@/features/overview/NextSteps'
 import { useCan } from '@/session/permissions'
 import { count } from '@/text/format'
@@ -17,7 +18,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { Gateways } from '../gateways/Gateways'
-import { useClusterBadge, useClusterFindings } from './ClusterTable'
+import { useClusterBadge, useDiagnosis } from './ClusterTable'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { Nodes } from './Nodes'
@@ -52,11 +53,13 @@ export default function ClusterScreen() {
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
-  const problems =
-    useClusterFindings()(name)?.filter(({ severity, check }) => severity !== 'info' && check !== 'freeze') ?? []
+  const diagnosis = useDiagnosis(name)
+  const problems = findingsOf(diagnosis, name).filter(
+    ({ severity, check }) => severity !== 'info' && check !== 'freeze',
+  )
   const nextSteps = problems.length > 0 && <NextSteps findings={problems} />
   const problemsLead = idle && !guided // otherwise the guide or the running change says what comes next
-  const badgeOf = useClusterBadge()
+  const badgeOf = useClusterBadge(diagnosis)
   const navigate = useNavigate()
   return (
     <Page

@@ -1,5 +1,6 @@
 import { Text } from '@mantine/core'
-import { api, useList, useRead } from '@/api'
+import { useQuery } from '@tanstack/react-query'
+import { api, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { ClusterTable } from '@/features/clusters/ClusterTable'
 import { useHolds } from '@/session/permissions'
@@ -8,6 +9,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Notice } from '@/ui/Notice'
 import { Page, Section, SideBySide } from '@/ui/Page'
 import { Controllers } from './Controllers'
+import { diagnosisOptions } from './diagnosis'
 import { Expiries } from './Expiries'
 import { Ledger } from './Ledger'
 import { NextSteps } from './NextSteps'
@@ -17,7 +19,7 @@ import { Waiting } from './Waiting'
 export default function OverviewScreen() {
   const tenant = useTenant()
   const holds = useHolds(tenant)
-  const diagnosis = useRead(api.getDiagnosis, tenant, { follows: [tenant, 'system'] })
+  const diagnosis = useQuery(diagnosisOptions(tenant))
   const clusters = useList(api.listClusters, tenant, { query: { pageSize: 20 }, enabled: holds(api.listClusters) })
   const findings = diagnosis.data?.findings ?? []
   return (
@@ -37,7 +39,7 @@ export default function OverviewScreen() {
       <SideBySide
         main={
           <>
-            {findings.length > 0 && <NextSteps findings={findings} />}
+            {findings.length > 0 && <NextSteps findings={findings} omitted={diagnosis.data?.omitted} />}
             {holds(api.listClusters) && (
               <Section title="Clusters">
                 <ClusterTable clusters={clusters} />

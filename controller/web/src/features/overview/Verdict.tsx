@@ -1,15 +1,14 @@
 import { Text } from '@mantine/core'
 import { ShieldAlert, ShieldCheck } from 'lucide-react'
-import type { Schemas } from '@/api'
 import { count } from '@/text/format'
 import { Time } from '@/ui/Time'
+import { countFindings, type Diagnosis } from './diagnosis'
 import classes from './Verdict.module.css'
 
 /** The answer to "is everything all right?", with the figures behind it. */
-export function Verdict({ diagnosis }: { diagnosis: Schemas['Diagnosis'] }) {
+export function Verdict({ diagnosis }: { diagnosis: Diagnosis }) {
   const { nodes, connectedNodes, firstExpiry } = diagnosis
-  const withSeverity = (wanted: string) => diagnosis.findings?.filter(({ severity }) => severity === wanted).length ?? 0
-  const [critical, warnings] = [withSeverity('critical'), withSeverity('warning')]
+  const [critical, warnings] = [countFindings(diagnosis, 'critical'), countFindings(diagnosis, 'warning')]
   const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 ? 'idle' : 'ok'
   const Icon = tone === 'ok' ? ShieldCheck : ShieldAlert
   const counts = [critical && count(critical, 'critical problem'), warnings && count(warnings, 'warning')].filter(

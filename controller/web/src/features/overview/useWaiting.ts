@@ -1,8 +1,6 @@
 import { api, type Operation, useList } from '@/api'
 import { useRestored } from '@/api/restored'
 import { type Approval, titleOf } from '@/features/approvals/describe'
-import { useOpenRotations } from '@/features/clusters/useOpenRotations'
-import { useOpenReviews } from '@/features/database/useOpenReviews'
 import { can, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
@@ -34,7 +32,10 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
     ...ifHeld(api.listApprovals),
     query: { filter: 'state=approved' },
   })
-  const rotations = useOpenRotations(tenant)
+  const rotations = useList(api.listRotations, `${tenant}/trustDomains/-`, {
+    ...ifHeld(api.listRotations, api.resumeRotation),
+    follows: [`${tenant}/clusters/-/rollouts`], // a rotation halts with its rollout
+  })
   const migrations = useList(
     api.listMigrations,
     `${tenant}/clusters/-`,
@@ -43,7 +44,11 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
   const bundles = useList(api.listBundles, tenant, ifHeld(api.listBundles))
 
   const rollouts = useList(api.listRollouts, `${tenant}/clusters/-`, ifHeld(api.listRollouts, api.resumeRollout))
-  const reviews = useOpenReviews(tenant)
+  const reviews = useList(
+    api.listAccessReviews,
+    `${tenant}/clusters/-`,
+    ifHeld(api.listAccessReviews, api.createAccessReview),
+  )
   const joins = useList(api.listRequests, tenant, ifHeld(api.listRequests, api.approveRequest))
 
   const tasks: Task[] = []
@@ -69,18 +74,19 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
     if (
       isStopped(state) &&
       can(user, api.resumeRollout, name) &&
-      !rotations.data.some(({ cluster }) => cluster === screen)
+      !rotations.data?.some(({ cluster }) => cluster === screen)
     )
       tasks.push({ screen, title: `Rollout of ${lastId(screen)}`, detail: `It is ${state}`, verb: 'Continue' })
   }
-  for (const { name, undecided, createTime } of reviews.data)
-    tasks.push({
-      screen: name,
-      title: `Access review ${shortName(name)}`,
-      detail: count(undecided, 'undecided login'),
-      verb: 'Review',
-      since: createTime,
-    })
+  for (const { name, undecided, createTime } of reviews.data ?? [])
+    if (undecided > 0 && can(user, api.closeAccessReview, name))
+      tasks.push({
+        screen: name,
+        title: `Access review ${shortName(name)}`,
+        detail: count(undecided, 'undecided login'),
+        verb: 'Review',
+        since: createTime,
+      })
   const isOwn = ({ requester }: Approval) => requester === user.actor || requester === user.subject
   for (const approval of pending.data ?? []) {
     const { name, requester, firstApprover, createTime } = approval
