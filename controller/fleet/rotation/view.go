@@ -67,6 +67,11 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	}
 	if z != nil {
 		v.Frozen, v.FreezeRemedy = z.Describe(), z.Remedy()
+		if local, err := state.InForce(s.ctx, s.q, state.AuditEvents); err != nil {
+			return v, err
+		} else if !local { // refusals are still replicated word for word
+			v.FreezeRemedy = "lift the freeze: `csm cluster unfreeze`"
+		}
 	}
 	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err

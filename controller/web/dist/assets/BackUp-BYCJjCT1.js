@@ -1,1 +1,0 @@
-import{t}from"./plus-Bc3YXBdA.js";import{$s as e,$t as r}from"./index-CQ9WfFqa.js";import{n,t as i}from"./Action-iATeB6M5.js";var a=e();function o({small:e}){return a.jsx(i,{operation:r,name:``,label:`Back up now`,icon:t,primary:!e,small:e,fields:[n],body:({reason:t})=>({reason:t}),command:({reason:t})=>[`backup`,`create`,...t?[`--reason`,t]:[]]})}export{o as t};

@@ -1,1 +1,0 @@
-import{$s as e,ct as t,st as r}from"./index-CQ9WfFqa.js";import{n}from"./BundleTable-3V1LHSAl.js";var i=e();function a(){return i.jsx(r,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(t,{children:i.jsx(n,{})})})}export{a as default};

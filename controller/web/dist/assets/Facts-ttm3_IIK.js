@@ -1,1 +1,0 @@
-import{$s as e,Dc as t,Pc as n,ut as r}from"./index-CQ9WfFqa.js";var i=n(t(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:r.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};
