@@ -7,6 +7,7 @@ import { actorName, lastId, shortName } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import { Notice } from '@/ui/Notice'
 import { Note } from '@/ui/Page'
+import { RemedyButton } from '@/ui/remedy/RemedyButton'
 import { Time } from '@/ui/Time'
 
 const operations = {
@@ -48,12 +49,13 @@ export function FreezeAction({
 
 export function FreezeNotice({ freeze, children }: { freeze: Freeze | undefined; children?: ReactNode }) {
   if (!freeze) return null
+  const wide = freeze.scope === 'system' ? 'system' : /^tenants\/[^/]+$/.test(freeze.scope) && 'tenant'
   return (
     <Notice tone="warn" title={`Frozen: ${freeze.reason}`}>
       <Note>
         {actorName(freeze.actor)} froze {shortName(freeze.scope)} <Time value={freeze.since} />. {freeze.alarm}
       </Note>
-      {children}
+      {children ?? (wide && <RemedyButton text={`csm ${wide} unfreeze`} resource={freeze.scope} />)}
     </Notice>
   )
 }
