@@ -224,9 +224,10 @@ scenario('the search names its tenant, and leads to the others', async () => {
 scenario('the overview of 100 clusters stays under 300 kB, and asks nothing about a single cluster', async () => {
   for (let i = 0; i < 98; i++) await admin(`${tenant}/clusters`, { id: `c${i}`, authority: 'root' })
   for (let i = 0; i < 6; i++) await admin(`${tenant}/clusters/c${i}:freeze`, { reason: `incident ${i}` })
+  await visit(page, `/${tenant}/jobs`) // the start page opens the tenant that was used last
   const fresh = await openPage({ ...desktop, storageState: await page.context().storageState() })
   await fresh.goto('/', { waitUntil: 'networkidle' })
-  await see(fresh, '1–20 of at least 20')
+  await see(fresh, '1–10 of at least 10')
   const loaded = await fresh.evaluate(() => performance.getEntries().map((entry) => entry.toJSON()))
   assert.deepEqual(loaded.filter(({ name }) => /(clusters|trustDomains)\/\w/.test(name)), [])
   const bytes = loaded.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)

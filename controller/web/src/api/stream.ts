@@ -5,7 +5,7 @@ export interface Connection {
 }
 
 interface Options {
-  /** Runs before each attempt to connect. */
+  /** Runs before each attempt to connect but the first. */
   prepare: () => Promise<void>
   open: () => WebSocket
   onChange: (name: string) => void
@@ -42,7 +42,7 @@ export class Stream {
 
   private async connect() {
     try {
-      await this.options.prepare()
+      if (this.failures > 0) await this.options.prepare()
     } catch {
       return this.retry()
     }

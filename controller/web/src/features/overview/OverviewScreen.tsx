@@ -20,7 +20,7 @@ export default function OverviewScreen() {
   const tenant = useTenant()
   const holds = useHolds(tenant)
   const diagnosis = useQuery(diagnosisOptions(tenant))
-  const clusters = useList(api.listClusters, tenant, { query: { pageSize: 20 }, enabled: holds(api.listClusters) })
+  const clusters = useList(api.listClusters, tenant, { query: { pageSize: 10 }, enabled: holds(api.listClusters) })
   const findings = diagnosis.data?.findings ?? []
   return (
     <Page title="Overview">
