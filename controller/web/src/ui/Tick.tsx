@@ -14,6 +14,7 @@ export function Tick({ label, of, onChange }: Props) {
     <Checkbox
       size="xs"
       radius="sm"
+      styles={{ input: { borderColor: 'var(--muted)' } }}
       aria-label={label}
       checked={some && all}
       indeterminate={some && !all}

@@ -59,7 +59,13 @@ export default function AuthorityScreen() {
             <Section title="CA certificates" actions={<AddIssuer authority={name} />}>
               <Issuers issuers={authority.issuers ?? []} />
             </Section>
-            <Section title="Used by">
+            <Section
+              title="Used by"
+              description={
+                authority.usedBy?.some(({ kind, name }) => kind === 'certificate' && !name) &&
+                'Only some of the certificates are listed.'
+              }
+            >
               <Uses uses={authority.usedBy ?? []} />
             </Section>
           </>
