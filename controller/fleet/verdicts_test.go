@@ -88,11 +88,11 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	m.agent.Hold, m.store.NotAfter = "", timestamppb.New(w.log.Clock.Now().Add(21*24*time.Hour+time.Minute))
 	m.must(m.connect())
 	after("another report", "", 10)
-	w.log.Clock.Advance(time.Minute)
+	w.log.Clock.Advance(time.Minute + time.Second)
 	after("a deadline", "leaf-expires", 10)
 	m.must(w.Freeze(ctx, "system", "a test", w.log.Clock.Now().Add(time.Minute), ann))
 	after("a freeze", "leaf-expires", all)
-	w.log.Clock.Advance(time.Minute)
+	w.log.Clock.Advance(time.Minute + time.Second)
 	after("its end", "leaf-expires", all)
 	reachable = false
 	after("a lost controller", "agent-awayleaf-expires", all)
