@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func fingerprint(der []byte) []byte {
@@ -183,8 +184,10 @@ func (n *Node) Disconnected(why error) {
 	if n.online.Connected || n.online.Since.IsZero() {
 		n.online.Since = now
 	}
-	// Each step rewrites the status file, which is not worth it for the same failure at another controller.
-	news := n.online.Connected || n.online.Error == "" || connection.Kind(why) != connection.Kind(errors.New(n.online.Error))
+	// Each step rewrites the status file, which is not worth it for the same failure at another controller, or for another
+	// way of being unreachable. The next tick writes those.
+	news := n.online.Connected || n.online.Error == "" ||
+		!fault.HasReason(why, "unreachable") && connection.Kind(why) != connection.Kind(errors.New(n.online.Error))
 	n.online.Connected, n.online.Controller, n.skew = false, "", skew{}
 	if why != nil {
 		n.online.Error = why.Error()

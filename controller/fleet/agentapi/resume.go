@@ -6,6 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // connect makes sure that the state records this stream and the facts of its Hello. If the agent has returned to the
@@ -22,11 +23,22 @@ func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) e
 	}
 	if p.resumed = stream != ""; p.resumed {
 		x.stream = stream
-		return s.Linearize(ctx) // like a command, this keeps agents off a controller without a quorum
+		return s.checkQuorum(ctx)
 	}
 	p.watches.agent.Close()
 	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID))
 	return s.Fleet.Connected(ctx, report, s.Controller, x.stream)
+}
+
+// checkQuorum keeps agents off a controller without a quorum, as a command would. After a restart, thousands of streams ask at
+// once, so they share a question to the leader.
+func (s *Server) checkQuorum(ctx context.Context) error {
+	select {
+	case r := <-s.quorumCheck.DoChan("", func() (any, error) { return nil, s.Linearize(context.WithoutCancel(ctx)) }):
+		return r.Err
+	case <-ctx.Done():
+		return fault.From(ctx.Err())
+	}
 }
 
 // completeRing fills in the hash of the ring view if the agent omitted an unchanged view. It adds the view itself if

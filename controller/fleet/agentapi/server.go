@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/jonboulle/clockwork"
+	"golang.org/x/sync/singleflight"
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -119,6 +120,7 @@ type Server struct {
 	podIssuers idtoken.Cache
 	// rollbackLog keeps thousands of refused agents from filling the log.
 	rollbackLog rate.Sometimes
+	quorumCheck singleflight.Group
 
 	// roots returns the roots of the system CA. TLSConfig sets it.
 	roots func() []*x509.Certificate

@@ -94,6 +94,9 @@ func (p *pusher) pushSystemCA(ctx context.Context) error {
 	if err != nil || w.Signing == nil {
 		return err
 	}
+	if sameRoots(*p.x.trusts.Load(), w.Sums) && !mustRenew(p.x, w) {
+		return nil
+	}
 	if held, err := p.s.SystemCA.IsHeld(ctx); err != nil || held {
 		return err
 	}

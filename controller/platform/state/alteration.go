@@ -58,8 +58,15 @@ func (s *Store) InForce(number int) bool { return s.inForce.Load().has(number) }
 // InForce reports whether a migration or alteration is in force in the state that q reads. Use it in logic that Apply
 // and readers share. While releases are mixed, every controller follows the rules of the oldest.
 func InForce(ctx context.Context, q Querier, number int) (in bool, err error) {
+	s, _ := q.(*session)
+	if s != nil && s.inForce[number] {
+		return true, nil
+	}
 	err = q.QueryRowContext(ctx, "SELECT EXISTS (SELECT 1 FROM migrations WHERE number = ?1) AND NOT EXISTS "+
 		"(SELECT 1 FROM schema_rebuild WHERE number = ?1 AND phase = '"+copying+"')", number).Scan(&in)
+	if in && s != nil && s.inForce != nil {
+		s.inForce[number] = true
+	}
 	return in, err
 }
 

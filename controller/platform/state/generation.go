@@ -151,6 +151,7 @@ func (s *Store) take(ctx context.Context) (*generation, *session, error) {
 			g.busy.Done()
 			return nil, nil, fmt.Errorf("open a reader: %w", err)
 		}
+		r.inForce = map[int]bool{}
 		return g, r, nil
 	case <-ctx.Done():
 		g.busy.Done()

@@ -20,6 +20,8 @@ type session struct {
 	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
 	written rowLog
 	indexed openBlock
+	// inForce holds the schemas that a reader has seen in force, where they stay. It is nil in the writer, which may roll back.
+	inForce map[int]bool
 }
 
 func openSession(ctx context.Context, db *sql.DB, pragmas ...string) (*session, error) {

@@ -307,7 +307,8 @@ func (e *crowd) word(ctx context.Context) error {
 	if err := e.p.API.Do(ctx, http.MethodPost, "/v1/system:freeze", map[string]string{"reason": "a figure"}, nil); err != nil {
 		return err
 	}
-	if err := e.until(ctx, 5*time.Minute, func(a fleetsim.Agent) bool { return a.Open && a.Target.After(at) }); err != nil {
+	told := func(a fleetsim.Agent) bool { return a.Open && a.Target.After(at) }
+	if err := e.until(ctx, 5*time.Minute, told); err != nil {
 		return err
 	}
 	all, err := e.all(ctx)
@@ -323,7 +324,11 @@ func (e *crowd) word(ctx context.Context) error {
 	e.b.add(figure{Name: "one command to all agents, p99", Value: took[(len(took)*99-1)/100], Unit: "s", Load: load})
 	e.b.add(figure{Name: "one command to all agents, last", Value: took[len(took)-1], Unit: "s", Goal: "< 30 s",
 		Holds: yes(took[len(took)-1] < 30), Load: load})
-	return e.p.API.Do(ctx, http.MethodPost, "/v1/system:unfreeze", map[string]string{"reason": "a figure"}, nil)
+	at = time.Now()
+	if err := e.p.API.Do(ctx, http.MethodPost, "/v1/system:unfreeze", map[string]string{"reason": "a figure"}, nil); err != nil {
+		return err
+	}
+	return e.until(ctx, 5*time.Minute, told) // or the next figure would include this command
 }
 
 // restart kills all controllers at once and counts until each agent has its target again.
