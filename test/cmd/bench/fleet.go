@@ -64,6 +64,9 @@ func (b *bench) fleetOf(ctx context.Context, agents int) error {
 	if err := e.grow(ctx, dir); err != nil {
 		return err
 	}
+	if err := e.screens(ctx); err != nil {
+		return err
+	}
 	if err := e.cost(ctx); err != nil {
 		return err
 	}

@@ -58,8 +58,6 @@ var published = map[string][]row{
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
 		{"A freeze reaches all 10,000 agents", "one command to all agents, last"},
 		{"10,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
-	},
-	"web": {
 		{"Diagnosis of 10,000 nodes in the browser, median", "web: diagnosis of 10000 nodes shown"},
 	},
 	"root": {

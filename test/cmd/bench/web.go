@@ -7,24 +7,21 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
+	"net/http"
 	"path/filepath"
+	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/test/harness/browser"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
-	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )
 
-// webBatch is how many simulated agents run at once while the fleet of the web figures joins.
-const webBatch = 1000
-
-// web measures the web interface in Chromium: the first page, a large fleet, and a search in a large ledger.
+// web measures the web interface in Chromium: the first page, and a search in a large ledger.
 func (b *bench) web(ctx context.Context) error {
-	certificates, nodes := 1_000_000, 10_000
+	certificates := 1_000_000
 	if b.short {
-		certificates, nodes = 50_000, 200
+		certificates = 50_000
 	}
-	nodes = cmp.Or(b.agents, nodes)
 	p, release, err := b.plane(ctx, "web", 1)
 	if err != nil {
 		return err
@@ -40,18 +37,6 @@ func (b *bench) web(ctx context.Context) error {
 	}
 	b.add(limited("web: first page, compressed", empty["kilobytes"], 300, "kB", "all that an empty cache loads, without the chart"))
 	b.add(limited("web: first page usable", empty["overview"], 1000, "ms", load+", empty cache"))
-
-	if err := b.joinFleet(ctx, p, nodes); err != nil {
-		return err
-	}
-	fleet, err := inBrowser(ctx, p, "fleet")
-	if err != nil {
-		return err
-	}
-	fleetLoad := fmt.Sprintf("%s, empty cache; rings of %d whose agents joined and then stopped", load, ringNodes)
-	b.add(limited(fmt.Sprintf("web: rings of a fleet of %d nodes listed", nodes), fleet["rings"], 1000, "ms", fleetLoad))
-	b.add(limited(fmt.Sprintf("web: diagnosis of %d nodes shown", nodes), fleet["overview"], 1000, "ms", fleetLoad))
-	b.add(limited(fmt.Sprintf("web: one ring of a fleet of %d nodes drawn", nodes), fleet["ring"], 1000, "ms", fleetLoad))
 
 	if err := fillLedger(ctx, p, certificates); err != nil {
 		return err
@@ -83,21 +68,35 @@ func inBrowser(ctx context.Context, p *controllers.Plane, part string) (figures 
 	return figures, nil
 }
 
-// joinFleet lets agents join in batches and stops each batch, because two cores cannot run them all beside a browser.
-func (b *bench) joinFleet(ctx context.Context, p *controllers.Plane, nodes int) error {
-	dir, err := os.MkdirTemp("/dev/shm", "csm-fleet-")
+// screens stops the agents and measures the web interface once every node has a finding, which is its worst case.
+func (e *crowd) screens(ctx context.Context) error {
+	e.stop()
+	err := controllers.Eventually(ctx, 5*time.Minute, func() error {
+		var status api.Status
+		err := e.p.API.Do(ctx, http.MethodGet, "/v1/system", nil, &status)
+		away := 0
+		for _, t := range status.Nodes {
+			if t.Type == "agent-away" {
+				away += int(t.Nodes)
+			}
+		}
+		if err == nil && away < e.agents {
+			err = fmt.Errorf("only %d of %d stopped agents are missed", away, e.agents)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	for first := 1; first <= nodes && err == nil; first += webBatch {
-		batch := &crowd{b: b, p: p, agents: min(webBatch, nodes-first+1)}
-		if err = batch.lay(ctx, dir, first, first+batch.agents-1); err == nil {
-			err = batch.start(ctx, func(a fleetsim.Agent) bool { return a.Open && !a.Target.IsZero() })
-		}
-		batch.stop()
+	took, err := inBrowser(ctx, e.p, "fleet")
+	if err != nil {
+		return err
 	}
-	return err
+	load := fmt.Sprintf("Chromium with an empty cache, median of 5; rings of %d whose agents joined and then stopped", ringNodes)
+	e.b.add(limited(fmt.Sprintf("web: rings of a fleet of %d nodes listed", e.agents), took["rings"], 1000, "ms", load))
+	e.b.add(limited(fmt.Sprintf("web: diagnosis of %d nodes shown", e.agents), took["overview"], 1000, "ms", load))
+	e.b.add(limited(fmt.Sprintf("web: one ring of a fleet of %d nodes drawn", e.agents), took["ring"], 1000, "ms", load))
+	return nil
 }
 
 // fillLedger writes valid certificates straight into the state of the stopped controller.

@@ -1,4 +1,4 @@
-// Measures one part of `bench -only web`, and prints its figures as JSON.
+// Measures one part of `bench -only web,fleet`, and prints its figures as JSON.
 import { browser, desktop, openPage, visit } from './browser.mjs'
 import { createUser, issue, logIn, tenant } from './system.mjs'
 
