@@ -81,6 +81,7 @@ type Backups struct {
 	handover atomic.Pointer[prepared]
 	// observed is the result of the last CheckFiles, by ID.
 	observed atomic.Pointer[map[string]observation]
+	probed   atomic.Pointer[folderProbe]
 	life     context.Context
 	stop     context.CancelFunc
 }

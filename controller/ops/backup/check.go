@@ -57,6 +57,7 @@ func (b *Backups) CheckFiles(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
+	b.probeFolder(ctx, t)
 	records, err := b.recordsToCheck(ctx, t)
 	if err != nil || len(records) == 0 {
 		return err

@@ -49,8 +49,10 @@ func (b *Backups) onSchedule(ctx context.Context) {
 	if recorded, err := b.Records(ctx); err != nil || !due(recorded, t.Every, b.clock.Now()) {
 		return
 	}
-	if all, err := b.List(ctx); err != nil || !due(all, t.Every, b.clock.Now()) {
-		return
+	if t.Fixed { // the files of a destination that was chosen again are not verified, so they do not count
+		if all, err := b.List(ctx); err != nil || !due(all, t.Every, b.clock.Now()) {
+			return
+		}
 	}
 	reason := "every " + t.Every.String()
 	if t.Every == 0 {

@@ -83,3 +83,33 @@ func (b *Backups) SetupRemedy(t Target) string {
 	}
 	return remedy
 }
+
+// probeEvery is how often a usable folder is probed. Each probe writes to its disk.
+const probeEvery = 10 * time.Minute
+
+type folderProbe struct {
+	to  string
+	at  time.Time
+	err error
+}
+
+// probeFolder tries a chosen folder on this controller, because only one controller did when the settings were saved.
+// Buckets have their own monitor.
+func (b *Backups) probeFolder(ctx context.Context, t Target) {
+	last := b.probed.Load()
+	recent := last != nil && last.to == t.To && last.err == nil && b.clock.Since(last.at) < probeEvery
+	if !recent && !t.Fixed && t.Bucket() == nil {
+		b.probed.Store(&folderProbe{t.To, b.clock.Now(), t.dest.check(ctx)})
+	}
+}
+
+// Obstacle returns why this controller cannot write to the destination that an administrator chose, or nil.
+func (b *Backups) Obstacle(t Target) *fault.Error {
+	if t.To != "" && !t.Enabled() {
+		return fault.New(fault.Refused, "no-backup-folder", "its backup.destinations lacks %s", t.To).Do("%s", b.SetupRemedy(t))
+	}
+	if p := b.probed.Load(); p != nil && p.to == t.To && p.err != nil {
+		return fault.From(p.err)
+	}
+	return nil
+}

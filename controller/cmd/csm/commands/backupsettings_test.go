@@ -25,6 +25,7 @@ func TestBackupsGoOnlyWhereTheHostOffers(t *testing.T) {
 	c.config.Backup.Destinations = []string{"file://" + other}
 	c.start()
 	c.prints(3, "backup create", "add file://"+offered+" to backup.destinations")
+	c.prints(10, "status", "makes no backups while it leads", "lacks file://"+offered)
 
 	c.stop()
 	c.config.Backup.To, c.config.Backup.Destinations = "file://"+other, []string{"file://" + offered}

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // A backup is old after three missed schedules, or after a week if there is no schedule.
@@ -16,7 +17,7 @@ const (
 	oldBackup     = 7 * 24 * time.Hour
 )
 
-// conditions reports a missing, lost or old backup.
+// conditions reports a missing, lost or old backup, and a controller that cannot make one.
 func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	all, err := d.Backups.Records(ctx)
 	if err != nil {
@@ -25,6 +26,11 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	target, err := d.Backups.Target(ctx)
 	if err != nil {
 		return nil, err
+	}
+	var own []health.Condition
+	if f := d.Backups.Obstacle(target); f != nil && !d.Env.Rehearsal {
+		own = append(own, health.Condition{Type: "backup-unusable", Severity: health.Warning, Resource: resource.Controller(d.Env.Controller),
+			Message: d.Env.Controller + " makes no backups while it leads: " + f.Message, Remedy: f.Remedy})
 	}
 	var newest backup.Backup
 	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {
@@ -37,7 +43,7 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	}
 	c := health.Condition{Type: "no-backup", Severity: health.Warning, Resource: "system"}
 	switch {
-	case !target.Enabled():
+	case !target.Enabled() && own == nil:
 		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
 		c.Remedy = d.Backups.SetupRemedy(target)
 	case newest.Lost():
@@ -55,7 +61,7 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		c.Type, c.Message, c.Since = "backup-old", "the last verified backup was made "+cli.Ago(now, last), last
 		c.Remedy = "`csm backup list` shows what failed; `csm backup create` makes one now"
 	default:
-		return nil, nil
+		return own, nil
 	}
-	return []health.Condition{c}, nil
+	return append(own, c), nil
 }

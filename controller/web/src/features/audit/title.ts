@@ -7,6 +7,7 @@ const exceptions: Record<string, string> = {
   'audit.fork': 'Audit logs differ',
   'audit.missing': 'Audit events missing',
   'audit.row-missing': 'Audit event missing',
+  'backup.record': 'State of a backup',
   'freeze.alarm': 'Alarm about a freeze',
   'finding.digest': 'Digest of findings',
   'migration.roles': 'Migration of roles',
