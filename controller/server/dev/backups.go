@@ -10,7 +10,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 )
 
-func (f folder) backupsURL() string { return (&url.URL{Scheme: "file", Path: f.file("backups")}).String() }
+func (f folder) backupsURL() string {
+	return (&url.URL{Scheme: "file", Path: f.file("backups")}).String()
+}
 
 // offerBackups creates the folder, and makes it the default for the trials of earlier releases. The usual default may belong to a
 // real controller on this host.
