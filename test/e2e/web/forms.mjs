@@ -281,6 +281,8 @@ forms(
   ['Rotate the CA', { 'New authority': 'next', Pause: '1s', Reason }],
   ['Pause', { Reason }],
   ['Resume', { Reason }],
+  // The plan of a rollback changes while nodes move.
+  () => eventually(async () => (await admin(`${tenant}/trustDomains/staging/rotations`)).items[0].phase === 'reissued'),
   ['Roll back', { Reason }],
   () => eventually(() => row('Rolled back').count()),
 )

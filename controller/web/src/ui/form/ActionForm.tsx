@@ -17,6 +17,9 @@ import { conflictsOf } from './draft'
 import { useActionSteps } from './useActionSteps'
 import { useDraft } from './useDraft'
 
+// The controller's text for this names two hashes and a flag of csm.
+const outdatedPlan = new Error('Something has changed since this plan was made. Show the plan again.')
+
 interface Props<Id extends OperationId, Plan, Result> {
   action: ActionProps<Id, Plan, Result>
   onClose: () => void
@@ -60,7 +63,8 @@ export function ActionForm<Id extends OperationId, Plan, Result>({ action, onClo
   const outdated = confirm.error instanceof Problem && confirm.error.status === 412
   const blocked = !!reviewed && !!action.blocked?.(reviewed.own)
   const planNext = hasPlan && (!reviewed || outdated || blocked)
-  const error = confirm.error ?? review.error ?? reviewed?.refusal
+  const planChanged = confirm.error instanceof Problem && confirm.error.reason === 'plan-hash'
+  const error = planChanged ? outdatedPlan : (confirm.error ?? review.error ?? reviewed?.refusal)
   const command = action.command?.(values, reviewed?.own)
   const confirmLabel = change?.needsApproval ? 'Ask for approval' : (action.confirmLabel ?? action.label)
   const back = () => {
