@@ -117,7 +117,7 @@ async function fill(dialog, fields) {
 }
 
 /** A grave plan asks for the resource's name. */
-async function typeName(dialog) {
+export async function typeName(dialog) {
   const [question] = await dialog.getByText(/^Type “.*” to confirm$/).allTextContents()
   if (question) await dialog.getByLabel(question).fill(/“(.*)”/.exec(question)[1])
 }
@@ -126,8 +126,15 @@ async function typeName(dialog) {
 export async function confirm(page) {
   const dialog = page.getByRole('dialog')
   const next = dialog.locator('[type=submit]')
-  for (let step = 0; step < 4; step++) {
+  for (let step = 0; step < 8; step++) {
     await dialog.locator('[data-loading], [aria-busy=true]').first().waitFor({ state: 'detached' })
+    // A plan is bound to its resource's version, which any report of an agent may change.
+    const outdated = dialog.getByRole('alert').filter({ hasText: 'Show the plan again' })
+    if (await outdated.count()) {
+      await button(dialog, 'Show the plan').click()
+      await outdated.waitFor({ state: 'detached' })
+      continue
+    }
     assert.deepEqual(await dialog.getByRole('alert').allInnerTexts(), [])
     if (!(await next.count())) {
       const blocks = await dialog.locator('pre').allTextContents()

@@ -1,7 +1,20 @@
 // The search, tables and forms on a system with 140 users and 300 certificates.
 import assert from 'node:assert/strict'
 import { after } from 'node:test'
-import { act, browser, button, checkAccessible, confirm, desktop, field, openPage, scenario, see, submit, visit } from './browser.mjs'
+import {
+  act,
+  browser,
+  button,
+  checkAccessible,
+  confirm,
+  desktop,
+  field,
+  openPage,
+  scenario,
+  see,
+  submit,
+  visit,
+} from './browser.mjs'
 import { admin, allProved, createUser, issue, logIn, tenant } from './system.mjs'
 
 after(() => browser.close())
@@ -25,11 +38,23 @@ const closed = () => dialog.waitFor({ state: 'detached' })
 
 scenario('ten entries lead to tabs, and Ctrl-K finds each kind of thing', async () => {
   const menu = page.getByRole('navigation', { name: 'Main' })
-  assert.equal(await menu.getByRole('link').filter({ hasNotText: /Manual|REST/ }).count(), 10)
+  assert.equal(
+    await menu
+      .getByRole('link')
+      .filter({ hasNotText: /Manual|REST/ })
+      .count(),
+    10,
+  )
   await menu.getByRole('link', { name: 'System' }).click()
   await page.getByRole('link', { name: 'Backups', exact: true }).click()
   await page.waitForURL('/system/backups')
-  const wanted = { staging: /staging$/, 'prod/n': /nodes/, user99: /user99$/, 'h17.feed': /certificates\//, scans: /scans$/ }
+  const wanted = {
+    staging: /staging$/,
+    'prod/n': /nodes/,
+    user99: /user99$/,
+    'h17.feed': /certificates\//,
+    scans: /scans$/,
+  }
   for (const [text, address] of Object.entries(wanted)) {
     await page.keyboard.press('Control+K')
     await dialog.getByRole('combobox').fill(text)
@@ -129,7 +154,12 @@ scenario('a rotation waits on the overview, and its clients are excepted by appl
     await closed()
   }
   await page.goto(`/${tenant}/clusters/staging`)
-  await act(page, 'Rotate the CA', { 'New authority': 'next', 'Pause between': '1s', Reason: 'new root' }, 'Show the plan')
+  await act(
+    page,
+    'Rotate the CA',
+    { 'New authority': 'next', 'Pause between': '1s', Reason: 'new root' },
+    'Show the plan',
+  )
   await confirmByName('Start the rotation')
   await visit(page, `/${tenant}`)
   await page.getByRole('link', { name: 'Clusters 1 waiting' }).waitFor()
@@ -200,7 +230,10 @@ scenario('a node on Windows gets its join command in one line', async () => {
   await page.goto(`/${tenant}/clusters/staging`)
   await act(page, 'Add nodes', { Nodes: 'w1 127.0.0.9', 'The agent may': 'restart' }, 'Show the commands')
   await dialog.getByText('Windows', { exact: true }).click()
-  assert.match(await dialog.locator('pre').textContent(), /^csm-agent join [^'\n]* --node w1 --mode manage --token \S{20,}\n$/)
+  assert.match(
+    await dialog.locator('pre').textContent(),
+    /^csm-agent join [^'\n]* --node w1 --mode manage --token \S{20,}\n$/,
+  )
   await checkAccessible(page)
 })
 
@@ -229,7 +262,10 @@ scenario('the overview of 100 clusters stays under 300 kB, and asks nothing abou
   await fresh.goto('/', { waitUntil: 'networkidle' })
   await see(fresh, '1–10 of at least 10')
   const loaded = await fresh.evaluate(() => performance.getEntries().map((entry) => entry.toJSON()))
-  assert.deepEqual(loaded.filter(({ name }) => /(clusters|trustDomains)\/\w/.test(name)), [])
+  assert.deepEqual(
+    loaded.filter(({ name }) => /(clusters|trustDomains)\/\w/.test(name)),
+    [],
+  )
   const bytes = loaded.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)
   assert.ok(bytes < 300_000, `${bytes} bytes`)
 

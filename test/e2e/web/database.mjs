@@ -55,7 +55,10 @@ scenario('on a phone, a developer gets temporary access and ends it', async () =
 })
 
 scenario('an administrator is offered all roles, and a developer those that she knows', async () => {
-  for (const [user, role] of [[page, 'billing'], [developer, 'shop_reader']]) {
+  for (const [user, role] of [
+    [page, 'billing'],
+    [developer, 'shop_reader'],
+  ]) {
     await visit(user, `${cluster}/accessRequests`)
     const dialog = await act(user, 'Request access', {})
     await field(dialog, 'Cassandra role').click()
@@ -96,10 +99,7 @@ scenario('a developer creates, downloads, renews and revokes a bundle', async ()
   await act(developer, 'Create a bundle', { Cluster: 'prod' }, 'Show the plan', 'Create')
   await see(developer, 'Waiting')
   await checkAccessible(developer)
-  const [download] = await Promise.all([
-    developer.waitForEvent('download'),
-    act(developer, 'Download', {}, 'Download'),
-  ])
+  const [download] = await Promise.all([developer.waitForEvent('download'), act(developer, 'Download', {}, 'Download')])
   assert.match(readFileSync(await download.path(), 'latin1'), /identity\.jks/)
   await act(developer, 'Renew', {}, 'Show the plan', 'Renew')
   const dialog = await act(developer, 'Make a link', {}, 'Show the plan', 'Make a link')

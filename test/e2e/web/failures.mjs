@@ -122,7 +122,12 @@ scenario('the events of a dead channel are skipped, and all alerts are silenced'
   const port = await listen(net.createServer((socket) => socket.destroy()))
   await page.goto(`/${tenant}/channels`)
   await submit(page, 'Edit destinations', { Destinations: `127.0.0.1:${port}` })
-  await submit(page, 'Add a channel', { Name: 'dead', Type: 'webhook', URL: `http://127.0.0.1:${port}/`, Signing: 'a'.repeat(32) })
+  await submit(page, 'Add a channel', {
+    Name: 'dead',
+    Type: 'webhook',
+    URL: `http://127.0.0.1:${port}/`,
+    Signing: 'a'.repeat(32),
+  })
   for (const id of ['prod', 'staging']) await admin(`${tenant}/clusters/${id}:freeze`, { reason: Reason })
   await issue('soon', { validity: '24h' })
   await submit(page, 'Skip', { Reason })
@@ -147,13 +152,19 @@ async function register(directory, kid, hmacKey) {
   const jwk = publicKey.export({ format: 'jwk' })
   const mac = (text) => createHmac('sha256', Buffer.from(hmacKey, 'base64url')).update(text).digest()
   const account = { contact: ['mailto:ops@example.com'], externalAccountBinding: jws({ alg: 'HS256', kid }, jwk, mac) }
-  const body = jws({ alg: 'ES256', jwk, nonce }, account, (text) => sign('sha256', text, { key, dsaEncoding: 'ieee-p1363' }))
+  const body = jws({ alg: 'ES256', jwk, nonce }, account, (text) =>
+    sign('sha256', text, { key, dsaEncoding: 'ieee-p1363' }),
+  )
   const request = { method: 'POST', headers: { 'Content-Type': 'application/jose+json' }, body: JSON.stringify(body) }
   return page.evaluate(async (args) => (await fetch(...args)).status, [url, request])
 }
 
 scenario('an ACME account is deleted', async () => {
-  const { name, path } = await admin(`${tenant}/acmeDirectories`, { id: 'web', authority: 'root', domains: ['*.example.com'] })
+  const { name, path } = await admin(`${tenant}/acmeDirectories`, {
+    id: 'web',
+    authority: 'root',
+    domains: ['*.example.com'],
+  })
   const { keyId, hmacKey } = await admin(`${name}/acmeKeys`, {})
   assert.equal(await register(path, keyId, hmacKey), 201)
   await page.goto(`/${name}`)

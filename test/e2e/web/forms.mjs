@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { after } from 'node:test'
-import { act, browser, button, field, saved, scenario, see, submit, visit } from './browser.mjs'
+import { act, browser, button, confirm, field, saved, scenario, see, submit, typeName, visit } from './browser.mjs'
 import {
   addFactor,
   admin,
@@ -290,7 +290,16 @@ forms(
   'clusters/staging/nodes/n00004',
   ['Edit the names', { Addresses: 'n4.example' }],
   ['Renew'],
-  ['Freeze', { Reason }],
+  async () => {
+    const dialog = await act(page, 'Freeze', { Reason }, 'Show the plan')
+    await button(dialog, 'Freeze').waitFor()
+    await typeName(dialog)
+    await admin(`${tenant}/clusters/staging/nodes/n00004:suspend`, { reason: Reason })
+    await admin(`${tenant}/clusters/staging/nodes/n00004:resume`, { reason: Reason })
+    await button(dialog, 'Freeze').click()
+    await see(dialog, 'Something has changed since this plan was made')
+    await confirm(page)
+  },
   ['Unfreeze', { Reason }],
   ['Suspend', { Reason }],
   ['Resume', { Reason }],
