@@ -111,7 +111,7 @@ TIMES = build/test-times.log
 # Tests in process that wait on real timers. test-e2e runs them.
 TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
 QUICK = $$($(GO) list ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... \
-	./packaging/... ./test/faults ./test/model/placement ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
+	./packaging/... ./test/faults ./test/model/placement ./test/model/mutants ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
 # The compiler and tests in process have memory to spare. Real programs run without this setting.
 LESS_GC = GOGC=400
 # Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages,
@@ -186,7 +186,7 @@ test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step 
 	CSM_TEST_FULL=1 $(GO) test -timeout 20m -count=1 ./test/interop/pipelines
 
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
-	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v -run Mutants ./test/model
+	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v ./test/model/mutants
 
 test-full: setup test-packages test-integrations ## every test: fault seeds, long random walks, models, other vendors' software, mutants (hours; root)
 	CSM_TEST_FULL=1 $(TEST) -timeout 90m -p 1 -count=1 ./...
