@@ -89,3 +89,15 @@ func TestTroublesCountNodesAndNotConditions(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestOnlyExpectedAgentsCountForAnUpgrade(t *testing.T) {
+	t.Parallel()
+	var active Node
+	active.Agent.Version = "v1.0.0"
+	revoked, released := active, active
+	revoked.State, released.lifecycle.Released = record.Revoked, 1
+	version := func(n Node) string { return verdictOf(n, time.Time{}).version }
+	if version(active) != "v1.0.0" || version(revoked) != "" || version(released) != "" {
+		t.Errorf("active %q, revoked %q, released %q", version(active), version(revoked), version(released))
+	}
+}

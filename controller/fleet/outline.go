@@ -26,9 +26,12 @@ type StoreOutline struct {
 	health.Leaf
 }
 
+// expectsAgent is false once the cluster is released or the agent is revoked.
+func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != record.Revoked }
+
 func outlineOf(n Node) Outline {
 	o := Outline{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
-	if n.lifecycle.Released > 0 || n.State == record.Revoked {
+	if !n.expectsAgent() {
 		return o
 	}
 	for _, s := range n.Stores {

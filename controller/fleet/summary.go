@@ -31,7 +31,7 @@ func (f *Fleet) NodeConditions(ctx context.Context) (all []Condition, err error)
 	return slices.DeleteFunc(all, func(c Condition) bool { return c.Severity == "info" }), err
 }
 
-// AgentVersions counts the agents by their version.
+// AgentVersions counts the agents by their version, except revoked agents and those of released clusters.
 func (f *Fleet) AgentVersions(ctx context.Context) (map[string]int, error) {
 	versions := map[string]int{}
 	return versions, f.eachVerdict(ctx, func(_ string, v *verdict) {

@@ -44,7 +44,10 @@ type verdict struct {
 }
 
 func verdictOf(n Node, now time.Time) *verdict {
-	v := &verdict{Outline: outlineOf(n), version: n.Agent.Version, orphaned: n.Agent.orphaned, made: now}
+	v := &verdict{Outline: outlineOf(n), orphaned: n.Agent.orphaned, made: now}
+	if n.expectsAgent() {
+		v.version = n.Agent.Version
+	}
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
 	}

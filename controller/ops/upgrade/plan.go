@@ -20,7 +20,8 @@ import (
 
 // The phases of a plan: Ready, and the phases that consensus reports.
 const (
-	// Ready means that no upgrade of the controllers is in progress. The steps lead to the agents, or into the next upgrade.
+	// Ready means that no upgrade of the controllers is in progress. The steps are all done, or lead to the agents or
+	// into the next upgrade.
 	Ready      = "ready"
 	Rolling    = "rolling"
 	Waiting    = "waiting"
@@ -56,6 +57,8 @@ type Controller struct {
 	DiskFree                 float64
 	// Behind means that its release does not know the newest schema.
 	Behind bool
+	// Reader means that it is configured never to vote.
+	Reader bool
 }
 
 // UpgradeCopy is a table that is copied while requests are still served.
@@ -113,6 +116,8 @@ const (
 	// clockOff and diskLow are the limits beyond which a controller does not lead.
 	clockOff = 10 * time.Minute
 	diskLow  = 0.05
+	// unversioned is the version of a program that was built without make.
+	unversioned = "dev"
 )
 
 // Make computes the plan from f.
@@ -130,22 +135,24 @@ func Make(f Facts) UpgradePlan {
 		Copies: append([]UpgradeCopy{}, f.Copies...), Findings: findings(f)}
 	oldAgents := maps.Clone(f.Agents)
 	maps.DeleteFunc(oldAgents, func(v string, _ int) bool { return version != "" && !outdated(v, version) })
-	onlyAgents := false
+	// Builds without a version cannot be told apart, so their upgrade is never known to be complete.
+	requested := version == f.Version && version != unversioned
+	finalized := false
 	switch {
 	case len(todo) > 0 && len(done) > 0 && f.Phase != Finalizing:
 		p.State = Rolling
-	case f.Phase == Waiting || f.Phase == Finalizing:
-	case len(todo) == 0 && version != "" && len(oldAgents) > 0:
-		p.State, onlyAgents = Ready, true // scripts wait for Ready after finalizing
+	case f.Phase == Rolling || f.Phase == Waiting || f.Phase == Finalizing:
+	case len(todo) == 0 && version != "" && (len(oldAgents) > 0 || requested):
+		p.State, finalized = Ready, true // scripts wait for Ready after finalizing
 	default:
 		p.State, todo, done = Ready, f.Controllers, nil // all run the same release, so plan the next upgrade
 	}
 	begun := p.State != Ready
-	saved := onlyAgents || !f.Backup.IsZero() && (begun || f.Now.Sub(f.Backup) < freshBackup)
+	saved := finalized || !f.Backup.IsZero() && (begun || f.Now.Sub(f.Backup) < freshBackup)
 	p.Steps = append(p.Steps, UpgradeStep{Title: "Make a backup", State: state(saved), Commands: []string{"csm backup create --wait"}})
 	for _, c := range done {
 		s := replace(c, "")
-		s.State = state(c.Reachable && c.Voter && c.Lag <= caughtUp)
+		s.State = state(c.Reachable && (c.Voter || c.Reader) && c.Lag <= caughtUp)
 		p.Steps = append(p.Steps, s)
 	}
 	slices.SortStableFunc(todo, func(a, b Controller) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a.Name, b.Name)) })
@@ -153,11 +160,11 @@ func Make(f Facts) UpgradePlan {
 		p.Steps = append(p.Steps, replace(c, " from "+c.Version))
 	}
 	p.Steps = append(p.Steps,
-		UpgradeStep{Title: "Finalize the upgrade, as soon as you do not want to go back to the old release", State: state(onlyAgents),
+		UpgradeStep{Title: "Finalize the upgrade, as soon as you do not want to go back to the old release", State: state(finalized),
 			Commands: []string{"csm status --verify", "csm system finalize-upgrade --reason REASON --dry-run",
 				"csm system finalize-upgrade --reason REASON --plan HASH"},
 			Wait: "until `csm system plan-upgrade` no longer says that the schema changes"},
-		UpgradeStep{Title: "Upgrade the agents, in any order" + agents(oldAgents), State: Later,
+		UpgradeStep{Title: "Upgrade the agents, in any order" + agents(oldAgents), State: state(finalized && len(oldAgents) == 0),
 			Commands: []string{"apt install ./csm-agent_*.deb   # on each node; or: dnf install ./csm-agent-*.rpm"}})
 	mark(p.Steps)
 	return p
@@ -199,10 +206,14 @@ func replace(c Controller, from string) UpgradeStep {
 	if c.Leader {
 		title += ", which leads"
 	}
+	back := " votes again"
+	if c.Reader {
+		back = " answers again"
+	}
 	return UpgradeStep{Title: title, State: Later, Controller: c.Name,
 		Commands: []string{"apt install ./csm-controller_*.deb   # or: dnf install ./csm-controller-*.rpm",
 			"systemctl restart csm-controller"},
-		Wait: "until `csm system plan-upgrade` says that this step is done: " + c.Name + " votes again and has caught up"}
+		Wait: "until `csm system plan-upgrade` says that this step is done: " + c.Name + back + " and has caught up"}
 }
 
 // findings returns the problems that would make the next restart dangerous.
@@ -220,7 +231,7 @@ func findings(f Facts) []UpgradeFinding {
 			add("start csm-controller there, with the new release if it runs the old one, or remove it: "+
 				"csm system remove "+c.Name+" --reason ...",
 				"%s does not answer", c.Name)
-		case !c.Voter:
+		case !c.Voter && !c.Reader:
 			add("wait until it has caught up: `csm status` shows its lag and what is missing", "%s does not vote", c.Name)
 		case c.Lag > caughtUp:
 			add("wait until it has caught up", "%s is %d entries behind the leader", c.Name, c.Lag)
@@ -259,6 +270,14 @@ func target(f Facts) (version string) {
 	return version
 }
 
+// ReleaseName returns the version as programs report it: packages and archives write v1.2.3 as 1.2.3.
+func ReleaseName(version string) string {
+	if strings.Contains(version, ".") && semver.IsValid("v"+version) {
+		return "v" + version
+	}
+	return version
+}
+
 func outdated(version, target string) bool {
 	if semver.IsValid(version) && semver.IsValid(target) {
 		return semver.Compare(version, target) < 0
@@ -280,6 +299,11 @@ func agents(byVersion map[string]int) string {
 		all[i] = fmt.Sprintf("%d run %s", byVersion[v], v)
 	}
 	return " (" + strings.Join(all, ", ") + ")"
+}
+
+// Complete reports whether every step is done.
+func (p UpgradePlan) Complete() bool {
+	return len(p.Steps) > 0 && !slices.ContainsFunc(p.Steps, func(s UpgradeStep) bool { return s.State != Done })
 }
 
 // OnlyAgentsRemain reports whether the last step is the one to do now.

@@ -88,12 +88,47 @@ func TestThePlanGoesOnWhereTheUpgradeStands(t *testing.T) {
 			"rolling backup:done csm2:done csm3:done csm1:now finalize:later"},
 		"agents remain": {func(f *Facts) { f.Agents = map[string]int{"v1.2.0": 1, "0e8e2e3": 2} },
 			"ready backup:done csm1:done csm2:done csm3:done finalize:done"},
+		"one is down before finalizing": {func(f *Facts) {
+			upgraded(f, "csm1", "csm2", "csm3")
+			f.Phase, f.Controllers[2].Reachable, f.Agents = "rolling", false, map[string]int{"v1.2.0": 2}
+		}, "rolling backup:done csm1:done csm2:done csm3:now finalize:later"},
+		"a reader is done": {func(f *Facts) {
+			upgraded(f, "csm3")
+			f.Phase, f.Controllers[2].Voter, f.Controllers[2].Reader = "rolling", false, true
+		}, "rolling backup:done csm3:done csm2:now csm1:later finalize:later"},
 		"agents are ahead": {func(f *Facts) { f.Agents = map[string]int{"v1.3.0": 2} },
 			"ready backup:done csm2:now csm3:later csm1:later finalize:later"},
 	} {
 		if got := short(Make(system(c.change))); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
 		}
+	}
+}
+
+func TestAnUpgradeIsCompleteOnlyWhenEverythingRunsTheRequestedRelease(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Facts)
+		want   bool
+	}{
+		"all run it":           {func(*Facts) {}, true},
+		"named as a package":   {func(f *Facts) { f.Version = ReleaseName("1.2.0") }, true},
+		"with a reader":        {func(f *Facts) { f.Controllers[2].Voter, f.Controllers[2].Reader = false, true }, true},
+		"a newer release":      {func(f *Facts) { f.Version = ReleaseName("1.3.0") }, false},
+		"an old agent":         {func(f *Facts) { f.Agents["v1.1.0"] = 1 }, false},
+		"a controller is down": {func(f *Facts) { f.Controllers[2].Reachable = false }, false},
+		"not finalized":        {func(f *Facts) { f.Phase = Waiting }, false},
+		"builds without a version": {func(f *Facts) {
+			f.Version, f.Agents, f.Controllers = "dev", nil, []Controller{{Version: "dev", Voter: true, Reachable: true}}
+		}, false},
+	} {
+		f := system(func(f *Facts) { f.Version, f.Agents = "v1.2.0", map[string]int{"v1.2.0": 2} })
+		c.change(&f)
+		if p := Make(f); p.Complete() != c.want || c.want && len(p.Findings) > 0 {
+			t.Errorf("%s: %s, %+v", name, short(p), p.Findings)
+		}
+	}
+	if got := ReleaseName("1234567"); got != "1234567" {
+		t.Errorf("a commit became %s", got)
 	}
 }
 

@@ -12,7 +12,7 @@ func TestAnUpgradeIsPlannedAndFinalized(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.golden("upgrade_plan", u.exits(10, u.run("upgrade", "plan")).out) // the world has no backups
-	if r := u.ok(u.run("system", "finalize-upgrade", "--reason", "it stays")); !strings.Contains(r.out, "is finalized") {
+	if r := u.ok(u.run("system", "finalize-upgrade", "--reason", "it stays")); !strings.Contains(r.out, "nothing was changed") {
 		t.Errorf("nothing to finalize: %+v", r)
 	}
 	since := u.w.Log.Clock.Now().Add(-2 * time.Hour)

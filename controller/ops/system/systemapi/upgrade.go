@@ -101,7 +101,7 @@ func (s *api) planOf(ctx context.Context, u consensus.Upgrade, version string) (
 			continue // not yet a member
 		}
 		f.Controllers = append(f.Controllers, upgrade.Controller{Name: m.Name, Version: m.Version,
-			Leader: m.Name == st.Leader, Voter: m.Voter, Reachable: m.Reachable,
+			Leader: m.Name == st.Leader, Voter: m.Voter, Reader: m.State == "reader", Reachable: m.Reachable,
 			Lag: m.Lag, Clock: m.ClockOffset, DiskFree: m.DiskFree, Behind: slices.Contains(u.Behind, m.Name)})
 	}
 	copies, err := s.Env.Store.Copies(ctx, u.Pending)

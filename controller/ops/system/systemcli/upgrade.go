@@ -31,7 +31,7 @@ func Upgrade(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "release", "",
 		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
+		p, raw, err := readPlan(s, cli.Pick(upgrade.ReleaseName(version), ui.Version))
 		if err != nil {
 			return err
 		}
@@ -110,9 +110,12 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	if !p.Since.IsZero() {
 		since = ", since " + ui.Span(max(now.Sub(p.Since), 0))
 	}
-	if p.OnlyAgentsRemain() {
+	switch {
+	case p.Complete():
+		line("the upgrade to %s is complete; to plan the next one, upgrade csm or use --release", p.Version)
+	case p.OnlyAgentsRemain():
 		line("the controllers are upgraded; the agents remain")
-	} else {
+	default:
 		line("%s%s", cli.Pick(planStates[p.State], p.State), since)
 	}
 	for _, f := range p.Findings {
@@ -175,6 +178,10 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		if s.DryRun {
 			return s.Print(ui.View{Object: raw})
 		}
+		if nothingFinalized(p.State, after.State) {
+			return s.Print(ui.View{Object: raw, Text: "nothing was changed: the schema of the running controllers is finalized already; " +
+				"`csm system plan-upgrade` shows what remains\n"})
+		}
 		if s.Wait {
 			if after, raw, err = awaitFinalized(s); err != nil {
 				return err
@@ -186,6 +193,12 @@ func systemFinalize(a *cli.App) *cobra.Command {
 		}
 		return s.Print(ui.View{Object: raw, Text: text})
 	})
+}
+
+// nothingFinalized reports whether an accepted request found no schema change, from the plan's states around it. That
+// happens before the first controller is upgraded, and in an upgrade to a release with the same schema.
+func nothingFinalized(before, after string) bool {
+	return before == after && (after == upgrade.Ready || after == upgrade.Rolling)
 }
 
 // awaitFinalized waits until all schema changes are in force.
