@@ -291,10 +291,18 @@ func (l *Load) Reconnect() error {
 }
 
 // Drop removes the keyspace; the load must have been paused.
-func (l *Load) Drop(ctx context.Context) error {
+func (l *Load) Drop(ctx context.Context) (err error) {
 	l.long.RLock()
 	defer l.long.RUnlock()
-	return l.session.Query(`DROP KEYSPACE IF EXISTS ` + l.o.Keyspace).Consistency(gocql.All).ExecContext(ctx)
+	// A drop flushes to disk. On a busy node that outlasts the timeout of a query.
+	const attempts = 12
+	for range attempts {
+		err = l.session.Query(`DROP KEYSPACE IF EXISTS ` + l.o.Keyspace).Consistency(gocql.All).ExecContext(ctx)
+		if !errors.Is(err, gocql.ErrTimeoutNoResponse) {
+			break
+		}
+	}
+	return err
 }
 
 // Pause stops sending queries. The connections stay open until Stop.

@@ -357,7 +357,7 @@ func (d *drill) close() error {
 	for i, l := range d.loads {
 		l.Pause()
 		if err := l.Drop(ctx); err != nil {
-			left = append(left, d.ask.named(i))
+			left = append(left, fmt.Sprintf("%s (%v)", d.ask.named(i), err))
 		}
 		l.Stop()
 	}
