@@ -35,7 +35,9 @@ func TestWhatALaggingControllerDoesNotKnowIsNotSaidToBeMissing(t *testing.T) {
 		again        bool
 		code         fault.Code
 	}{
-		{"a read", false, false, 0, nil, lagging{lag: 1}, false, fault.NotFound},
+		{"a read of what is nowhere", false, false, 0, nil, lagging{}, false, fault.NotFound},
+		{"a read of what another controller made a moment ago", false, false, 0, nil, lagging{lag: 1}, true, fault.NotFound},
+		{"a read without a quorum", false, false, 0, nil, lagging{err: behind}, false, fault.NotFound},
 		{"a read while acknowledged writes are not applied", false, false, 0, behind, lagging{}, false, fault.Unavailable},
 		{"a change of what is nowhere", true, false, 0, nil, lagging{}, false, fault.NotFound},
 		{"a change of what another controller made a moment ago", true, false, 0, nil, lagging{lag: 1}, true, fault.NotFound},
