@@ -191,11 +191,22 @@ func (b *Backups) Get(ctx context.Context, id string) (Backup, error) {
 
 // LastVerified returns when the newest usable backup was verified, or zero if there is none. It works on any controller.
 func (b *Backups) LastVerified(ctx context.Context) (time.Time, error) {
+	k, err := b.newestUsable(ctx)
+	return k.Verified, err
+}
+
+// LastCreated is like LastVerified, but returns when that backup was made. A restore loses all later changes.
+func (b *Backups) LastCreated(ctx context.Context) (time.Time, error) {
+	k, err := b.newestUsable(ctx)
+	return k.Created, err
+}
+
+func (b *Backups) newestUsable(ctx context.Context) (Backup, error) {
 	all, err := state.Read(ctx, b.store, list)
 	if i := slices.IndexFunc(all, Backup.Usable); i >= 0 {
-		return all[i].Verified, nil
+		return all[i], nil
 	}
-	return time.Time{}, err
+	return Backup{}, err
 }
 
 // Open opens a ready backup with this controller's key.

@@ -25,11 +25,17 @@ func (f *fixture) backUp(b *backup.Backups) backup.Backup {
 	f.t.Helper()
 	k, err := b.Create(f.t.Context(), "ann", "")
 	f.must(err)
+	f.awaitJob(b)
+	return k
+}
+
+// awaitJob waits for the newest job.
+func (f *fixture) awaitJob(b *backup.Backups) {
+	f.t.Helper()
 	all, err := b.Jobs.List(f.t.Context(), "")
 	f.must(err)
 	_, err = b.Jobs.Wait(f.t.Context(), all[0].Name)
 	f.must(err)
-	return k
 }
 
 // checked returns the newest record after two checks.
@@ -69,6 +75,21 @@ func TestABackupIsJudgedByItsFile(t *testing.T) {
 		if k := f.checked(b); !k.Usable() || k.Problem != "" {
 			t.Errorf("%s and put back: %+v", name, k)
 		}
+	}
+}
+
+func TestVerifyingDoesNotMakeABackupRecent(t *testing.T) {
+	f := newFixture(t)
+	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder})
+	id := f.backUp(b).ID
+	f.log.Clock.Advance(48 * time.Hour)
+	_, err := b.Verify(t.Context(), id, "ann")
+	f.must(err)
+	f.awaitJob(b)
+	verified, err := b.LastVerified(t.Context())
+	f.must(err)
+	if created, err := b.LastCreated(t.Context()); err != nil || verified.Sub(created).Round(time.Hour) != 48*time.Hour {
+		t.Errorf("created %s, verified %s, %v", created, verified, err)
 	}
 }
 

@@ -39,8 +39,8 @@ func newDrills(t *testing.T) (*Drills, *quorum) {
 	w := newTable(t)
 	q := &quorum{Log: w.Log}
 	return New(Options{Name: "csm1", Store: w.Store, Log: w.Log, Quorum: q,
-		LastVerified: func(context.Context) (time.Time, error) { return time.Now(), nil },
-		Newest:       func(context.Context) (string, error) { return "csm2", nil }, Logger: slog.New(slog.DiscardHandler)}), q
+		LastBackup: func(context.Context) (time.Time, error) { return time.Now(), nil },
+		Newest:     func(context.Context) (string, error) { return "csm2", nil }, Logger: slog.New(slog.DiscardHandler)}), q
 }
 
 func TestADueDrillRunsWhenItIsSafe(t *testing.T) {

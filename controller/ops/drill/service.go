@@ -39,10 +39,9 @@ type Options struct {
 	Quorum Quorum
 	// Gates must be the same gates that were passed to Module.
 	Gates Gates
-	// LastVerified returns when a backup was last verified. Newest returns the controller that has the newest verified
-	// backup.
-	LastVerified func(ctx context.Context) (time.Time, error)
-	Newest       func(ctx context.Context) (controller string, err error)
+	// LastBackup returns when the newest verified backup was made. Newest returns the controller that has it.
+	LastBackup func(ctx context.Context) (time.Time, error)
+	Newest     func(ctx context.Context) (controller string, err error)
 	// Tokens are the HSM tokens of all controllers.
 	Tokens func(ctx context.Context) ([]Token, error)
 	Logger *slog.Logger
@@ -168,7 +167,7 @@ func (d *Drills) facts(ctx context.Context) (f facts, err error) {
 			controller{name: m.Name, voter: m.Voter, reachable: m.Reachable, clock: m.ClockOffset, lag: m.Lag,
 				pending: m.State == string(members.Pending)})
 	}
-	f.backup, err = d.LastVerified(ctx)
+	f.backup, err = d.LastBackup(ctx)
 	return f, err
 }
 

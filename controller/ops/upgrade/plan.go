@@ -42,7 +42,7 @@ type Facts struct {
 	// Opens lists the features that finalizing enables, and Copies the tables that it copies.
 	Opens  []string
 	Copies []UpgradeCopy
-	// Backup is when a backup was last verified.
+	// Backup is when the newest verified backup was made.
 	Backup time.Time
 	// Agents is the number of agents for each version.
 	Agents map[string]int

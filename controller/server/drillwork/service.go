@@ -11,7 +11,7 @@ import (
 // Drills returns the service that coordinates drills, and gives member the work for the drills of any coordinator.
 func (w *Work) Drills(member *drill.Member, quorum drill.Quorum, gates drill.Gates) *drill.Drills {
 	d := drill.New(drill.Options{Name: w.Installation.Name, Store: w.Domain.Store, Log: rest.Log(quorum), Quorum: quorum, Gates: gates,
-		LastVerified: w.Backups.LastVerified, Newest: w.holderOfNewestBackup, Tokens: w.listTokens, Logger: w.Logger})
+		LastBackup: w.Backups.LastCreated, Newest: w.holderOfNewestBackup, Tokens: w.listTokens, Logger: w.Logger})
 	member.Work = map[string]drill.Work{drill.Restore: w.Restore, drill.TokenLost: w.Sign}
 	member.Serve(d)
 	return d

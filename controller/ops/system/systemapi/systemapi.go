@@ -25,7 +25,7 @@ type Deps struct {
 	Health *health.Sources
 	// Pin returns the pin of the system CA's signing root, or "" if it is unknown.
 	Pin func(ctx context.Context) string
-	// LastBackup returns when a backup was last verified.
+	// LastBackup returns when the newest verified backup was made.
 	LastBackup func(ctx context.Context) (time.Time, error)
 	// Stopping reports whether this controller is shutting down, which makes it unready.
 	Stopping func() bool
