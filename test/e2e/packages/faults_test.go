@@ -16,7 +16,7 @@ func (h *hour) breakAndMend() {
 func (h *hour) wrongPassword(n int) {
 	s := h.hosts[n]
 	s.do("sed -i.kept 's/keystore_password: changeit-1234/keystore_password: changeit-4321/' /etc/cassandra/cassandra.yaml")
-	h.named(problem{node: n, kind: "restart-fails", says: "cannot load store"})
+	h.named(problem{node: n, kind: "restart-fails", says: "the password does not open"})
 	s.do("mv /etc/cassandra/cassandra.yaml.kept /etc/cassandra/cassandra.yaml")
 	h.well("the password was corrected")
 }
@@ -34,6 +34,7 @@ head -c 7M /dev/zero >/etc/cassandra/tls/filler`)
 
 func (h *hour) wrongPort(n int) {
 	s := h.hosts[n]
+	s.do("systemctl stop csm-agent && rm /var/lib/csm-agent/*/status.json") // or it would use the addresses that it has learnt
 	s.do("cp /etc/csm/agent.yaml /root/ && sed -i 's/:9641/:9699/g' /etc/csm/agent.yaml && systemctl restart csm-agent")
 	h.named(problem{node: n, kind: "agent-away", says: "no controller hears the agent", local: ":9699"})
 	s.do("cp /root/agent.yaml /etc/csm/agent.yaml && systemctl restart csm-agent")

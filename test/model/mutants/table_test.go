@@ -150,7 +150,7 @@ var mutants = []mutant{
 	{decideFile, "if v.Phase == phases.Retire && s.Leaf == phases.Before ||\n\t\tv", `if v`},
 	{decideFile, `v.Phase == phases.Withdrawing && v.Kind != Takeover && s.Leaf == phases.After {`, `false {`},
 	{askedFile, `case s.Leaf == phases.After && !r.phase.Undo():`, `case s.Leaf == phases.After && r.phase != phases.Undoing:`},
-	{viewFile, `x.Stale = !done`, `x.Stale = true`},
+	{viewFile, `x.Stale = !done`, `x.Stale = true || done`},
 
 	{typesFile, `return !m.Waiting && (m.Aside == "" || m.Up)`, `return !m.Waiting && m.Aside == ""`},
 	{typesFile, `return !m.Waiting && (m.Aside == "" || m.Up)`, `return !m.Waiting`},
@@ -311,7 +311,7 @@ var mutants = []mutant{
 	{sysWish, `!leaf.NotAfter.After(w.Stray[id].NotAfter) ||`, `false ||`},
 	{sysWish, `|| bytes.Equal(w.Foreign[id], sum[:])`, `|| false && bytes.Equal(w.Foreign[id], sum[:])`},
 	{sysApply, `if leaf.Issuer == "" {`, `if false {`},
-	{sysView, `s.stray[id] = leaf.Seq < l.Seq`, `s.stray[id] = leaf.Seq < l.Seq-100`},
+	{sysView, `s.stray[id] = leaf.Seq < l.Seq`, `s.stray[id] = false && leaf.Seq < l.Seq`},
 	{sysWish, `if x.phase.Undo() {`, `if false {`},
 	{sysWish, `if len(w.Bundle) > 1 {`, `if false {`},
 
