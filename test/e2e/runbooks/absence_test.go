@@ -130,6 +130,7 @@ func TestASystemThatWasOffFor400DaysComesBack(t *testing.T) {
 	x.expect("csm system grace --end --reason 'all agents are back'", 0)
 	x.expect("csm status --verify", 0)
 	x.expect("csm check expiry", 0)
+	x.expect("csm backup create --wait", 0, "ready")
 	x.expect("csm doctor", 0)
 }
 
@@ -139,7 +140,8 @@ func made400DaysAgo(t *testing.T, dir, past string) *absence {
 	// Programs as they are shipped do not know this variable: it stays set to the end.
 	name, value, _ := strings.Cut(clock.Shift(-away), "=")
 	t.Setenv(name, value)
-	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-away) }})
+	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-away) },
+		Extra: fmt.Sprintf("backup: {to: %q}\n", "file://"+t.TempDir())})
 	x := &absence{operator: operator{t: t, p: p}, dir: dir, fleet: p.Fleet("prod"),
 		node: stopped(t, filepath.Join(dir, "n1"), "n1", p.Host(4))}
 	x.must(p.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
