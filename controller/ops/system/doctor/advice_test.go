@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 )
 
@@ -70,6 +71,15 @@ func TestAFreezeIsCriticalOnlyOverACertificateThatIsDue(t *testing.T) {
 		if !strings.HasPrefix(x.Severity+" "+x.Next, want+" --") {
 			t.Errorf("%s: got %+v, want %q", scope, x, want)
 		}
+	}
+}
+
+func TestExpiryUnderAFreezeAsksToUnfreeze(t *testing.T) {
+	t.Parallel()
+	alarm := freeze.Expiry{Stores: 2, First: noon}.Message(freeze.Freeze{Scope: "tenants/default/clusters/prod"})
+	x := worst(problem(alarm))
+	if x.Message != alarm || x.Next != "csm cluster unfreeze prod --reason WHY" || x.Runbook != Runbook("frozen-too-long") {
+		t.Errorf("got %+v", x)
 	}
 }
 

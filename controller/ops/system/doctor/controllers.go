@@ -24,7 +24,11 @@ func controllerProblems(f Facts, _ Limits) (out []Finding) {
 	for _, p := range f.Status.Problems {
 		x := Finding{Severity: Warning, Code: "problem", Check: CheckControllers, Resource: "system"}
 		x.Message, x.Next, _ = strings.Cut(p, ": ")
+		_, frozen, underFreeze := strings.Cut(p, " under the freeze of ")
 		switch {
+		case underFreeze:
+			scope, _, _ := strings.Cut(frozen, ",")
+			x.Message, x.Next, x.Runbook = p, "csm "+unfreezeCommand(scope)+" --reason WHY", Runbook("frozen-too-long")
 		case strings.Contains(p, "the clock of "):
 			x.Runbook = Runbook("clock-wrong")
 		case strings.Contains(p, "the disk of "):

@@ -76,7 +76,7 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 			if left <= 0 {
 				when = "expired " + cli.Ago(f.Now, s.NotAfter) + ": do NOT restart this node"
 			}
-			x.Message = fmt.Sprintf("the certificate of store %s %s; why it was not renewed: %s", s.Name, when, n.Why)
+			x.Message = fmt.Sprintf("the certificate of store %s %s; why it was not renewed: %s", resource.Last(s.Name), when, n.Why)
 			out = append(out, x)
 		}
 	}
