@@ -130,7 +130,6 @@ func TestASystemThatWasOffFor400DaysComesBack(t *testing.T) {
 	x.expect("csm system grace --end --reason 'all agents are back'", 0)
 	x.expect("csm status --verify", 0)
 	x.expect("csm check expiry", 0)
-	x.expect("csm backup create --wait", 0, "ready")
 	x.expect("csm doctor", 0)
 }
 
@@ -140,8 +139,7 @@ func made400DaysAgo(t *testing.T, dir, past string) *absence {
 	// Programs as they are shipped do not know this variable: it stays set to the end.
 	name, value, _ := strings.Cut(clock.Shift(-away), "=")
 	t.Setenv(name, value)
-	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-away) },
-		Extra: fmt.Sprintf("backup: {to: %q}\n", "file://"+t.TempDir())})
+	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-away) }, Extra: backupFolder(t)})
 	x := &absence{operator: operator{t: t, p: p}, dir: dir, fleet: p.Fleet("prod"),
 		node: stopped(t, filepath.Join(dir, "n1"), "n1", p.Host(4))}
 	x.must(p.API.Do(t.Context(), http.MethodPost, "/v1/tenants/default/clusters",
@@ -174,6 +172,7 @@ func (x *absence) controllersComeBack(today string) {
 	x.must(x.p.Login(admin))
 	x.must(x.p.Ready(ctx))
 	x.context()
+	x.expect("csm backup create --wait", 0, "ready")
 	x.expect("csm status --verify", 0)
 	for _, c := range x.p.Controllers {
 		x.must(controllers.Eventually(ctx, 20*time.Second, func() error {

@@ -42,8 +42,7 @@ func TestTheRunbooksOfHSMs(t *testing.T) {
 	}
 	rudehsm.UseHelper(t)
 	bin, dir := programs.Dir(t), t.TempDir()
-	o := operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: "backup: {to: \"file://" + t.TempDir() + "\"}\n"}),
-		bin, nil, t}
+	o := operator{t, found(t, controllers.Options{Dir: dir, Bin: bin, Extra: backupFolder(t)}), bin, nil, t}
 	o.context()
 	o.expect("csm backup create --wait", 0, "ready")
 	h := hsms{operator: o, pin: filepath.Join(dir, "token.pin"), a: rudehsm.NewToken(t, "prod", "1234"),

@@ -111,6 +111,11 @@ func found(t *testing.T, o controllers.Options) *controllers.Plane {
 	return p
 }
 
+// backupFolder returns the configuration of a folder for backups. Without a backup, the doctor is never satisfied.
+func backupFolder(t *testing.T) string {
+	return fmt.Sprintf("backup: {to: %q}\n", "file://"+t.TempDir())
+}
+
 // context tells csm of the controllers and of the administrator's certificate.
 func (o operator) context() {
 	o.t.Helper()

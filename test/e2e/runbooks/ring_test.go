@@ -65,7 +65,7 @@ func madeLongAgo(t *testing.T) *deployment {
 	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	name, value, _ := strings.Cut(clock.Shift(-old), "=")
 	t.Setenv(name, value)
-	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-old) }})
+	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-old) }, Extra: backupFolder(t)})
 	e := &deployment{absence: &absence{operator: operator{t, p, past, nil, t}, dir: dir}}
 	e.context()
 	e.expect("csm cluster create prod-eu --ca root --cassandra-name ring", 0)
@@ -110,7 +110,7 @@ func (e *deployment) certificateExpired(t *testing.T) {
 	for _, a := range e.agents {
 		e.run(a)
 	}
-	out := e.expect("csm doctor -c prod-eu", 10, "prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
+	out := e.expect("csm doctor -c prod-eu", 10, "Cassandra on prod-eu/n7, prod-eu/n8", "runbooks/certificate-expired.md",
 		"next: csm cluster reissue -c prod-eu --reason expired --dry-run")
 	if !strings.HasPrefix(out, "critical prod-eu/n7: do NOT restart Cassandra on ") {
 		t.Errorf("the first line is not the first rule: %s", out)

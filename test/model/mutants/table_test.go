@@ -89,7 +89,7 @@ var mutants = []mutant{
 	{viewFile, `	if more {`, `	if false && more {`},
 	{viewFile, "if s.r.phase.Undo() {\n\t\toutgoing, stays", "if false {\n\t\toutgoing, stays"},
 	{outsideFile, `if n.Incarnation == 0 ||`, `if true || n.Incarnation == 0 ||`},
-	{outsideFile, `minds && n.Agent == record.Revoked ||`, `minds && false ||`},
+	{outsideFile, `minds && n.Agent == record.Revoked ||`, `false && minds && n.Agent == record.Revoked ||`},
 	{outsideFile, `case i >= 0:`, `case false:`},
 	{outsideFile, `n.Running && n.Connected, "normal"`, `true, "normal"`},
 	{leaversFile, `return m.neverStarted() || lacks >= 2 || o.revoked[m.Node]`, `return true`},
