@@ -55,7 +55,8 @@ func (w world) finish(s succession) {
 	w.must(w.Controllers[1].Admin(w.t.Context(), "admin", file))
 	w.must(w.Login(file))
 	s = w.until(s, "nothing is in the way", func(s succession) bool { return len(s.Reasons) == 1 && s.Reasons[0].Code == "by-hand" })
-	w.must(w.verb(s, "retire", map[string]any{}))
+	// The sighting of a replaced controller can expire before its successor is seen, which closes a gate again.
+	w.must(controllers.Eventually(w.t.Context(), 20*time.Second, func() error { return w.verb(s, "retire", map[string]any{}) }))
 	w.until(s, "done", func(s succession) bool { return s.Phase == "done" })
 }
 
@@ -80,7 +81,9 @@ func TestARotationOfTheSystemCAGoesOnWhateverBecomesOfItsControllers(t *testing.
 
 	lost := w.Controllers[2]
 	w.wipe(lost)
-	w.must(w.API.Do(ctx, http.MethodPost, "/v1/system/controllers/csm3:remove", map[string]string{"reason": "its disk is gone"}, nil))
+	w.must(controllers.Eventually(ctx, 20*time.Second, func() error { // if it led, an election comes first
+		return w.API.Do(ctx, http.MethodPost, "/v1/system/controllers/csm3:remove", map[string]string{"reason": "its disk is gone"}, nil)
+	}))
 	w.must(w.Admit(ctx, lost)) // by the pin of the root before
 	w.must(w.Ready(ctx))
 	s = w.until(s, "the one that joined is there", func(s succession) bool {
