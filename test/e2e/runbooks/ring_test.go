@@ -234,6 +234,13 @@ func (e *deployment) caCompromised(t *testing.T) {
 	e.expect("csm rotation start"+ask+" --plan "+hash[1]+" --reason 'INC-4711'", 0)
 	e.expect("csm rotation explain -c prod-eu", 0, "an emergency that gives up")
 	e.expect("csm rotation resume -c prod-eu --except links --reason 'INC-4711: every Cassandra was restarted' --yes", 0)
+	e.expect("csm rotation explain -c prod-eu", 0, "reload-budget") // the earlier runbooks have used it up
+	for _, a := range e.agents {
+		for _, counter := range must[[]string](t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
+			e.must(os.Remove(counter))
+		}
+		e.must(a.Restart(t.Context()))
+	}
 	if code, out := e.csm("csm rotation status -c prod-eu --wait --timeout 10m"); code != 0 {
 		t.Fatalf("exit %d: %s", code, out)
 	}
