@@ -79,7 +79,7 @@ func TestACassandraWithoutStoresGetsThemBeforeItsFirstStart(t *testing.T) {
 	first.await(agentRuns)
 	m.open("csm cluster adopt dev").exits(3)
 	m.open(join + " --work-dir .").exits(0)
-	first.await(`agent.yaml changed(?s:.*)msg=started`)
+	first.await(`agent.yaml changed(?s:.*)msg="inventory reported"`)
 
 	adopting := m.open("csm cluster adopt dev")
 	adopting.await(question)
