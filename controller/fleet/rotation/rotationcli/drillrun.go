@@ -227,11 +227,18 @@ func (d *drill) agreed() (api.RotationPlan, error) {
 	if err != nil {
 		return p, err
 	}
-	if !slices.Equal(d.gist(p), d.gist(d.plan)) {
-		return p, fault.New(fault.Stale, "plan-hash", "members, anchors or applications are others now than when the drill was agreed to").
+	if changed := differences(d.gist(d.plan), d.gist(p)); len(changed) > 0 {
+		return p, fault.New(fault.Stale, "plan-hash", "the plan has changed since it was confirmed: %.300s", strings.Join(changed, ", ")).
 			Do("check the plan again with --dry-run; the cluster was not changed")
 	}
 	return p, nil
+}
+
+// differences returns the items that only one of the lists has.
+func differences(before, after []string) []string {
+	return slices.DeleteFunc(slices.Concat(before, after), func(item string) bool {
+		return slices.Contains(before, item) && slices.Contains(after, item)
+	})
 }
 
 // gist is what a person agrees to in a plan.
@@ -242,11 +249,10 @@ func (d *drill) gist(p api.RotationPlan) []string {
 	}
 	for _, x := range p.Clients {
 		mine := slices.ContainsFunc(d.own, func(id string) bool { return strings.HasPrefix(id, x.Name) })
-		if !mine && !strings.HasPrefix(x.Name, "seen-") { // seen clients change often
+		if !mine && !x.Seen { // seen clients change often
 			out = append(out, "client "+x.Name)
 		}
 	}
-	slices.Sort(out)
 	return out
 }
 
