@@ -106,6 +106,16 @@ func TestABackupInAnotherFolderIsLostOnlyWithItsController(t *testing.T) {
 	}
 }
 
+func TestABackupSaysWhenANewKeyPreventedItsVerification(t *testing.T) {
+	f := newFixture(t)
+	f.kek = newFixture(t).kek // the backup is still encrypted to the old one
+	b := f.controller("csm1", f.log, backup.Options{Folder: f.folder})
+	f.backUp(b)
+	if k := f.checked(b); k.Usable() || !strings.Contains(k.Problem, "csm backup create") {
+		t.Errorf("got %+v", k)
+	}
+}
+
 func TestEveryControllerKnowsWhichKeyABackupNeeds(t *testing.T) {
 	f, next := newFixture(t), newFixture(t)
 	id := f.backUp(f.controller("csm1", f.log, backup.Options{Folder: f.folder})).ID

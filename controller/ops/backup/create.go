@@ -173,10 +173,14 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 	if k.State != Ready {
 		return err
 	}
-	if err := b.checkOpens(file); err != nil {
-		return err
-	}
 	record, began := k.command(), b.clock.Now()
+	if err := b.checkOpens(file); err != nil {
+		if !k.Verified.IsZero() {
+			return err
+		}
+		record.Problem = notVerified + "the controller's key was replaced meanwhile; run `csm backup create` again"
+		return errors.Join(err, b.recordResult(record, actor))
+	}
 	var report Report
 	if err == nil {
 		record.Location = file.Path

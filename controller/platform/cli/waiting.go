@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -21,6 +24,16 @@ func EndsWait(obstacle string) bool {
 // the request stays, and continues when the obstacle is removed.
 func NeedsOperator(name, cause, remedy string) error {
 	return fault.New(fault.Running, "still-running", "%s waits for an operator: %s", Short(name), cause).Do("%s", remedy)
+}
+
+// NextPoll pauses between two reads of --wait. ctx comes from WaitContext. At its deadline, the error says that what
+// is still running, and names the command that shows it.
+func NextPoll(ctx context.Context, what, command string) error {
+	err := Pause(ctx, 500*time.Millisecond)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fault.New(fault.Running, "still-running", "%s has not finished", what).Do("it continues; see `%s`", command)
+	}
+	return err
 }
 
 // RiskLines prints the risks of a plan.

@@ -149,9 +149,14 @@ func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 		}},
 		"key rotation": {report: "Differences from the backup:\n  none found", run: func(r simulatedRing) string {
 			r.prints(0, "key kek rotate --reason test --yes")
-			backup := r.backUp()
+			id := r.onlyID("backup create")
+			r.until("the backup has ended", func() bool { // unverified, if the new key came first
+				var b api.Backup
+				r.must(json.Unmarshal([]byte(r.prints(0, "api GET /v1/system/backups/"+id)), &b))
+				return !b.VerifyTime.IsZero() || b.Problem != ""
+			})
 			r.prints(0, "key rotate --reason test")
-			return backup
+			return r.backupFile(id)
 		}},
 		"distribute until retired":  {rotation("trust.pem", true), "retires it too and uses the CA next", "done"},
 		"reissue until retired":     {rotation("node.pem", true), "retires it too and uses the CA next", "done"},

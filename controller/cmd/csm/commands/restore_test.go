@@ -30,8 +30,10 @@ func startWithBackups(t *testing.T) *controller {
 }
 
 // backUp returns the file of a new backup.
-func (c *controller) backUp() string {
-	return filepath.Join(strings.TrimPrefix(c.config.Backup.To, "file://"), c.onlyID("backup create --wait")+".csmbackup")
+func (c *controller) backUp() string { return c.backupFile(c.onlyID("backup create --wait")) }
+
+func (c *controller) backupFile(id string) string {
+	return filepath.Join(strings.TrimPrefix(c.config.Backup.To, "file://"), id+".csmbackup")
 }
 
 // restore replaces the controller by one that is restored from file, with the same configuration.

@@ -108,6 +108,8 @@ func verify(a *cli.App) *cobra.Command {
 
 // follow prints a backup. With --wait it first waits until the backup fails or is verified after the time since.
 func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) error {
+	ctx, stop := s.WaitContext()
+	defer stop()
 	was := b.Revision
 	for s.Wait && !s.DryRun {
 		if b.VerifyTime.After(since) && b.Problem != "" {
@@ -121,7 +123,7 @@ func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) 
 		if b.State == "ready" && b.VerifyTime.After(since) {
 			break
 		}
-		err := cli.Pause(s.Cmd.Context(), 500*time.Millisecond)
+		err := cli.NextPoll(ctx, "the backup", "csm backup list")
 		if err != nil {
 			return err
 		}

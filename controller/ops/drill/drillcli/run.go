@@ -71,8 +71,10 @@ func follow(s *cli.Session, r api.DrillRun, raw json.RawMessage, headline, want 
 		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf("%s; see `csm system drill report %s`\n", headline, r.UID)})
 	}
 	s.Say("%s", headline)
+	ctx, stop := s.WaitContext()
+	defer stop()
 	for r.State == "running" {
-		if err := cli.Pause(s.Cmd.Context(), 500*time.Millisecond); err != nil {
+		if err := cli.NextPoll(ctx, "the drill", "csm system drill report "+r.UID); err != nil {
 			return err
 		}
 		within, cancel := context.WithTimeout(s.Cmd.Context(), 3*time.Second)

@@ -203,12 +203,14 @@ func nothingFinalized(before, after string) bool {
 
 // awaitFinalized waits until all schema changes are in force.
 func awaitFinalized(s *cli.Session) (api.UpgradePlan, json.RawMessage, error) {
+	ctx, stop := s.WaitContext()
+	defer stop()
 	for {
 		p, raw, err := cli.Get(s, op.GetUpgrade(op.GetUpgradeQuery{}))
 		if err != nil || p.State == upgrade.Ready {
 			return p, raw, err
 		}
-		if err := cli.Pause(s.Cmd.Context(), 500*time.Millisecond); err != nil {
+		if err := cli.NextPoll(ctx, "finalizing", "csm system plan-upgrade"); err != nil {
 			return p, nil, err
 		}
 	}
