@@ -73,7 +73,7 @@ scenario('an owner revokes a role in a review, and the result is exported', asyn
   await act(page, 'Start a review', { Name: 'web' }, 'Start a review')
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await visit(page, `/${tenant}`)
-  await page.getByRole('link', { name: /^Review: Access review/ }).click()
+  await page.getByRole('link', { name: 'Review: Access review prod/web' }).click()
   await see(page, 'SUPERUSER')
 
   await visit(developer, `${cluster}/accessReviews/web`)
