@@ -52,8 +52,9 @@ func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
 	s.listAcrossTenants()
 	keys := s.keysAtHome()
 	for _, tenant := range tenants {
-		s.importCertificate(keys, tenant, "expiredhost", -time.Hour)
+		// The awaited one comes first: an open alert takes in further certificates only once an hour.
 		expiring := s.importCertificate(keys, tenant, "expiringhost", time.Hour)
+		s.importCertificate(keys, tenant, "expiredhost", -time.Hour)
 		s.csm("compliance assess -T " + tenant)
 		label := map[string]string{"bank": "certificate " + expiring[:16], "shop": "shopexpiringhost"}[tenant]
 		s.csm("finding list -o json -T "+tenant, label)
