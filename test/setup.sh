@@ -35,6 +35,10 @@ need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 case "${1:-full}" in
 full)
   need spin spin
+  need cargo cargo-web # this and the next three build kryoptic; the package cargo is too old
+  need pkg-config pkg-config
+  compgen -G '/usr/lib/llvm-*/lib/libclang.so' >/dev/null || missing+=(libclang-dev)
+  [ -e /usr/include/sqlite3.h ] || missing+=(libsqlite3-dev)
   need rpm rpm
   need unzip unzip
   need haproxy haproxy

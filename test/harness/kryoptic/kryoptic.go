@@ -72,9 +72,12 @@ var build = sync.OnceValues(func() (string, error) {
 	if err := os.CopyFS(work, source); err != nil {
 		return "", err
 	}
-	if out, err := exec.Command("bash", filepath.Join(work, "build.sh"), dir).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building kryoptic (apt-get install cargo clang libclang-dev libsqlite3-dev pkg-config perl): %w\n%s",
-			err, out[max(0, len(out)-4000):])
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	// The tests of several packages may ask at once.
+	if out, err := exec.Command("flock", dir, "bash", filepath.Join(work, "build.sh"), dir).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building kryoptic (`make setup` installs its tools): %w\n%s", err, out[max(0, len(out)-4000):])
 	}
 	return filepath.Join(dir, "libkryoptic_pkcs11.so"), nil
 })
