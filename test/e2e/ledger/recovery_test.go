@@ -126,6 +126,7 @@ func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 			return s.API.Do(t.Context(), http.MethodGet, "/v1/system/ledger", nil, &l)
 		}
 		for must(t, read()); l.Phase != "migrating-to-"+kind && l.Job != ""; {
+			time.Sleep(20 * time.Millisecond) // stays below the rate limit
 			must(t, read())
 		}
 		t.Logf("killed in the phase %s", l.Phase)
