@@ -20,7 +20,7 @@ func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
 	s.issueMany(5)
 	s.fillAuditBlock()
 	s.awaitConnected()
-	s.follow("Migrate", "succeeded")
+	s.prints("csm ledger migrate --to cassandra --yes --wait", 0, "succeeded")
 	s.await("empty")
 	s.prints("csm retention segments -o wide", 0, "audit", "cassandra")
 

@@ -263,11 +263,14 @@ func (s *site) prints(script string, code int, words ...string) {
 	}
 }
 
-// await repeats `csm system ledger status` until it prints all the words.
+// statusCommand has the spelling that earlier releases know too.
+const statusCommand = "csm ledger status"
+
+// await repeats statusCommand until it prints all the words.
 func (s *site) await(words ...string) {
 	s.t.Helper()
 	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
-		out, _ := s.Try(s.t, "csm system ledger status")
+		out, _ := s.Try(s.t, statusCommand)
 		if slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(out, word) }) {
 			return fmt.Errorf("the status does not have %q: %s", words, out)
 		}
@@ -279,7 +282,7 @@ func (s *site) await(words ...string) {
 func (s *site) awaitConnected() {
 	s.t.Helper()
 	must(s.t, controllers.Eventually(s.t.Context(), patience, func() error {
-		if out, _ := s.Try(s.t, "csm system ledger status"); strings.Count(out, "connected") != len(s.Controllers) {
+		if out, _ := s.Try(s.t, statusCommand); strings.Count(out, "connected") != len(s.Controllers) {
 			return fmt.Errorf("not all controllers are connected: %s", out)
 		}
 		return nil

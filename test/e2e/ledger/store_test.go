@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgertest"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
@@ -75,7 +76,8 @@ type fixture struct {
 func newFixture(t *testing.T, k *keyspace.Keyspace) *fixture {
 	sources := []archive.Source{ledger.ArchiveSource()}
 	f := &fixture{t: t}
-	f.log = statetest.New(t, append(archivetest.Modules(sources), ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())...)
+	f.log = statetest.New(t, append(archivetest.Modules(sources), members.Module(),
+		ledger.Module(ledgertest.AnyIssuer{}, outbox.Guard), outbox.Module())...)
 	f.Fixture = archivetest.New(t, f.log, sources...)
 	f.store = &cassandra.Store{Keyspace: k, State: f.log.Store, Log: f, Keys: f.Keyring, Clock: f.log.Clock}
 	f.ledger = ledger.NewReplicated(f.log.Store, f.log.Clock).WithArchive(f.Archive).WithBodies(f.store)
