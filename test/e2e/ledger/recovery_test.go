@@ -115,7 +115,7 @@ func TestABackupFromTheMiddleOfAMigrationIsRestoredAfterItsEnd(t *testing.T) {
 func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 	fullTier(t)
 	node := startNode(t)
-	s := newSite(t, connectionTo(node), "eu-west")
+	s := newSite(t, connectionTo(node)+"limits: {requests_per_second: 5000}\n", "eu-west") // findAll reads without a pause
 	s.issueMany(600)
 	s.awaitConnected()
 	for _, kind := range []string{"cassandra", "embedded"} {
