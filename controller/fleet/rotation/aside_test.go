@@ -138,3 +138,19 @@ func TestAWayBackGoesOnWithoutWhoWasSetAside(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoreThatKeepsTheOldAnchorShrinksOnlyOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	r := w.start(young)
+	w.until(r.Name, phases.Reissued)
+	m := w.nodes[3]
+	m.pinned = true
+	w.stop(m)
+	w.setAside(r.Name, m)
+	w.until(r.Name, phases.Done)
+	w.catchUp(m)
+	if w.tick(); m.behind() || !m.trusted[old] {
+		t.Errorf("it trusts %v and has the target %v", m.trusted, m.target().Stores[0])
+	}
+}

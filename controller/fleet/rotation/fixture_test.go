@@ -83,6 +83,8 @@ type member struct {
 	leaf    string
 	trusted map[string]bool
 	served  []byte // fingerprint of that leaf
+	// pinned is true if the operator put the anchors into the truststore, so that a shrink leaves them.
+	pinned bool
 	// installed is the generation that a benchmark has brought it to.
 	installed uint64
 }
@@ -329,7 +331,7 @@ func (m *member) tryIssue(claim string) error {
 func (m *member) trusts(shrink bool) {
 	m.w.t.Helper()
 	t := m.target()
-	if shrink {
+	if shrink && !m.pinned {
 		clear(m.trusted)
 	}
 	for _, name := range []string{old, young} {
