@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
@@ -228,16 +229,19 @@ func (d *drill) agreed() (api.RotationPlan, error) {
 		return p, err
 	}
 	if changed := differences(d.gist(d.plan), d.gist(p)); len(changed) > 0 {
-		return p, fault.New(fault.Stale, "plan-hash", "the plan has changed since it was confirmed: %.300s", strings.Join(changed, ", ")).
-			Do("check the plan again with --dry-run; the cluster was not changed")
+		return p, fault.New(fault.Stale, "plan-hash", "the plan has changed since it was confirmed: %s",
+			clip.Ellipsis(strings.Join(changed, ", "), 300)).Do("check the plan again with --dry-run; the cluster was not changed")
 	}
 	return p, nil
 }
 
 // differences returns the items that only one of the lists has.
 func differences(before, after []string) []string {
+	before, after = slices.Sorted(slices.Values(before)), slices.Sorted(slices.Values(after))
 	return slices.DeleteFunc(slices.Concat(before, after), func(item string) bool {
-		return slices.Contains(before, item) && slices.Contains(after, item)
+		_, was := slices.BinarySearch(before, item)
+		_, is := slices.BinarySearch(after, item)
+		return was && is
 	})
 }
 
@@ -357,14 +361,14 @@ func (d *drill) clear(reasons []api.Reason) bool {
 
 // close ends the load and removes its keyspaces, also when the drill was interrupted.
 func (d *drill) close() error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(d.Cmd.Context()), drillOpen)
-	defer cancel()
 	var left []string
 	for i, l := range d.loads {
 		l.Pause()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(d.Cmd.Context()), drillOpen)
 		if err := l.Drop(ctx); err != nil {
 			left = append(left, fmt.Sprintf("%s (%v)", d.ask.named(i), err))
 		}
+		cancel()
 		l.Stop()
 	}
 	if left != nil {
