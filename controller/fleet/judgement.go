@@ -167,7 +167,11 @@ func judgeFinding(n Node, _ time.Time) (out []Condition) {
 			f.Severity, f.Message = "error", f.Message+"; the agent renews nothing in that store until this is corrected"
 		}
 		if f.Severity == "error" {
-			out = append(out, Condition{Type: f.Code, Severity: "warning", Resource: n.Name, Message: f.Message, Remedy: f.Remedy})
+			at := len(out)
+			if f.Code == "restart-fails" { // one-line views show only the first, and this one prevents an outage
+				at = 0
+			}
+			out = slices.Insert(out, at, n.newCondition(f.Code, "warning", f.Remedy, "%s", f.Message))
 		}
 	}
 	return out

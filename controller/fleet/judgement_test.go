@@ -73,6 +73,14 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 	}
 }
 
+func TestAFailingRestartIsTheFirstFinding(t *testing.T) {
+	n := wellNode()
+	n.Instance.Findings = []Finding{{Code: "store-disk-full", Severity: "error"}, {Code: "restart-fails", Severity: "error"}}
+	if got := judgeNode(n, judged); len(got) != 2 || got[0].Type != "restart-fails" {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestTroublesCountNodesAndNotConditions(t *testing.T) {
 	t.Parallel()
 	twice := Condition{Type: "leaf-expires", Severity: "warning"}
