@@ -111,9 +111,9 @@ func TestAnUpgradeIsCompleteOnlyWhenEverythingRunsTheRequestedRelease(t *testing
 		want   bool
 	}{
 		"all run it":           {func(*Facts) {}, true},
-		"named as a package":   {func(f *Facts) { f.Version = ReleaseName("1.2.0") }, true},
+		"named as a package":   {func(f *Facts) { f.Version = "1.2.0" }, true},
 		"with a reader":        {func(f *Facts) { f.Controllers[2].Voter, f.Controllers[2].Reader = false, true }, true},
-		"a newer release":      {func(f *Facts) { f.Version = ReleaseName("1.3.0") }, false},
+		"a newer release":      {func(f *Facts) { f.Version = "1.3.0" }, false},
 		"an old agent":         {func(f *Facts) { f.Agents["v1.1.0"] = 1 }, false},
 		"a controller is down": {func(f *Facts) { f.Controllers[2].Reachable = false }, false},
 		"not finalized":        {func(f *Facts) { f.Phase = Waiting }, false},
@@ -127,7 +127,7 @@ func TestAnUpgradeIsCompleteOnlyWhenEverythingRunsTheRequestedRelease(t *testing
 			t.Errorf("%s: %s, %+v", name, short(p), p.Findings)
 		}
 	}
-	if got := ReleaseName("1234567"); got != "1234567" {
+	if got := releaseName("1234567"); got != "1234567" {
 		t.Errorf("a commit became %s", got)
 	}
 }
