@@ -108,6 +108,7 @@ func (s *API) prepare(op *huma.Operation, permission string, h handler) handlerF
 // answering runs a handler on a current state, and turns its error into the response.
 func (s *API) answering(op *huma.Operation, permission string, h handler) handlerFunc {
 	_, whole := op.Metadata[wholeAnswer]
+	publicRead := permission == Public && op.Method == http.MethodGet // it must not keep the leader busy
 	return func(ctx context.Context, in any) (any, error) {
 		var behind error
 		if !whole { // AnswersWhole operations are high-volume and release their own slot when they start to wait
@@ -119,7 +120,7 @@ func (s *API) answering(op *huma.Operation, permission string, h handler) handle
 			}
 		}
 		out, err := h.run(ctx, in)
-		if fault.Is(err, fault.NotFound) || fault.HasReason(err, "no-issuer") {
+		if !publicRead && (fault.Is(err, fault.NotFound) || fault.HasReason(err, "no-issuer")) {
 			again, reason := s.missing(ctx, op.Method != http.MethodGet, behind, err)
 			if err = reason; again {
 				out, err = h.run(ctx, in)

@@ -3,7 +3,10 @@ package rest
 import (
 	"context"
 	"errors"
+	"net/http"
 	"testing"
+
+	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -54,5 +57,16 @@ func TestWhatALaggingControllerDoesNotKnowIsNotSaidToBeMissing(t *testing.T) {
 		if again != c.again || !fault.Is(err, c.code) || errors.Is(err, none) != (c.code == fault.NotFound) {
 			t.Errorf("%s: %t, %v", c.name, again, err)
 		}
+	}
+}
+
+func TestAPublicReadThatFindsNothingDoesNotAskTheLeader(t *testing.T) {
+	quorum := lagging{lag: 1}
+	s := &API{Deps: Deps{Quorum: &quorum, State: &quorum}}
+	read := s.answering(&huma.Operation{Method: http.MethodGet}, Public, handler{run: func(context.Context, any) (any, error) {
+		return nil, fault.New(fault.NotFound, "no-policy", "there is none")
+	}})
+	if _, err := read(withRequest(t.Context(), &Request{api: s}), nil); err == nil || quorum.applied != 0 {
+		t.Errorf("applied %d entries: %v", quorum.applied, err)
 	}
 }
