@@ -5,12 +5,14 @@ import (
 	"runtime"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/module"
 )
 
 // Version is set by the linker: -X github.com/cassandra-security-manager/csm/shared/cli.Version=v1.2.3. After `go
-// install MODULE@v1.2.3`, it is the module's version.
+// install`, it is the module's version, or the tag or commit of an unchanged checkout.
 var Version = "dev"
 
 func init() {
@@ -19,13 +21,18 @@ func init() {
 	}
 }
 
-// versionOf returns the module's version if the linker set none and the program was not built from a checkout.
+// versionOf names a program for which the linker set no version. Like the Makefile, it names a checkout between releases
+// by its commit: Go's pseudo-version would be ordered among the releases.
 func versionOf(set string, info *debug.BuildInfo) string {
-	fromCheckout := slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "vcs" })
-	if v := info.Main.Version; set == "dev" && v != "" && v != "(devel)" && !fromCheckout {
-		return v
+	v := info.Main.Version
+	if set != "dev" || v == "" || v == "(devel)" || strings.HasSuffix(v, "+dirty") {
+		return set
 	}
-	return set
+	fromCheckout := slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "vcs" })
+	if commit, err := module.PseudoVersionRev(v); err == nil && fromCheckout {
+		return commit[:min(8, len(commit))]
+	}
+	return v
 }
 
 // Build says what program this is.
