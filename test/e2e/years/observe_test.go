@@ -37,8 +37,18 @@ func (s *site) fresh() error {
 			return err
 		}
 	}
+	// A leader that has yet to apply a renewal when the clock jumps would see the previous certificate a step later, and alert.
+	for _, c := range s.Controllers {
+		if err := s.checkNodes(c.Address(9640)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *site) checkNodes(controller string) error {
 	var nodes struct{ Items []api.Node }
-	if err := s.read("node list -c prod", &nodes); err != nil || len(nodes.Items) != len(s.agents) {
+	if err := s.read("node list -c prod --server https://"+controller, &nodes); err != nil || len(nodes.Items) != len(s.agents) {
 		return errors.Join(err, errors.New("nodes are missing"))
 	}
 	for _, n := range nodes.Items {
