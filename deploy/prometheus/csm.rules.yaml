@@ -358,7 +358,8 @@ groups:
       description: "csm system grace --end when all are back."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/long-absence.md
   - alert: CSMBackupOld
-    expr: "time() - max(csm_backup_last_verified_timestamp_seconds) > 86400"
+    # Earlier releases export only the time of verification.
+    expr: "time() - (max(csm_backup_last_created_timestamp_seconds) or max(csm_backup_last_verified_timestamp_seconds)) > 86400"
     for: 30m
     labels:
       severity: warning

@@ -633,8 +633,10 @@ tests:
   interval: 1m
   input_series:
   - series: "csm_backup_last_verified_timestamp_seconds{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "0x120 7200x1600" # an old backup was verified again
+  - series: "csm_backup_last_created_timestamp_seconds{instance=\"csm1:9644\", job=\"csm\"}"
     values: "-90000x120 7200x1600"
-  - series: "csm_backup_last_verified_timestamp_seconds{instance=\"csm2:9644\", job=\"csm\"}"
+  - series: "csm_backup_last_created_timestamp_seconds{instance=\"csm2:9644\", job=\"csm\"}"
     values: "-90000x1721"
   alert_rule_test:
   - eval_time: 20m

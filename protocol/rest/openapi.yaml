@@ -2568,6 +2568,11 @@ components:
           format: int64
           minimum: 0
           type: integer
+        job:
+          description: 'in the answer to create and verify: the job that does the work'
+          examples:
+            - system/jobs/backup-1842
+          type: string
         location:
           description: file on that controller, or on what it mounts, or s3://BUCKET/KEY
           type: string

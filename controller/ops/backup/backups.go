@@ -189,19 +189,14 @@ func (b *Backups) Get(ctx context.Context, id string) (Backup, error) {
 	return Backup{}, noBackup(id)
 }
 
-// LastVerified returns when the newest usable backup was verified, or zero if there is none. It works on any controller.
-func (b *Backups) LastVerified(ctx context.Context) (time.Time, error) {
-	k, err := b.newestUsable(ctx)
-	return k.Verified, err
-}
-
-// LastCreated is like LastVerified, but returns when that backup was made. A restore loses all later changes.
+// LastCreated returns when the newest usable backup was made, or zero if there is none. A restore loses all later changes.
 func (b *Backups) LastCreated(ctx context.Context) (time.Time, error) {
-	k, err := b.newestUsable(ctx)
+	k, err := b.NewestUsable(ctx)
 	return k.Created, err
 }
 
-func (b *Backups) newestUsable(ctx context.Context) (Backup, error) {
+// NewestUsable returns the newest backup that is verified and intact, or the zero Backup. It works on any controller.
+func (b *Backups) NewestUsable(ctx context.Context) (Backup, error) {
 	all, err := state.Read(ctx, b.store, list)
 	if i := slices.IndexFunc(all, Backup.Usable); i >= 0 {
 		return all[i], nil

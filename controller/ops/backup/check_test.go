@@ -68,7 +68,7 @@ func TestABackupIsJudgedByItsFile(t *testing.T) {
 		f.checked(b)
 		f.must(harm())
 		k := f.checked(b)
-		if at, err := b.LastVerified(t.Context()); !k.Lost() || !at.IsZero() || err != nil {
+		if at, err := b.LastCreated(t.Context()); !k.Lost() || !at.IsZero() || err != nil {
 			t.Errorf("%s: %+v, verified at %s, %v", name, k, at, err)
 		}
 		f.must(errors.Join(os.WriteFile(path, intact, 0o600), os.Chtimes(path, time.Time{}, time.Unix(int64(k.Revision), 0))))
@@ -86,10 +86,10 @@ func TestVerifyingDoesNotMakeABackupRecent(t *testing.T) {
 	_, err := b.Verify(t.Context(), id, "ann")
 	f.must(err)
 	f.awaitJob(b)
-	verified, err := b.LastVerified(t.Context())
+	k, err := b.NewestUsable(t.Context())
 	f.must(err)
-	if created, err := b.LastCreated(t.Context()); err != nil || verified.Sub(created).Round(time.Hour) != 48*time.Hour {
-		t.Errorf("created %s, verified %s, %v", created, verified, err)
+	if created, err := b.LastCreated(t.Context()); err != nil || k.Verified.Sub(created).Round(time.Hour) != 48*time.Hour {
+		t.Errorf("created %s, verified %s, %v", created, k.Verified, err)
 	}
 }
 

@@ -47,7 +47,9 @@ func (b *Backups) begin(ctx context.Context, actor, reason string, scheduled boo
 	if err := job.Params(&params); err != nil { // a repeated request gets the backup of the first one
 		return Backup{}, err
 	}
-	return b.Get(ctx, params.Backup)
+	k, err := b.Get(ctx, params.Backup)
+	k.Job = job.Name
+	return k, err
 }
 
 func (b *Backups) nextID() string { return name(b.clock.Now(), b.store.Applied()) }
@@ -162,8 +164,9 @@ func (b *Backups) Verify(ctx context.Context, id, actor string) (Backup, error) 
 	if !b.tryAcquire() {
 		return k, busy(b.Controller)
 	}
-	_, err = b.start(ctx, &prepared{order: Order{ID: id}}, jobs.Request{Kind: verifyJob, Target: "system/backups/" + id,
+	job, err := b.start(ctx, &prepared{order: Order{ID: id}}, jobs.Request{Kind: verifyJob, Target: "system/backups/" + id,
 		Title: "Verify backup " + id, Params: jobParams{Backup: id}, Actor: actor})
+	k.Job = job.Name
 	return k, err
 }
 

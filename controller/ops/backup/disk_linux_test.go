@@ -61,7 +61,7 @@ func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 	}
 	was, err := os.ReadFile(first.Location)
 	f.must(err)
-	verified, err := b.LastVerified(ctx)
+	created, err := b.LastCreated(ctx)
 	f.must(err)
 	fill()
 
@@ -78,8 +78,8 @@ func TestAFullDiskLeavesEarlierBackupsAsTheyWere(t *testing.T) {
 		t.Errorf("the earlier backup was touched: %v", err)
 	}
 	f.must(f.verify(first.Location, backup.Key(f.recovery)))
-	if at, err := b.LastVerified(ctx); err != nil || !at.Equal(verified) {
-		t.Errorf("what the alert looks at went from %s to %s, %v", verified, at, err)
+	if at, err := b.LastCreated(ctx); err != nil || !at.Equal(created) {
+		t.Errorf("what the alert looks at went from %s to %s, %v", created, at, err)
 	}
 	entries, err := os.ReadDir(f.folder)
 	f.must(err)

@@ -87,6 +87,8 @@ type Backup struct {
 	// or the key of its writer, was replaced after the backup.
 	Description
 	OldShare, OldControllerKey bool
+	// Job names the job that Create or Verify started. Only their results have it.
+	Job string
 }
 
 // command returns the command that records the backup as it is.

@@ -480,6 +480,7 @@ type Backup struct {
 	CreateTime time.Time   `json:"createTime"`
 	ETag       string      `json:"etag"`
 	Index      int         `json:"index"`         // of the newest entry in it
+	Job        string      `json:"job,omitzero"`  // in the answer to create and verify: the job that does the work
 	Location   string      `json:"location"`      // file on that controller, or on what it mounts, or s3://BUCKET/KEY
 	Lock       *BackupLock `json:"lock,omitzero"` // object lock that keeps the file from being deleted now
 	Name       string      `json:"name"`

@@ -153,12 +153,13 @@ func backupOld(o operator) {
 	o.expect("csm backup create --wait --timeout 10m", 0, "ready")
 	o.expect("csm backup list", 0, "ready")
 	o.until(o.p.Controllers[0], verified, fresh)
+	o.until(o.p.Controllers[0], "csm_backup_last_created_timestamp_seconds", fresh)
 
 	before, at := o.files(), o.metric(o.p.Controllers[0], verified)
 	free := fill(o.t, o.backups(), 16<<10)
 	o.expect("csm backup create --wait --timeout 10m", 1, "does not fit into", "earlier ones are untouched", "free some space there")
 	o.expect("csm backup list", 0, "failed", "does not fit into")
-	o.until(o.p.Controllers[0], verified, is(at)) // which is what the alert looks at
+	o.until(o.p.Controllers[0], verified, is(at))
 	free()
 	if after := o.files(); fmt.Sprint(after) != fmt.Sprint(before) {
 		o.t.Errorf("a backup that did not fit left %v beside %v", after, before)

@@ -1,10 +1,12 @@
 package commands_test
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/pem"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
@@ -33,4 +35,18 @@ func TestABackupIsCreatedVerifiedAndDrilled(t *testing.T) {
 	u.prints(0, "drill list", "passed - 168h")
 	u.prints(0, "drill schedule restore --off --reason enough")
 	u.omits("drill list", "168h")
+}
+
+func TestWaitingForABackupEndsWithItsJobOrTheTimeout(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	stalled := make(chan struct{})
+	u.w.Backups.Omits = func(context.Context, state.Querier) ([]string, error) {
+		<-stalled
+		panic("the job ends, and the record stays as it is")
+	}
+	u.prints(9, "backup create --wait --timeout 3s", "csm backup list")
+	close(stalled)
+	u.w.WaitForJobs()
+	u.prints(1, "backup create --wait --timeout 1m", "csm job retry backup-")
 }

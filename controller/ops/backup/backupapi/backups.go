@@ -34,6 +34,7 @@ type Backup struct {
 	Lock       *BackupLock `json:"lock,omitempty" doc:"object lock that keeps the file from being deleted now"`
 	OldShare   bool        `json:"oldShare,omitempty" doc:"the recovery share was replaced after it, so a restore needs an earlier one"`
 	Notes      []string    `json:"notes,omitempty" doc:"which key a restore needs, and what the backup does not hold"`
+	Job        string      `json:"job,omitempty" doc:"in the answer to create and verify: the job that does the work" example:"system/jobs/backup-1842"`
 }
 
 // BackupLock is an active object lock, as the bucket reported it within the last hour.
@@ -54,7 +55,7 @@ func (s *api) backupOf(b backup.Backup) Backup {
 	return Backup{Name: resource.Backup(b.ID), UID: b.ID, ETag: rest.Etag(b.Revision), Revision: b.Revision,
 		CreateTime: b.Created, State: b.State, Controller: b.Controller,
 		Location: b.Location, Index: b.Index, Size: b.Size, SHA256: hex.EncodeToString(b.SHA256), Version: b.Version,
-		Scheduled:  b.Scheduled,
+		Scheduled: b.Scheduled, Job: b.Job,
 		VerifyTime: b.Verified, Problem: b.Problem, Lock: s.lockOf(b), OldShare: b.OldShare, Notes: b.Notes()}
 }
 

@@ -8,17 +8,19 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 )
 
-var lastVerified = feature.Desc("csm_backup_last_verified_timestamp_seconds",
-	"When the newest backup whose file is intact was verified, anywhere in the system; 0 if there is none.")
+var (
+	lastVerified = feature.Desc("csm_backup_last_verified_timestamp_seconds",
+		"When the newest backup whose file is intact was verified, anywhere in the system; 0 if there is none.")
+	lastCreated = feature.Desc("csm_backup_last_created_timestamp_seconds",
+		"When the newest verified and intact backup was made; 0 if there is none.")
+)
 
 func (d Deps) metrics() feature.Metrics {
-	return feature.Metrics{Descs: []*prometheus.Desc{lastVerified}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
-		at, err := d.Backups.LastVerified(ctx)
-		if err != nil || at.IsZero() {
-			feature.Gauge(to, lastVerified, 0)
+	return feature.Metrics{Descs: []*prometheus.Desc{lastVerified, lastCreated},
+		Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
+			b, err := d.Backups.NewestUsable(ctx)
+			feature.Gauge(to, lastVerified, float64(max(b.Verified.Unix(), 0)))
+			feature.Gauge(to, lastCreated, float64(max(b.Created.Unix(), 0)))
 			return err
-		}
-		feature.Gauge(to, lastVerified, float64(at.Unix()))
-		return nil
-	}}
+		}}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -110,7 +111,8 @@ func verify(a *cli.App) *cobra.Command {
 func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) error {
 	ctx, stop := s.WaitContext()
 	defer stop()
-	was := b.Revision
+	was, job := b.Revision, b.Job
+	var jobFailure error
 	for s.Wait && !s.DryRun {
 		if b.VerifyTime.After(since) && b.Problem != "" {
 			return fault.New(fault.Partial, "backup-incomplete", "backup %s %s", resource.Last(b.Name), b.Problem).
@@ -123,10 +125,14 @@ func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) 
 		if b.State == "ready" && b.VerifyTime.After(since) {
 			break
 		}
+		if jobFailure != nil { // it ended without a result in the record
+			return jobFailure
+		}
 		err := cli.NextPoll(ctx, "the backup", "csm backup list")
 		if err != nil {
 			return err
 		}
+		jobFailure = jobscli.Failed(s, job)
 		if b, raw, err = cli.Get(s, op.GetBackup(b.Name)); err != nil {
 			return err
 		}

@@ -55,6 +55,19 @@ func Await(s *cli.Session, name string) error {
 	return failure(j, name)
 }
 
+// Failed returns an error if the job has ended without success. It is for a command that follows the result of a job
+// and works without the job, so it returns nil if the job has no name or cannot be read.
+func Failed(s *cli.Session, name string) error {
+	if name == "" {
+		return nil
+	}
+	j, raw, err := cli.Get(s, op.GetJob(name))
+	if err != nil || j.EndTime.IsZero() || j.State == "succeeded" {
+		return nil
+	}
+	return failure(job{j, raw}, name)
+}
+
 func failure(j job, name string) error {
 	id := resource.Last(name)
 	if j.Error == nil {
