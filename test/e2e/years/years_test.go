@@ -29,6 +29,8 @@ func TestSixteenYearsNeedOneDecision(t *testing.T) {
 	s.await("the retire of the old system root", s.inPhase("--system", "done"))
 	s.liveUntil(16 * year)
 
+	// Skipped seconds cause elections, and each new leader starts the five minutes before a resolution again.
+	s.csm("notify settings --resolve-after 1s")
 	s.await("the last alert to end", s.quiet)
 	if all := in.about(""); len(all) != 2 {
 		t.Errorf("want each notice once and no other alert, got %+v", all)
