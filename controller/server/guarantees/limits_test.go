@@ -1,10 +1,13 @@
 package guarantees
 
 import (
+	"database/sql"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // limits holds how many resources a collection takes at most, by the operation that creates one.
@@ -17,6 +20,19 @@ var limits = map[string]int{
 	"createTenant": 10_000, "createUser": 10_000, "createApplication": 10_000, "createJoinToken": 10_000,
 	"createSystemRole": 10_000, "createTenantRole": 10_000,
 }
+
+// cachedRows fills the collections that a controller reads whole after each change. By requests alone that takes over an hour.
+var cachedRows = map[string]string{
+	"createTenant":     `tenants (id, create_ms) SELECT 'filler' || i, 0`,
+	"createSystemRole": `custom_roles SELECT 'system/roles/filler' || i, 'system', '', '[]', '[]', 0, 1`,
+	"createTenantRole": `custom_roles SELECT 'tenants/r1/roles/filler' || i, 'tenants/r1', '', '[]', '[]', 0, 1`,
+	"createApplication": `applications (name, scope, description, owners, dns, ips, uris, authority, templates,
+		create_time, update_time, revision)
+		SELECT 'tenants/r1/applications/filler' || i, 'tenants/r1', '', '[]', '[]', '[]', '[]', '', '[]', 0, 0, 1`,
+}
+
+const deleteFillers = `DELETE FROM tenants WHERE id LIKE 'filler%'; DELETE FROM custom_roles WHERE name LIKE '%/filler%';
+	DELETE FROM applications WHERE name LIKE '%/filler%'`
 
 // quota is what the test allows its tenant. Without a quota, a tenant's authorities and clusters are unlimited.
 const quota = 4
@@ -45,11 +61,36 @@ func TestEveryCreatableCollectionHasALimit(t *testing.T) {
 			continue
 		}
 		var r response
-		for n := 3; n <= limit+1 && r.ok(); n++ {
+		first := 3
+		rows, cached := cachedRows[op.ID]
+		if cached {
+			first = limit - 10
+			f.exec(`WITH RECURSIVE n(i) AS (SELECT 3 UNION ALL SELECT i+1 FROM n WHERE i+1 < ?) INSERT INTO `+rows+` FROM n`, first)
+		}
+		for n := first; n <= limit+1 && r.ok(); n++ {
 			r = f.call(op, n, nil)
+		}
+		if cached {
+			f.exec(deleteFillers)
 		}
 		if reason, _ := r.reason().(string); r.ok() || r.status != 429 && !strings.HasPrefix(reason, "too-many") {
 			t.Errorf("%s beyond its limit of %d: %d %.300s", op.ID, limit, r.status, r.text)
 		}
+	}
+}
+
+// exec changes the state without an entry in the log.
+func (f *fixture) exec(statement string, args ...any) {
+	files, err := state.Select(f.Context(), f.world.Log.Store, state.Text, `SELECT file FROM pragma_database_list WHERE name = 'main'`)
+	if err != nil {
+		f.Fatal(err)
+	}
+	db, err := sql.Open("sqlite", files[0]+"?_pragma=busy_timeout(10000)")
+	if err != nil {
+		f.Fatal(err)
+	}
+	defer db.Close()
+	if _, err := db.Exec(statement, args...); err != nil {
+		f.Fatal(err)
 	}
 }
