@@ -122,7 +122,7 @@ const (
 
 // Make computes the plan from f.
 func Make(f Facts) UpgradePlan {
-	f.Version = releaseName(f.Version)
+	f.Version = ReleaseName(f.Version)
 	version := target(f)
 	var todo, done []Controller
 	for _, c := range f.Controllers {
@@ -271,8 +271,8 @@ func target(f Facts) (version string) {
 	return version
 }
 
-// releaseName returns the version as programs report it: packages and archives write v1.2.3 as 1.2.3.
-func releaseName(version string) string {
+// ReleaseName returns the version as programs report it: packages and archives write v1.2.3 as 1.2.3.
+func ReleaseName(version string) string {
 	if strings.Contains(version, ".") && semver.IsValid("v"+version) {
 		return "v" + version
 	}

@@ -127,7 +127,7 @@ func TestAnUpgradeIsCompleteOnlyWhenEverythingRunsTheRequestedRelease(t *testing
 			t.Errorf("%s: %s, %+v", name, short(p), p.Findings)
 		}
 	}
-	if got := releaseName("1234567"); got != "1234567" {
+	if got := ReleaseName("1234567"); got != "1234567" {
 		t.Errorf("a commit became %s", got)
 	}
 }

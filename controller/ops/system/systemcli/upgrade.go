@@ -31,7 +31,7 @@ func Upgrade(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&version, "release", "",
 		"release to be installed; default: that of csm, or a newer one that a controller runs")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		p, raw, err := readPlan(s, cli.Pick(version, ui.Version))
+		p, raw, err := readPlan(s, cli.Pick(upgrade.ReleaseName(version), ui.Version)) // earlier controllers need the v
 		if err != nil {
 			return err
 		}
