@@ -22,11 +22,13 @@ func TestARestartNeedsNoControllerUnlessTheGatewayWasDeleted(t *testing.T) {
 	if f.clock.Advance(2 * 365 * 24 * time.Hour); restarted.Ready() == nil {
 		t.Error("ready with an expired certificate")
 	}
+	other := f.Options
+	other.StateFile += ".damaged" // the running gateway would repair its own file
 	for _, damaged := range []string{"", "{}", `{"chain":["AA=="]}`} {
-		if err := os.WriteFile(f.StateFile, []byte(damaged), 0o600); err != nil {
+		if err := os.WriteFile(other.StateFile, []byte(damaged), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, found := New(f.Options).Restore(); found {
+		if _, found := New(other).Restore(); found {
 			t.Errorf("restored %q", damaged)
 		}
 	}
