@@ -26,7 +26,7 @@ type View struct {
 	Table *Table
 	Pairs Pairs
 	Text  string
-	// Prose lets a terminal show Text with short names and local times, like a table.
+	// Prose lets a terminal show Text with short names, local times and wrapped lines, like a table.
 	Prose bool
 	// Note goes to stderr below a table.
 	Note string
@@ -67,13 +67,17 @@ func (g *Global) Print(v View) error {
 
 func (g *Global) printText(v View) (err error) {
 	v = g.wording(g.Out).view(v)
+	width := terminalWidth(g.Out)
+
 	switch {
 	case v.Table != nil && len(v.Table.Rows) > 0:
-		err = v.Table.write(g.Out, g.Format() == "wide", g.Color(g.Out))
+		err = v.Table.write(g.Out, g.Format() == "wide", g.Color(g.Out), width)
 	case v.Table != nil && v.Note == "":
 		g.Say("none")
 	case v.Pairs != nil:
-		err = v.Pairs.write(g.Out)
+		err = v.Pairs.write(g.Out, width)
+	case v.Prose:
+		_, err = io.WriteString(g.Out, fillProse(cleanText(v.Text), width))
 	case v.Text != "":
 		_, err = io.WriteString(g.Out, cleanText(v.Text))
 	}

@@ -41,58 +41,19 @@ type Table struct {
 // Add appends a row.
 func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
-// write prints the table aligned, two spaces between columns, nothing at the end of lines.
-func (t *Table) write(w io.Writer, wide, color bool) error {
-	var shown []int
-	for i, c := range t.Columns {
-		if wide || !c.Wide {
-			shown = append(shown, i)
-		}
+// write prints the table within limit columns. With limit 0, each row is one line.
+func (t *Table) write(w io.Writer, wide, color bool, limit int) error {
+	l := t.layout(wide, color, limit)
+	if len(l.beside) == 0 {
+		return nil
 	}
-	width := make([]int, len(t.Columns))
-	for i, c := range t.Columns {
-		width[i] = Columns(c.Name)
-		for _, r := range t.Rows {
-			if i < len(r) {
-				width[i] = max(width[i], Columns(clean(r[i])))
-			}
-		}
-	}
+
 	var b strings.Builder
-	line := func(cell func(i int) string, style func(i int, s string) Style) {
-		var l strings.Builder
-		for n, i := range shown {
-			s := clean(cell(i))
-			pad := strings.Repeat(" ", width[i]-Columns(s))
-			if n > 0 {
-				l.WriteString("  ")
-			}
-			painted := paint(s, style(i, s), color)
-			switch {
-			case t.Columns[i].Right:
-				l.WriteString(pad + painted)
-			case n == len(shown)-1:
-				l.WriteString(painted)
-			default:
-				l.WriteString(painted + pad)
-			}
-		}
-		b.WriteString(strings.TrimRight(l.String(), " ") + "\n")
+	b.WriteString(l.line(func(i int) (string, Style) { return clean(t.Columns[i].Name), Dim }))
+	for _, row := range t.Rows {
+		b.WriteString(l.row(row))
 	}
-	line(func(i int) string { return t.Columns[i].Name }, func(int, string) Style { return Dim })
-	for _, r := range t.Rows {
-		line(func(i int) string {
-			if i >= len(r) || r[i] == "" {
-				return "-"
-			}
-			return r[i]
-		}, func(i int, s string) Style {
-			if t.Columns[i].Style == nil {
-				return Plain
-			}
-			return t.Columns[i].Style(s)
-		})
-	}
+
 	_, err := io.WriteString(w, b.String())
 	return err
 }
@@ -114,7 +75,7 @@ func (p *Pairs) Add(key, format string, args ...any) {
 	}
 }
 
-func (p Pairs) write(w io.Writer) error {
+func (p Pairs) write(w io.Writer, limit int) error {
 	width := 0
 	for _, kv := range p {
 		width = max(width, Columns(kv[0]))
@@ -122,9 +83,9 @@ func (p Pairs) write(w io.Writer) error {
 	var b strings.Builder
 	for _, kv := range p {
 		lines := strings.Split(kv[1], "\n")
-		fmt.Fprintf(&b, "%s:%s  %s\n", kv[0], strings.Repeat(" ", width-Columns(kv[0])), clean(lines[0]))
+		fmt.Fprintf(&b, "%s:%s  %s\n", kv[0], strings.Repeat(" ", width-Columns(kv[0])), fillSentence(clean(lines[0]), width+3, limit))
 		for _, l := range lines[1:] {
-			fmt.Fprintf(&b, "%s   %s\n", strings.Repeat(" ", width), clean(l))
+			fmt.Fprintf(&b, "%s   %s\n", strings.Repeat(" ", width), fillSentence(clean(l), width+3, limit))
 		}
 	}
 	_, err := io.WriteString(w, b.String())

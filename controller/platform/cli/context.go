@@ -163,7 +163,7 @@ func (a *App) contextSet() *cobra.Command {
 	var protected bool
 	c := &cobra.Command{Use: "set NAME", Short: "Create or change a context from the given flags", Args: cobra.ExactArgs(1),
 		Example: "  csm context set prod --server https://csm1.example:9640,https://csm2.example:9640 --ca-pin sha256:… --cert ada.pem --key ada.key\n" +
-			"  csm context set prod --cluster prod-eu"}
+			"  csm context set prod --cluster prod-eu\n  csm context set prod --cluster ''"}
 	c.Flags().BoolVar(&protected, "protected", false, "require the resource's name or a plan's hash for every change")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		g := ui.Of(cmd)
@@ -182,6 +182,12 @@ func (a *App) contextSet() *cobra.Command {
 		}
 		if err := a.change(&all.Contexts[i], cmd.Flags().Changed("protected"), protected); err != nil {
 			return err
+		}
+		if cmd.Flags().Changed("cluster") { // an empty value removes the default
+			all.Contexts[i].Cluster = a.Cluster
+		}
+		if cmd.Flags().Changed("tenant") {
+			all.Contexts[i].Tenant = a.tenant
 		}
 		if all.Current == "" {
 			all.Current = args[0]

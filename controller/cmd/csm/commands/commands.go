@@ -2,6 +2,9 @@
 package commands
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accesscli"
@@ -87,7 +90,29 @@ func Root() *cobra.Command {
 		under(logincli.User, accesscli.Group, logincli.Session, logincli.APIKey, directorycli.Command),
 		pipelinecli.Command,
 	)
+	acceptClusters(root, false)
 	useOverview(root)
 	spelling.Keep(root)
 	return root
+}
+
+// aboutCluster lists the commands and groups that act on one cluster.
+var aboutCluster = []string{"doctor", "cluster", "node list", "node push", "gateway list", "rollout", "rotation", "migration",
+	"db apply", "db check", "db connect", "db disconnect", "db export", "db observe", "db plan", "db status", "db access list",
+	"db review list"}
+
+// aboutTenant lists the exceptions within those groups.
+var aboutTenant = []string{"cluster list", "cluster trust list"}
+
+func acceptClusters(parent *cobra.Command, inherited bool) {
+	for _, c := range parent.Commands() {
+		path := strings.TrimPrefix(c.CommandPath(), "csm ")
+		accepts := inherited || slices.Contains(aboutCluster, path)
+
+		if c.HasSubCommands() {
+			acceptClusters(c, accepts)
+		} else if accepts && !slices.Contains(aboutTenant, path) {
+			cli.AcceptCluster(c)
+		}
+	}
 }

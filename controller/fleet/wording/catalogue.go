@@ -1,0 +1,109 @@
+package wording
+
+// Code selects a sentence. Codes are not stored, so their values may change.
+type Code int
+
+// The codes.
+const (
+	_ Code = iota
+
+	FewWitnesses
+	OperationsUnknown
+	Busy
+	SeenDown
+	NotListed
+	NoRingReport
+	OneRingReport
+	MemberUnconfirmed
+
+	NotBegun
+	Changing
+	AwaitsReload
+	Unverified
+	ChangingOutside
+	UnverifiedOutside
+	ChangedAgain
+	Baking
+	Stopped
+	AgentAway
+
+	NoStores
+	NoAgent
+	AgentPassive
+	Down
+	NeverStarted
+	StoreBehind
+	StoreChanging
+	LacksNewCA
+	TrustUnverified
+	ReloadUnverified
+	LeafUnverified
+	LeafNotNew
+	LeafNotRestored
+	LinksUnknown
+	OldLinks
+	NoCanary
+	CanaryWaits
+	MayLoseAccess
+
+	ClientUntested
+	ClientNotBack
+	ClientsUnknown
+	ConnectTimesUnknown
+	ClientOfOutgoingCA
+	ClientsUnchecked
+
+	endOfCodes
+)
+
+var catalogue = [endOfCodes]string{
+	// The health of a ring.
+	FewWitnesses:      "{count} of {of} required peers have reported the health of {node}",
+	OperationsUnknown: "{node} has not reported yet whether it is repairing or streaming",
+	Busy:              "{node} is busy",
+	SeenDown:          "{node} is down according to {others}",
+	NotListed:         "{node} is not in the ring according to {others}",
+	NoRingReport:      "no connected node reports the members of the ring",
+	OneRingReport:     "only {others} reports this ring of {of} members; two nodes must report it",
+	MemberUnconfirmed: "no other node reports the member {node}",
+
+	// The nodes of a rollout.
+	NotBegun:          "the agent of {node} has not begun the change yet",
+	Changing:          "{node} is changing its stores",
+	AwaitsReload:      "{node} has new files, and waits for Cassandra to reload them",
+	Unverified:        "{node} has new files that no handshake has verified yet",
+	ChangingOutside:   "{node} is changing its stores outside this rollout",
+	UnverifiedOutside: "{node} changed outside this rollout, and no handshake has verified it yet",
+	ChangedAgain:      "the files of {node} changed again after this rollout verified them",
+	Baking:            "the pause between two waves ends at {time}",
+	Stopped:           "Cassandra is stopped on {node}",
+	AgentAway:         "the agent of {node} is not connected, so the node's state is unknown",
+
+	// The gates of a rotation. Readers put the member's name before these sentences.
+	NoStores:         "has not reported its stores",
+	NoAgent:          "is in the ring but has no agent, so CSM cannot check which CAs it trusts",
+	AgentPassive:     "has an agent that is suspended, revoked or not in mode manage",
+	Down:             "is down, so CSM cannot check which CAs it trusts",
+	NeverStarted:     "has never started Cassandra, and could start with outdated stores",
+	StoreBehind:      "has not installed this phase's files in store {store} yet",
+	StoreChanging:    "has an unfinished change of store {store}",
+	LacksNewCA:       "lacks the new CA in the truststore of store {store}",
+	TrustUnverified:  "is not yet verified to trust the new CA on port {port}",
+	ReloadUnverified: "is not yet verified to have reloaded the truststore of port {port}",
+	LeafUnverified:   "has a certificate in store {store} that no handshake has verified yet",
+	LeafNotNew:       "does not serve a certificate of the new CA from store {store} yet",
+	LeafNotRestored:  "does not serve a certificate of the previous CA from store {store} yet",
+	LinksUnknown:     "may have internode connections that still use the previous certificates",
+	OldLinks:         "has {count} internode connections that still use the previous certificates",
+	NoCanary:         "one node must test the new CA with its clients first, but it is down or not chosen yet",
+	CanaryWaits:      "has the first new certificate. The other nodes wait, because {client}",
+	MayLoseAccess:    "may lose access",
+
+	// The clients of a ring.
+	ClientUntested:      "{client} uses TLS with {others}, and must trust the new CA before it reconnects",
+	ClientNotBack:       "{client} uses TLS with {others}, and has not reconnected to a node with a new certificate",
+	ClientsUnknown:      "CSM cannot see the clients of {others}",
+	ConnectTimesUnknown: "CSM cannot see when the clients of {others} connected",
+	ClientOfOutgoingCA:  "{client} has a certificate of the outgoing CA until {time}, and none of the CA that stays",
+	ClientsUnchecked:    "the outgoing CA has more than {count} valid certificates; CSM has not checked the rest",
+}
