@@ -124,8 +124,13 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	return out, nil
 }
 
-// degrades reports whether a condition makes the system degraded. Every new system starts without a backup.
-func degrades(c health.Condition) bool { return c.Type != "no-backup" && c.Severity != health.Info }
+// advice holds the warnings about things that work. Scripts read the exit code of `csm status`, so these leave it alone.
+var advice = []string{"no-backup", "auth-replication-weak", "leaver-credentials", "login-source-no-refresh", "bundle-old-version-in-use"}
+
+// degrades reports whether a condition makes the system degraded.
+func degrades(c health.Condition) bool {
+	return c.Severity == health.Error || c.Severity == health.Warning && !slices.Contains(advice, c.Type)
+}
 
 // stateOf summarises a status in one word.
 func stateOf(s Status) string {
