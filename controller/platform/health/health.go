@@ -1,6 +1,7 @@
 // Package health defines conditions: the one judgement of what is wrong, shared by csm, alerts and the web interface.
 //
-// Each feature judges its own resources. Conditions are computed on demand and are not stored. Package ops/system/doctor
+// Each feature declares its kinds of problems with Define, and judges its own resources. No view decides by the text of
+// a message. Conditions are computed on demand and are not stored. Package ops/system/doctor
 // ranks them for people, and ops/notify/alert turns their changes into events.
 package health
 
@@ -10,27 +11,6 @@ import (
 	"sync"
 	"time"
 )
-
-// The severities of a condition. Info needs no action.
-const (
-	Error   = "error"
-	Warning = "warning"
-	Info    = "info"
-)
-
-// Condition is a current fact about a resource that an operator should know.
-type Condition struct {
-	// Type is a stable kebab-case word.
-	Type     string `json:"type" doc:"agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding"`
-	Severity string `json:"severity" enum:"error,warning,info"`
-	// Resource is the name of the affected resource.
-	Resource string    `json:"resource"`
-	Message  string    `json:"message"`
-	Remedy   string    `json:"remedy,omitempty"`
-	Since    time.Time `json:"since,omitzero"`
-	// Affected is how many things the message counts, if it counts any. An alert is sent again when it grows.
-	Affected int `json:"-"`
-}
 
 // Observation holds every condition of the system at one time.
 type Observation struct {
@@ -73,11 +53,13 @@ func (s *Sources) Diagnose(ctx context.Context) []Condition {
 // CheckFailed is the type of the condition that stands in for those of a source that failed.
 const CheckFailed = "check-failed"
 
+var checkFailed = Define(Kind{Type: CheckFailed, Scope: System, Severity: Warning, Check: CheckControllers,
+	Doc: "A health check failed, so other problems may be missing."})
+
 // Failure returns the condition CheckFailed.
 func Failure(err error) Condition {
-	return Condition{Type: CheckFailed, Severity: Warning, Resource: "system",
-		Message: "a health check failed, so problems may be missing: " + err.Error(),
-		Remedy:  "try again; if this lasts, read the controller's log"}
+	return checkFailed.On("system", "a health check failed, so problems may be missing: %v", err).
+		Do("try again; if this lasts, read the controller's log")
 }
 
 // collect asks all sources at once, and keeps their order in the result.
