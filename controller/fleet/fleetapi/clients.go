@@ -63,6 +63,9 @@ func (s *api) healthRoutes() {
 			weighed := h.Weigh(ring.Need{Look: h.Look})
 			for _, m := range h.Members {
 				if why := weighed.Holds(m.Node); m.Node != "" && len(why) > 0 {
+					for i, x := range why {
+						why[i].Text = x.Shown.Or(x.Text)
+					}
 					out.Held = append(out.Held, Held{m.Node, why})
 				}
 			}

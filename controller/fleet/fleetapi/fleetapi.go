@@ -36,7 +36,7 @@ type api struct {
 
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Conditions: d.conditions,
+	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
 		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),

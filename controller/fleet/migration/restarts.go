@@ -110,7 +110,7 @@ func (r *run) healthReasons(f facts, next []*member) (out []Reason) {
 	weighed := f.health.Weigh(ring.Need{Look: r.Look})
 	for _, m := range next {
 		for _, h := range weighed.Holds(m.node) {
-			x := Reason{Code: h.Code, Message: h.Text}
+			x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown}
 			if h.Code == "health-unknown" {
 				x = checkingReason
 			}

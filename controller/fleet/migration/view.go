@@ -35,6 +35,9 @@ type Migration struct {
 	EndTime          time.Time       `json:"endTime,omitzero"`
 	Revision         uint64          `json:"revision"`
 	Secure           *SecureProgress `json:"secure,omitempty" doc:"only for the goal secure"`
+
+	// progressTime is when it last changed its state, began a pass or finished a node.
+	progressTime time.Time
 }
 
 // MigrationPass is one rolling restart.
@@ -112,7 +115,7 @@ func (r *run) toMigration() Migration {
 		Passes: []MigrationPass{}, Nodes: []MigrationNode{}, Awaits: []Reason{}, PlaintextClients: []ring.Client{},
 		AllowedClients: r.Allowed, QuietSeconds: r.Spec.Quiet.Seconds(), Creator: r.Creator, Reason: r.Reason,
 		CreateTime: state.Time(r.Created), StateTime: state.Time(r.Since), EndTime: state.Time(r.Ended), Revision: r.revision,
-		Secure: r.secureProgress()}
+		Secure: r.secureProgress(), progressTime: state.Time(max(r.Since, r.Progress))}
 	next, more := r.nextLevel()
 	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
 		p := MigrationPass{pass, r.passTitle(pass), "pending"}
@@ -147,7 +150,7 @@ func (r *run) describeProgress(f facts, v *Migration) {
 			v.PlaintextClients = append(v.PlaintextClients, c)
 		}
 	}
-	v.Awaits = append(v.Awaits, r.advance(f)...)
+	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.advance(f))...)
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {

@@ -10,10 +10,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -53,6 +53,8 @@ type Member struct {
 type Doubt struct {
 	Code    string `json:"code" enum:"no-views,few-views,views-differ,two-of-one"`
 	Message string `json:"message"`
+	// Shown words it for readers. Apply may store Message.
+	Shown wording.Message `json:"-"`
 }
 
 // Of returns the members of a cluster's ring as its nodes report them. If the views that count disagree about a member,
@@ -163,12 +165,14 @@ func ringFrom(views []View, known []enrolledNode) Membership {
 	}
 	slices.Sort(r.Witnesses)
 	if len(r.Witnesses) == 0 {
-		r.Doubts = append(r.Doubts, Doubt{"no-views", "no connected node tells which members the ring has" + describeFailures(views)})
+		r.Doubts = append(r.Doubts, Doubt{"no-views", "no connected node tells which members the ring has" + describeFailures(views),
+			wording.Message{Code: wording.NoRingReport, Others: describeFailures(views)}})
 		return r
 	}
 	if len(r.Witnesses) < min(2, len(seen)) {
 		r.Doubts = append(r.Doubts,
-			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortNameList(r.Witnesses), len(seen))})
+			Doubt{"few-views", fmt.Sprintf("only %s tells of this ring of %d: two are needed", shortNameList(r.Witnesses), len(seen)),
+				wording.Message{Code: wording.OneRingReport, Others: shortNameList(r.Witnesses), Of: len(seen)}})
 	}
 	r.Members = slices.Grow(r.Members, len(seen))
 	byID := make(map[string][]enrolledNode, len(known))
@@ -201,16 +205,18 @@ func memberFrom(m Member, size int, sights viewGroups, known []enrolledNode) (Me
 		m.Node, m.Incarnation, m.Active, m.Version, m.Datacenter, m.Rack = e.name, e.incarnation, e.active, e.version, e.dc, e.rack
 	}
 	if len(twins) > 1 {
-		doubts = append(doubts, Doubt{"two-of-one", fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID)})
+		doubts = append(doubts, Doubt{Code: "two-of-one",
+			Message: fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID)})
 	}
 	see, lack := sights.splitByMember(m.HostID, m.Node)
 	if len(lack) > 0 && len(see) > 0 {
 		doubts = append(doubts,
-			Doubt{"views-differ",
-				fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack))})
+			Doubt{Code: "views-differ",
+				Message: fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack))})
 	}
 	if size > 1 && len(see) == 0 {
-		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address)})
+		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address),
+			wording.Message{Code: wording.MemberUnconfirmed, Node: m.Address}})
 	}
 	m.Up, m.State = worstStatus(sights, m, size)
 	return m, doubts

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -14,6 +15,8 @@ import (
 type HealthReason struct {
 	Code string `json:"code"`
 	Text string `json:"text"`
+	// Shown words it for readers. Apply may store Text.
+	Shown wording.Message `json:"-"`
 }
 
 // Need holds a gate's requirements for health reports.
@@ -72,7 +75,7 @@ func (h RingHealth) Weigh(need Need) Weighed {
 //   - Neither the node nor any member runs an operation that a change could break.
 func (w Weighed) Holds(node string) (out []HealthReason) {
 	say := func(code, text string, args ...any) {
-		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
+		out = append(out, HealthReason{Code: code, Text: fmt.Sprintf(text, args...)})
 	}
 	self, others, need := w.nodes[node], w.reporters, w.need
 	if self == nil {
@@ -85,8 +88,9 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	wanted := min(2, others)
 	fresh := self.freshWitnesses(need)
 	if len(fresh) < wanted {
-		say("health-unknown", "%d of the %d other nodes asked have told how %s is%s", len(fresh), wanted, resource.Short(node),
-			w.agentlessSuffix())
+		out = append(out, HealthReason{"health-unknown",
+			fmt.Sprintf("%d of the %d other nodes asked have told how %s is%s", len(fresh), wanted, resource.Short(node), w.agentlessSuffix()),
+			w.fewWitnesses(node, len(fresh), wanted)})
 	}
 	probed := 0
 	for _, x := range fresh {
@@ -99,7 +103,8 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 			resource.Short(node), unprobedSuffix(fresh))
 	}
 	if need.isStrict() && (self.Look < need.Look || self.Seen.Before(need.After) || self.Seen.IsZero()) {
-		say("health-unknown", "%s has not told yet what it is at work on", resource.Short(node))
+		out = append(out, HealthReason{"health-unknown", fmt.Sprintf("%s has not told yet what it is at work on", resource.Short(node)),
+			wording.Message{Code: wording.OperationsUnknown, Node: resource.Short(node)}})
 	}
 	out = append(out, w.ring...)
 	switch {
@@ -111,6 +116,14 @@ func (w Weighed) Holds(node string) (out []HealthReason) {
 	return out
 }
 
+func (w Weighed) fewWitnesses(node string, reported, wanted int) wording.Message {
+	m := wording.Message{Code: wording.FewWitnesses, Node: resource.Short(node), Count: reported, Of: wanted}
+	if len(w.withoutAgent) > 0 {
+		m.Detail = "no agent runs on " + strings.Join(firstOf(w.withoutAgent, 3), ", ")
+	}
+	return m
+}
+
 // agentlessSuffix returns the part of a message that names the members without an agent, or "".
 func (w Weighed) agentlessSuffix() string {
 	if len(w.withoutAgent) == 0 {
@@ -120,12 +133,8 @@ func (w Weighed) agentlessSuffix() string {
 }
 
 // findProblems returns the problems of a member, from its witnesses and from its own running operations.
-func (m *MemberHealth) findProblems(need Need) (out []HealthReason) {
-	say := func(code, text string, args ...any) {
-		out = append(out, HealthReason{code, fmt.Sprintf(text, args...)})
-	}
-	m.reportProblems(m.freshWitnesses(need), say)
-	return append(out, m.busyReasons(need)...)
+func (m *MemberHealth) findProblems(need Need) []HealthReason {
+	return append(m.reportProblems(m.freshWitnesses(need)), m.busyReasons(need)...)
 }
 
 // busyReasons returns a reason if the member's agent reports running operations.
@@ -133,7 +142,8 @@ func (m *MemberHealth) busyReasons(need Need) []HealthReason {
 	if len(m.Works) == 0 || need.Look > 0 && m.Look < need.Look {
 		return nil
 	}
-	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.displayName(), describeWorks(m.Works))}}
+	return []HealthReason{{"busy", fmt.Sprintf("%s is at work: %s", m.displayName(), describeWorks(m.Works)),
+		wording.Message{Code: wording.Busy, Node: m.displayName(), Detail: describeWorks(m.Works)}}}
 }
 
 // neverStarted reports whether a node is enrolled but not yet a member. Its Cassandra has never started, so it has no host ID
@@ -161,8 +171,12 @@ func (m MemberHealth) freshWitnesses(need Need) []Witness {
 	return slices.DeleteFunc(slices.Clone(m.Witnesses), stale)
 }
 
-// reportProblems calls say for each problem that the witnesses report about a member.
-func (m MemberHealth) reportProblems(witnesses []Witness, say func(code, text string, args ...any)) {
+// reportProblems returns each problem that the witnesses report about a member.
+func (m MemberHealth) reportProblems(witnesses []Witness) (out []HealthReason) {
+	say := func(code string, shown wording.Code, text, node, others string) {
+		out = append(out, HealthReason{code, fmt.Sprintf(text, node, others), wording.Message{Code: shown, Node: node, Others: others}})
+	}
+
 	var down, lack, moving, failed []string
 	for _, w := range witnesses {
 		switch {
@@ -180,17 +194,18 @@ func (m MemberHealth) reportProblems(witnesses []Witness, say func(code, text st
 		}
 	}
 	if len(down) > 0 {
-		say("replica-down", "%s is down in the eyes of %s", m.displayName(), strings.Join(firstOf(down, 3), ", "))
+		say("replica-down", wording.SeenDown, "%s is down in the eyes of %s", m.displayName(), strings.Join(firstOf(down, 3), ", "))
 	}
 	if len(lack) > 0 {
-		say("member-unseen", "%s is no member in the eyes of %s", m.displayName(), strings.Join(firstOf(lack, 3), ", "))
+		say("member-unseen", wording.NotListed, "%s is no member in the eyes of %s", m.displayName(), strings.Join(firstOf(lack, 3), ", "))
 	}
 	if len(moving) > 0 {
-		say("ring-moving", "%s is not normal: %s", m.displayName(), strings.Join(firstOf(moving, 3), ", "))
+		say("ring-moving", wording.AsStored, "%s is not normal: %s", m.displayName(), strings.Join(firstOf(moving, 3), ", "))
 	}
 	if len(failed) > 0 {
-		say("quorum-failed", "a range of %s could not be read: %s", m.displayName(), strings.Join(firstOf(failed, 3), "; "))
+		say("quorum-failed", wording.AsStored, "a range of %s could not be read: %s", m.displayName(), strings.Join(firstOf(failed, 3), "; "))
 	}
+	return out
 }
 
 func unprobedSuffix(ws []Witness) string {

@@ -1,11 +1,13 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -21,6 +23,10 @@ type Reason struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Obstacle is set for readers only, never in Apply.
 	Obstacle string `json:"obstacle,omitempty" doc:"set when only an operator can end it: the code of the node's obstacle"`
+	// Except is set only by a rotation.
+	Except string `json:"except,omitempty" doc:"the exception that ends this wait; unseen stands for an unknown number of clients"`
+	// Shown holds the code and fields from which Worded makes the message for readers.
+	Shown wording.Message `json:"-"`
 	// Since is when the reason began. Until is when it ends by itself.
 	Since time.Time `json:"since,omitzero"`
 	Until time.Time `json:"until,omitzero"`
@@ -266,6 +272,7 @@ func (f Facts) inFlightReasons() (out []Reason) {
 		switch n.Phase {
 		case Told:
 			r.Code, r.Message = "told", fmt.Sprintf("%s has been told and has not claimed its move yet", resource.Short(n.Name))
+			r.Shown = wording.Message{Code: wording.NotBegun, Node: resource.Short(n.Name), Detail: cmp.Or(n.Unable, n.Detail)}
 			if n.Unable != "" {
 				r.Message += ": " + n.Unable
 			} else if n.Detail != "" {
@@ -273,11 +280,14 @@ func (f Facts) inFlightReasons() (out []Reason) {
 			}
 		case Moving:
 			r.Code, r.Message = "moving", resource.Short(n.Name)+" is on the move"
+			r.Shown = messageAbout(wording.Changing, n.Name)
 			if !n.Waits.IsZero() {
+				r.Shown.Code = wording.AwaitsReload
 				r.Message, r.Until = r.Message+": its files are written and wait for Cassandra's own look at them", n.Waits
 			}
 		case Unproved:
 			r.Code, r.Message = "unproved", resource.Short(n.Name)+" has moved and is not proved yet"
+			r.Shown = messageAbout(wording.Unverified, n.Name)
 			r.Remedy = fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Name))
 		default:
 			continue
@@ -316,7 +326,7 @@ func (f Facts) bakeReasons(wave int) []Reason {
 	}
 	end := last.Add(f.Spec.Bake)
 	return []Reason{{Code: "baking", Message: "the wave before rests until " + end.UTC().Format("15:04:05 UTC"), Since: last,
-		Until: end, Remedy: "wait: it goes on by itself"}}
+		Until: end, Remedy: "wait: it goes on by itself", Shown: wording.Message{Code: wording.Baking, Time: end}}}
 }
 
 // heldReasons returns why a node cannot begin although it is its turn.
@@ -361,7 +371,7 @@ var gates = []gate{
 	func(f Facts) (out []Reason) {
 		for _, n := range f.Nodes {
 			if n.Fallen && n.Phase == Proved {
-				out = append(out, Reason{Code: "fell-back", Node: n.Name,
+				out = append(out, Reason{Code: "fell-back", Node: n.Name, Shown: messageAbout(wording.ChangedAgain, n.Name),
 					Message: fmt.Sprintf("%s was proved in this rollout, and what it has now was not", resource.Short(n.Name)),
 					Remedy: fmt.Sprintf("see what changed its files: `csm node get %s`; a restored machine proves itself again or is renewed",
 						resource.Short(n.Name))})
@@ -383,7 +393,7 @@ func unavailableGate(f Facts) []Reason {
 	out := slices.Clone(f.Down)
 	for _, n := range f.Nodes {
 		if n.Phase == Unproved && !slices.ContainsFunc(out, func(r Reason) bool { return r.Node == n.Name }) {
-			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since,
+			out = append(out, Reason{Code: "unproved", Node: n.Name, Since: n.Since, Shown: messageAbout(wording.Unverified, n.Name),
 				Message: resource.Short(n.Name) + " has moved and is not proved yet"})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -103,7 +104,7 @@ func (f *Facts) readHealth(ctx context.Context, q state.Querier, r row) error {
 			case x.Code == "replica-down" || x.Code == "ring-moving": // the gates handle these and know how many may be down
 			case x.Code == "health-unknown" && (need.Look == 0 || begun): // no agent reports health, or it was checked when the wave began
 			default:
-				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Remedy: remedies[x.Code]})
+				n.Ring = append(n.Ring, Reason{Code: x.Code, Node: n.Name, Message: x.Text, Shown: x.Shown, Remedy: remedies[x.Code]})
 			}
 		}
 	}
@@ -247,7 +248,7 @@ func (f *Facts) readSurroundings(ctx context.Context, q state.Querier, nodes []m
 // addRingReasons turns the ring's membership and the agents' own status into reasons. It is pure.
 func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 	for _, d := range r.Doubts {
-		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Remedy: remedies["ring-"+d.Code]})
+		f.Unknown = append(f.Unknown, Reason{Code: "ring-" + d.Code, Message: d.Message, Shown: d.Shown, Remedy: remedies["ring-"+d.Code]})
 	}
 	byName := standingOf(nodes)
 	for _, m := range r.Members {
@@ -272,10 +273,10 @@ func (f *Facts) addRingReasons(r ring.Membership, nodes []move.Standing) {
 		case known && !n.Running:
 			f.Down = append(f.Down,
 				Reason{Code: "member-down", Node: name, Message: fmt.Sprintf("Cassandra on %s does not run, its agent says", who),
-					Remedy: "start it"})
+					Remedy: "start it", Shown: messageAbout(wording.Stopped, name)})
 		case known && !n.Connected:
 			f.Down = append(f.Down,
-				Reason{Code: "agent-away", Node: name,
+				Reason{Code: "agent-away", Node: name, Shown: messageAbout(wording.AgentAway, name),
 					Message: fmt.Sprintf("the agent of %s is not connected, so nobody tells whether it is up", who),
 					Remedy:  "start the agent, or see why it cannot reach a controller"})
 		}
@@ -301,10 +302,11 @@ func (f *Facts) addOutsideMoves(nodes []move.Standing) {
 		switch {
 		case n.Claim != nil && !isFirstInstall(n):
 			f.Outside = append(f.Outside, Reason{Code: "other-moves", Node: n.Node, Since: n.Claim.Since, Until: n.Claim.Until,
-				Message: resource.Short(n.Node) + " is on the move, and not by this rollout", Remedy: "wait: one by one"})
+				Message: resource.Short(n.Node) + " is on the move, and not by this rollout", Remedy: "wait: one by one",
+				Shown: messageAbout(wording.ChangingOutside, n.Node)})
 		case unproved && !slices.Contains(f.Spec.Aside, n.Node):
 			f.Outside = append(f.Outside,
-				Reason{Code: "other-unproved", Node: n.Node,
+				Reason{Code: "other-unproved", Node: n.Node, Shown: messageAbout(wording.UnverifiedOutside, n.Node),
 					Message: resource.Short(n.Node) + " has moved, not by this rollout, and is not proved",
 					Remedy:  fmt.Sprintf("see why with `csm node get %s`", resource.Short(n.Node))})
 		}

@@ -32,6 +32,7 @@ func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (
 			return r, err
 		}
 	}
+	r = r.worded()
 	r.Awaits = withObstacles(r.Awaits, r.Spec.Kind, obstacles)
 	return r, nil
 }
@@ -99,7 +100,7 @@ func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, re
 			}
 		}
 	}
-	p.Now = withObstacles(p.Now, p.Kind, obstacles)
+	p.Now = withObstacles(Worded(p.Cluster, p.Now), p.Kind, obstacles)
 	return p, nil
 }
 

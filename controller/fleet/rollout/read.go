@@ -145,7 +145,7 @@ func waveState(nodes []NodeView) string {
 func describeNext(f Facts, act Action) string {
 	switch f.State {
 	case Paused, Halted:
-		return "nothing, until a person says so"
+		return "nothing, until an operator resumes it"
 	case Aborting:
 		return "it ends as aborted"
 	}
@@ -232,7 +232,7 @@ func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []R
 			if verr != nil {
 				return verr
 			}
-			out = append(out, v)
+			out = append(out, v.worded())
 		}
 		return err
 	})

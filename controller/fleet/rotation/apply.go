@@ -314,7 +314,7 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	if named, err := withExceptions(v, c.Exceptions); err != nil {
 		return err
 	} else if reasons := m.gates.rollbackReasons(named); len(reasons) > 0 {
-		return gateError(reasons)
+		return v.refusal(a, r.cluster, reasons)
 	}
 	if err := m.controlWaves(a, r, "abort", "the rotation turns round: "+reason); err != nil {
 		return err
@@ -363,7 +363,7 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireRotation) (*clus
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, named, ""); len(reasons) > 0 {
-		return nil, gateError(reasons)
+		return nil, v.refusal(a, r.cluster, reasons)
 	}
 	if err := recordExceptions(a, r, v, c.Exceptions, c.Reason); err != nil {
 		return nil, err

@@ -66,7 +66,7 @@ type Relaxation struct {
 func (v View) relaxations() (out []Relaxation) {
 	var seen []string
 	for _, x := range v.awaitedClients("") {
-		seen = append(seen, x.Name+": "+x.Detail)
+		seen = append(seen, x.Name+": "+x.describe())
 	}
 	for _, code := range relaxable {
 		if !v.relaxes(code) {
@@ -83,7 +83,7 @@ func (v View) relaxations() (out []Relaxation) {
 				r.GivesUp += ", because some data centre has fewer than three racks: a quorum may be in one of them"
 			}
 		case relaxCanary:
-			r.GivesUp = "no node waits until the clients of the first one have connected anew"
+			r.GivesUp = "no node waits until the clients of the first one have reconnected"
 			r.Risk, r.Who = "clients that do not trust the new CA are refused by every node within minutes, when they connect", seen
 		case relaxSeen:
 			r.GivesUp = "the old CA is withdrawn though clients that were only seen have not connected since"

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/release"
 )
@@ -123,7 +124,7 @@ func eachStore(ask func(v View, s Store) string) func(View, string) []Reason {
 		}
 		for _, s := range m.Stores {
 			if text := ask(v, s); text != "" {
-				return &Reason{Message: "store " + s.Name + ": " + text, Remedy: "see `csm why NODE`"}
+				return &Reason{Message: "store " + s.Name + ": " + text, Remedy: "see `csm why NODE`", Shown: wording.Message{Store: s.Name}}
 			}
 		}
 		return nil
@@ -309,7 +310,7 @@ func clientsGate(v View, _ string) (out []Reason) {
 }
 
 func (c Client) reason(p phases.Phase) Reason {
-	r := Reason{Node: c.Name, Message: "would break: " + c.Detail,
+	r := Reason{Node: c.Name, Message: "would break: " + c.Detail, Shown: c.atRisk(),
 		Remedy: "give it a certificate of the new CA, or name it: `csm rotation retire --except " + c.Name + " --reason ...`"}
 	if p.Undo() {
 		r.Remedy = "give it a certificate of the CA before, or name it: `csm rotation resume --except " + c.Name + " --reason ...`"

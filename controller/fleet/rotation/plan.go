@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -53,11 +54,13 @@ type PlanMember struct {
 
 // PlanClient is an application that would break.
 type PlanClient struct {
-	Name   string `json:"name" doc:"as --except takes it"`
+	Name   string `json:"name" doc:"as --except takes it; unseen and more stand for an unknown number of clients"`
 	Detail string `json:"detail"`
 	Named  bool   `json:"named,omitempty" doc:"a person accepted that it may break"`
 	// Seen clients change often, so they are not part of the hash.
 	Seen bool `json:"seen,omitempty" doc:"not registered: it was seen, or cannot be seen"`
+
+	shown wording.Message
 }
 
 // clusterFacts holds the facts about a cluster that a plan needs.
@@ -124,7 +127,7 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 	if prev.Algorithm != next.Algorithm {
 		p.Notes = append(p.Notes, keyTypeNote(prev.Algorithm, next.Algorithm))
 	}
-	p.Holds = gates.Ask(StepReissue, v, "")
+	p.Holds = v.worded(c.Name, gates.Ask(StepReissue, v, ""))
 	p.Holds = slices.DeleteFunc(p.Holds, func(r Reason) bool {
 		return slices.Contains([]string{"trust-proved", "installed", "one-version", "signer"}, r.Code)
 	})
@@ -199,13 +202,13 @@ func describePlan(c clusterFacts, r row, v View) RotationPlan {
 		p.Members = append(p.Members, x)
 	}
 	for _, x := range v.Clients {
-		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
+		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named, shown: x.shown})
 	}
 	for _, x := range v.Bundles {
 		p.Clients = append(p.Clients, PlanClient{Name: x.Name, Detail: x.Detail, Named: x.Named})
 	}
 	for _, x := range v.Seen {
-		p.Clients = append(p.Clients, PlanClient{x.Name, x.Detail, x.Named, true})
+		p.Clients = append(p.Clients, PlanClient{x.Name, x.Detail, x.Named, true, x.shown})
 	}
 	return p
 }
@@ -214,17 +217,17 @@ func phasesOf(r row) []string {
 	switch r.kind {
 	case Rekey:
 		return []string{"distribute: the root stays; every truststore is brought up to date",
-			"reissue: leaves of the new issuer, rack by rack", "retire: by hand; no anchor goes"}
+			"reissue: the nodes get certificates of the new issuer, rack by rack", "retire: by hand; no CA is removed"}
 	case Takeover:
-		return []string{"distribute: every truststore takes our anchors beside those that are there, proved port by port",
-			"reissue: leaves of our CA, rack by rack", "retire: by hand; anchors of others stay where they are"}
+		return []string{"distribute: the agents add CSM's CA to every truststore, and verify each port",
+			"reissue: the nodes get certificates of that CA, rack by rack", "retire: by hand; the other CAs stay in the truststores"}
 	}
 	retire := "retire: by hand; nodes stop trusting the old CA, a canary first"
 	if r.emergency && slices.Contains(r.relaxed, relaxByHand) {
-		retire = "retire: by itself, as soon as every leaf is proved and every gate holds; nodes stop trusting the old CA, a canary first"
+		retire = "retire: by itself, as soon as all checks pass; nodes stop trusting the old CA, a canary first"
 	}
-	return []string{"distribute: every truststore takes the new anchors beside the old ones, proved port by port by neighbours",
-		"reissue: leaves of the new CA, rack by rack, each proved by a neighbour", retire}
+	return []string{"distribute: the agents add the new CA to every truststore, and neighbours verify each port",
+		"reissue: the nodes get certificates of the new CA, rack by rack, and a neighbour verifies each", retire}
 }
 
 // maxBundle is the most anchors of ours that a truststore may hold during a rotation.

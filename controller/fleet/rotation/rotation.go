@@ -9,10 +9,10 @@ package rotation
 import (
 	"time"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // Kind says what a rotation changes.
@@ -40,6 +40,8 @@ type View struct {
 	Frozen, FreezeRemedy string
 	// Doubts say why the list of members is uncertain.
 	Doubts []string
+	// shownDoubts words each of them for readers.
+	shownDoubts map[string]wording.Message
 	// Members holds every member that two peers report, whether or not it is enrolled or up.
 	Members []Member
 	// Signer says why the CA for new leaves cannot sign. It is empty if it can.
@@ -157,6 +159,8 @@ type Client struct {
 	Until time.Time
 	// Named is true if an operator has accepted that it may break.
 	Named bool
+	// shown words Detail for readers.
+	shown wording.Message
 }
 
 // Rollout describes the waves of the current phase.

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -124,7 +125,7 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 		}
 	}
 	for i := range out {
-		out[i].Detail = s.describeSeen(out[i])
+		out[i].Detail, out[i].shown = s.describeSeen(out[i])
 	}
 	return out[:min(len(out), maxClients)], nil
 }
@@ -149,7 +150,7 @@ func (s *viewLoader) reconnectedClients(clients []ring.Client) (map[string]bool,
 	return back, nil
 }
 
-func (s *viewLoader) describeSeen(x Seen) string {
+func (s *viewLoader) describeSeen(x Seen) (stored string, shown wording.Message) {
 	part := strings.Split(x.Detail, "\x00")
 	who := part[0]
 	if part[1] != "" {
@@ -160,9 +161,11 @@ func (s *viewLoader) describeSeen(x Seen) string {
 	}
 	to := shortNameList(x.Nodes)
 	if s.r.phase == phases.Distribute {
-		return who + " speaks TLS to " + to + ": whether it trusts the new CA shows when it connects to a node that serves a leaf of it"
+		return who + " speaks TLS to " + to + ": whether it trusts the new CA shows when it connects to a node that serves a leaf of it",
+			wording.Message{Code: wording.ClientUntested, Client: who, Others: to}
 	}
-	return who + " speaks TLS to " + to + ", and was not seen to connect since a node serves a leaf of the new CA"
+	return who + " speaks TLS to " + to + ", and was not seen to connect since a node serves a leaf of the new CA",
+		wording.Message{Code: wording.ClientNotBack, Client: who, Others: to}
 }
 
 func shortNameList(nodes []string) string {
@@ -192,13 +195,14 @@ func unseenClients(looks []ring.Look, speak map[string]bool) *Seen {
 			continue
 		}
 		if x.Nodes = append(x.Nodes, l.Node); reason == "" {
-			reason = why
+			reason, x.shown = why, whyUnknown(l)
 		}
 	}
 	if len(x.Nodes) == 0 {
 		return nil
 	}
 	x.Detail = fmt.Sprintf("who speaks TLS to %s cannot be seen, or not since when: %s", shortNameList(x.Nodes), reason)
+	x.shown.Others = shortNameList(x.Nodes)
 	return &x
 }
 
@@ -212,7 +216,8 @@ func canaryGate(v View, who string) (out []Reason) {
 			Remedy: "wait, or start that node"}}
 	}
 	for _, x := range v.awaitedClients(v.Canary) {
-		out = append(out, Reason{Node: shortName(v.Canary),
+		out = append(out, Reason{Node: shortName(v.Canary), Except: x.Name,
+			Shown:   wording.Message{Code: wording.CanaryWaits, Client: x.describe()},
 			Message: "is the first with a leaf of the new CA, and the others wait for a client of it: " + x.Detail,
 			Remedy: "let the client connect anew (its pool keeps old connections), and look at it if it cannot; or do not wait for it: `csm rotation resume --except " +
 				x.Name + " --reason ...`"})
@@ -230,7 +235,7 @@ func seenGate(v View, _ string) (out []Reason) {
 		return nil
 	}
 	for _, x := range v.awaitedClients("") {
-		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail,
+		out = append(out, Reason{Node: x.Name, Message: "may break: " + x.Detail, Shown: x.atRisk(),
 			Remedy: "let it connect anew, or name it: `csm rotation retire --except " + x.Name + " --reason ...`"})
 	}
 	return out

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -115,6 +117,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			}
 			p.Blockers = append(p.Blockers, markerBlockers(v)...)
 		}
+		wordClients(p.Clients)
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
 		p.Holds = append(obstacles, p.Holds...)
 		return p, err
@@ -189,7 +192,10 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, er
 			return RetirePlan{}, err
 		}
 		v, err := newViewLoader(ctx, q, r.clock.Now(), x).fullView(r.waves)
-		return retirePlan(x, v, r.gates), err
+		p := retirePlan(x, v, r.gates)
+		p.Reasons = v.worded(x.cluster, p.Reasons)
+		wordClients(p.Clients)
+		return p, err
 	})
 }
 
@@ -349,7 +355,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 		return out, err
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next, out.WayBack = d.Reasons, describeNext(v, d), r.gates.rollbackReasons(v)
+	out.Reasons, out.Next, out.WayBack = d.Reasons, describeNext(v, d, x.cluster), r.gates.rollbackReasons(v)
 	switch d.Action {
 	case Halt:
 		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrustReasons(v)...)
@@ -361,7 +367,8 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 	for _, m := range v.Members {
 		out.Members = append(out.Members, m.toMemberState())
 	}
-	out.Reasons = append(endlessTakeoverReasons(v), out.Reasons...)
+	out.Reasons = v.worded(x.cluster, append(endlessTakeoverReasons(v), out.Reasons...))
+	out.WayBack = v.worded(x.cluster, out.WayBack)
 	return out, explainWaves(ctx, q, r.clock.Now(), &out)
 }
 
@@ -388,16 +395,16 @@ func (m Member) toMemberState() MemberState {
 }
 
 // describeNext describes what happens once the gates are open.
-func describeNext(v View, d Decision) string {
+func describeNext(v View, d Decision, cluster string) string {
 	switch {
 	case d.Action == Halt:
-		return "nothing, until a person resumes it or turns it round"
+		return "nothing, until a person resumes it or rolls it back"
 	case v.Paused:
 		return "nothing, until a person resumes it"
 	case v.Phase == phases.Reissued && v.relaxes(relaxByHand):
 		return "phase " + string(phases.Retire) + ", without a person"
 	case v.Phase == phases.Reissued:
-		return "retire the old CA: csm rotation retire"
+		return "retire the old CA: " + health.NewCommand(cluster, "csm rotation retire").Line
 	}
 	_, to := phaseExit(v)
 	return "phase " + string(to)
@@ -417,7 +424,7 @@ func readTimeline(ctx context.Context, q state.Querier, name string) ([]Timeline
 		if err := rows.Scan(&ms, &e.Phase, &e.Message, &e.Actor); err != nil {
 			return nil, err
 		}
-		e.Time = state.Time(ms)
+		e.Time, e.Message = state.Time(ms), wording.History(e.Message)
 		out = append(out, e)
 	}
 	return out, rows.Err()

@@ -8,17 +8,17 @@ import (
 	"slices"
 	"time"
 
-	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -73,9 +73,16 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 			v.FreezeRemedy = "lift the freeze: `csm cluster unfreeze`"
 		}
 	}
-	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
+
+	var doubts []ring.Doubt
+	if v.Members, doubts, err = s.loadMembers(); err != nil {
 		return v, err
 	}
+	v.shownDoubts = map[string]wording.Message{}
+	for _, d := range doubts {
+		v.Doubts, v.shownDoubts[d.Message] = append(v.Doubts, d.Message), d.Shown
+	}
+
 	if v.Wide = emergencyWidth(s.standings); v.Wide > 1 {
 		if v.Wide, err = ringWidth(s.ctx, s.q, s.standings); err != nil {
 			return v, err
@@ -127,14 +134,10 @@ func (s *viewLoader) loadRollout(waves Waves) (Rollout, error) {
 }
 
 // loadMembers returns the ring's members with their stores.
-func (s *viewLoader) loadMembers() ([]Member, []string, error) {
+func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	ring, err := ring.Of(s.ctx, s.q, s.r.cluster)
 	if err != nil {
 		return nil, nil, err
-	}
-	var doubts []string
-	for _, d := range ring.Doubts {
-		doubts = append(doubts, d.Message)
 	}
 	asides, err := s.r.effectiveAsides(s.ctx, s.q)
 	if err != nil {
@@ -168,7 +171,7 @@ func (s *viewLoader) loadMembers() ([]Member, []string, error) {
 		out = append(out, x)
 	}
 	outside, err := s.membersOutsideGossip(out, ring.Coordinators, asides, stores, links)
-	return append(out, outside...), doubts, err
+	return append(out, outside...), ring.Doubts, err
 }
 
 func (s *viewLoader) loadStores() (map[string][]Store, error) {
@@ -400,12 +403,14 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 		if !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
+				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},
 				Detail: fmt.Sprintf("%s uses a certificate of %s until %s, and has none of %s", l.Subject, which,
 					l.NotAfter.Format(time.DateOnly), other)})
 		}
 	})
 	if more {
 		out = append(out, Client{Name: exceptMore, Named: named[exceptMore],
+			shown:  wording.Message{Code: wording.ClientsUnchecked, Count: maxClients},
 			Detail: fmt.Sprintf("more than %d certificates of %s live: the rest was not looked at", maxClients, which)})
 	}
 	return out, err

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -54,14 +55,14 @@ func (Rollouts) Status(ctx context.Context, q state.Querier, name string, now ti
 	}
 	var words []string
 	if r.Note != "" {
-		words = append(words, r.Note)
+		words = append(words, wording.History(r.Note))
 	}
 	for i, x := range r.Awaits {
 		if i == 3 {
 			words = append(words, "and more")
 			break
 		}
-		words = append(words, x.Message)
+		words = append(words, x.Shown.Or(x.Message))
 	}
 	return Rollout{Name: name, State: r.State, Detail: strings.Join(words, "; ")}, nil
 }

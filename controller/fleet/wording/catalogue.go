@@ -5,7 +5,8 @@ type Code int
 
 // The codes.
 const (
-	_ Code = iota
+	// AsStored is for a message whose stored sentence is clear.
+	AsStored Code = iota
 
 	FewWitnesses
 	OperationsUnknown
@@ -45,6 +46,7 @@ const (
 	NoCanary
 	CanaryWaits
 	MayLoseAccess
+	AllMayLoseAccess
 
 	ClientUntested
 	ClientNotBack
@@ -63,7 +65,7 @@ var catalogue = [endOfCodes]string{
 	Busy:              "{node} is busy",
 	SeenDown:          "{node} is down according to {others}",
 	NotListed:         "{node} is not in the ring according to {others}",
-	NoRingReport:      "no connected node reports the members of the ring",
+	NoRingReport:      "no connected node reports the members of the ring{others}",
 	OneRingReport:     "only {others} reports this ring of {of} members; two nodes must report it",
 	MemberUnconfirmed: "no other node reports the member {node}",
 
@@ -98,6 +100,7 @@ var catalogue = [endOfCodes]string{
 	NoCanary:         "one node must test the new CA with its clients first, but it is down or not chosen yet",
 	CanaryWaits:      "has the first new certificate. The other nodes wait, because {client}",
 	MayLoseAccess:    "may lose access",
+	AllMayLoseAccess: "clients may lose access, and their number is unknown",
 
 	// The clients of a ring.
 	ClientUntested:      "{client} uses TLS with {others}, and must trust the new CA before it reconnects",

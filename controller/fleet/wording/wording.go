@@ -21,7 +21,7 @@ type Message struct {
 
 // Or returns the message's sentence, or stored if it has none.
 func (m Message) Or(stored string) string {
-	if m.Code == 0 {
+	if m.Code == AsStored {
 		return stored
 	}
 

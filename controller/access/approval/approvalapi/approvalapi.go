@@ -42,6 +42,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	return feature.Feature{
 		Permissions: permissions,
 		Events:      approval.Events,
+		Diagnose:    s.approvals.Waits,
 		Routes: func(a *rest.API) {
 			s.API, a.RequirePlan = a, d.RequirePlan
 			s.Intercept(s.gate)

@@ -38,7 +38,7 @@ func TestTheRingsHealthNamesWhatHoldsANodeAndEndsWithTen(t *testing.T) {
 	u.golden("cluster_health", u.ok(u.run("cluster", "health", "prod")).out)
 	tells(u, two, 2, &agentv1.Work{Kind: "repair", Detail: "of ks"})
 	r := u.exits(10, u.run("cluster", "health", "prod"))
-	if all := r.out + r.err; !strings.Contains(all, "n1 is held (busy): prod/n2 is at work: repair of ks") ||
+	if all := r.out + r.err; !strings.Contains(all, "n1 is held (busy): prod/n2 is busy: repair of ks") ||
 		!strings.Contains(all, "sessions") {
 		t.Errorf("it says %s", all)
 	}

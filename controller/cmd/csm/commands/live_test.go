@@ -117,7 +117,7 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 	u.ring()
 	u.ok(u.run("ca", "create", "root-2027", "--region", "eu"))
 	u.begun("rotation", "--to", "root-2027")
-	const words = "n3 is down: what it will trust when it starts is not known"
+	const words = "n3 is down, so CSM cannot check which CAs it trusts"
 	pause := func() { u.ok(u.run("rotation", "pause", "-c", "prod", "--reason", "pager")) }
 	r := u.exits(9, u.following(1, pause, "rotation", "status", "-c", "prod", "--wait"))
 	for _, want := range []string{"on prod: running, phase distribute\n", "waits: " + words + "  [up]\n", "Z  n3: down\n",

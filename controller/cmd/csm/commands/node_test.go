@@ -72,6 +72,7 @@ func TestJoinRequestsAreApprovedAndDenied(t *testing.T) {
 		return u.onlyID("request list")
 	}
 	id := request("n1")
+	u.wantText(u.run("doctor").out, "requests to join wait")
 	u.prints(0, "request get "+id, "n1.example")
 	u.prints(0, "request approve "+id+" --reason known --yes", "approved")
 	u.must(join("n1"))

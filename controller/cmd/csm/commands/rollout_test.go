@@ -54,7 +54,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 
 	explained := u.ok(u.run("rollout", "explain", "-c", "prod"))
 	why := u.ok(u.run("why", "prod/n1"))
-	const words = "no connected node tells which members the ring has"
+	const words = "no connected node reports the members of the ring"
 	if !strings.Contains(explained.out, words) || !strings.Contains(why.out, words) || !strings.Contains(explained.out, "do:") {
 		t.Errorf("explain and why use other words:\n%s\n%s", explained.out, why.out)
 	}

@@ -36,6 +36,7 @@ func TestTheSystemCAIsRotatedByTheSameCommands(t *testing.T) {
 		t.Errorf("%s", r.out)
 	}
 	u.ok(u.run("rotation", "pause", "--system", "--reason", "pager"))
+	u.wantText(u.run("doctor").out, "csm rotation resume --system")
 	if r := u.ok(u.run("rotation", "explain", "--system")); !strings.Contains(r.out, "paused: pager") ||
 		!strings.Contains(r.out, "csm rotation resume") || !strings.Contains(r.out, "--system") {
 		t.Errorf("%s", r.out)

@@ -27,7 +27,7 @@ var permissions = rest.Permissions{
 // Feature returns the routes, the loop, the condition and the metrics of migrations.
 func Feature(env feature.Env, writeRoles migration.RoleWriter) feature.Feature {
 	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock}
-	return feature.Feature{Permissions: permissions, Events: migration.Events,
+	return feature.Feature{Permissions: permissions, Events: migration.Events, Diagnose: m.Waits,
 		Routes:     func(a *rest.API) { api{a, m, writeRoles}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
 		Metrics:    []feature.Metrics{metrics(m)},

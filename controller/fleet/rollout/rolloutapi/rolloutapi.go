@@ -31,6 +31,7 @@ const pause = 100 * time.Millisecond
 // Feature returns the routes, the metrics and the leader's loop of rollouts.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
+		Diagnose: d.Rollouts.Waits,
 		Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true,
 			Wake: []string{ring.HealthSignal}, Run: d.Rollouts.Watch}}}
 }

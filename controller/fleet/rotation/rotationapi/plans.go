@@ -2,8 +2,8 @@ package rotationapi
 
 import (
 	"context"
-	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -11,7 +11,7 @@ import (
 
 func (s *api) plans() {
 	versioned := rest.Versioned(s.etag)
-	s.Dangerous(rest.Danger{Describe: versioned,
+	s.Dangerous(rest.Danger{Describe: s.describeResume,
 		Effects: []string{"further nodes start when their checks pass", "nodes that failed are retried"}}, "resumeRotation")
 	s.Dangerous(rest.Danger{Describe: versioned, Effects: []string{
 		"nodes with a certificate of the new CA get one of the previous CA, wave by wave",
@@ -63,7 +63,13 @@ func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) er
 }
 
 func describeExceptions(p *plan.Plan, clients []string) {
-	if len(clients) > 0 {
-		p.Add("these clients may lose access: %s", strings.Join(clients, ", "))
+	for _, effect := range rotation.DescribeExceptions(clients) {
+		p.Add("%s", effect)
 	}
+}
+
+func (s *api) describeResume(ctx context.Context, c *rest.Call, p *plan.Plan) (err error) {
+	describeExceptions(p, rest.BodyOf[RotationControl](c).Except)
+	p.Version, err = s.etag(ctx, c.Name)
+	return err
 }

@@ -87,7 +87,7 @@ func (d *drill) run() (err error) {
 func (d *drill) saw(format string, args ...any) {
 	m := drillMoment{d.Now().UTC(), fmt.Sprintf(format, args...)}
 	d.report.Timeline = append(d.report.Timeline, m)
-	d.Say("%s  %s", m.Time.Format("15:04:05"), m.What)
+	d.Say("%s  %s", m.Time.Local().Format(time.TimeOnly), m.What)
 }
 
 // certify gets the load a certificate from a CA. The key stays in this process. The load trusts both CAs, as an

@@ -25,7 +25,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("rotation", "Replace the CA of a running cluster", rotationPlan(a), rotationStart(a), rotationStatus(a),
 		rotationExplain(a), rotationList(a),
-		rotationVerb(a, "pause", "Let no further node begin; what is on the move ends",
+		rotationVerb(a, "pause", "Pause a rotation; nodes that are changing finish",
 			"  csm rotation pause -c prod-eu --reason 'pager went off'"),
 		rotationVerb(a, "resume", "Let a paused or halted rotation go on",
 			"  csm rotation resume -c prod-eu --reason 'disk of n3 is replaced' --wait"),
@@ -184,8 +184,12 @@ func describePlan(p api.RotationPlan) string {
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
 	}
-	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster),
-		resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter), len(p.Members))
+	from := resource.Last(p.AuthorityBefore)
+	if p.Kind == "takeover" {
+		from = "another CA"
+	}
+	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from,
+		resource.Last(p.AuthorityAfter), len(p.Members))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}
@@ -318,11 +322,20 @@ func (r rotationView) text(now time.Time) string {
 			if m.SetAside != "" {
 				where += ", set aside"
 			}
-			fmt.Fprintf(&b, "  %-16s %-8s %-10s leaf %-8s trusts new CA on %d of %d ports\n", m.Name, st.Name, where,
-				st.Leaf, len(st.Trusts), len(st.Trusts)+len(st.Unproved))
+			fmt.Fprintf(&b, "  %-16s %-8s %-10s %s\n", m.Name, st.Name, where, describeStore(st))
 		}
 	}
 	return b.String()
+}
+
+var servedCertificates = map[string]string{"before": "previous certificate", "after": "new certificate", "neither": "certificate of a third CA"}
+
+func describeStore(st api.StoreState) string {
+	text := cmp.Or(servedCertificates[st.Leaf], "certificate not verified")
+	if ports := len(st.Trusts) + len(st.Unproved); ports > 0 {
+		text += fmt.Sprintf(", trusts new CA on %d of %d ports", len(st.Trusts), ports)
+	}
+	return text
 }
 
 func rotationExplain(a *cli.App) *cobra.Command {
@@ -336,7 +349,7 @@ func rotationExplain(a *cli.App) *cobra.Command {
 		}
 		text := r.text(s.Now()) + reasonLines("no way back", r.WayBack)
 		for _, e := range r.Timeline {
-			text += fmt.Sprintf("%s  %-15s %s\n", e.Time.UTC().Format("2006-01-02 15:04:05"), e.Phase, e.Message)
+			text += fmt.Sprintf("%s  %-15s %s\n", e.Time.UTC().Format(time.RFC3339), e.Phase, e.Message)
 		}
 		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
 	})

@@ -148,6 +148,9 @@ func (r rotationView) picture(waves *api.Rollout) ringview.View {
 		About: resource.Last(r.AuthorityBefore) + " → " + resource.Last(r.AuthorityAfter) + " (" + r.Kind + ")",
 		State: r.State, Since: r.PhaseTime, Steps: r.steps(), Waits: r.waits(waves), Next: r.Next, Hands: r.hands(),
 		More: cli.Hand("", "rotation", "explain", r.Name, "").Command}
+	if r.Kind == "takeover" {
+		v.About = "take-over by the CA " + resource.Last(r.AuthorityAfter)
+	}
 	if r.Kind == "system" {
 		v.Title = cli.Short(r.Name) + " of the system CA"
 	}

@@ -24,7 +24,7 @@ type api struct {
 // Feature returns the routes and the automatic rotation as a controller feature.
 func Feature(d Deps) feature.Feature {
 	scheduler := &systemca.Scheduler{Rotations: d.SystemCA, OnlyExpired: !d.Automatic}
-	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.SystemCA.Conditions,
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.SystemCA.Conditions, Diagnose: d.SystemCA.Waits,
 		Loops: []feature.Loop{{Name: "rotate the system CA in time", Leader: true, Every: 10 * time.Second, Run: scheduler.Run}}}
 }
 

@@ -1,0 +1,44 @@
+package approval
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var (
+	approvalPending = health.Define(health.Kind{Type: "approval-pending", Scope: health.Tenant, Severity: health.Info,
+		Check: health.CheckRules, Alerting: health.AdvanceNotice, WaitsFor: "approval:approve", Doc: "A request waits for a second person."})
+	approvalUnused = health.Define(health.Kind{Type: "approval-unused", Scope: health.Tenant, Severity: health.Info,
+		Check: health.CheckRules, Alerting: health.AdvanceNotice, WaitsFor: "approval:cancel",
+		Doc: "A request is approved, and waits for its requester to complete it."})
+)
+
+// maxWaits limits the conditions of one tenant to its newest requests.
+const maxWaits = 20
+
+// Waits reports the open approvals. It leaves out who asks for what, because only reviewers may read that.
+func (s *Approvals) Waits(ctx context.Context) ([]health.Condition, error) {
+	return state.Select(ctx, s.store, scanWait, `SELECT name, state, create_ms FROM (
+		SELECT name, state, create_ms, row_number() OVER (PARTITION BY tenant ORDER BY seq DESC) AS position
+		FROM approvals WHERE state IN ('pending', 'approved') AND expire_ms > ?) WHERE position <= ? ORDER BY name`,
+		s.clock.Now().UnixMilli(), maxWaits)
+}
+
+func scanWait(row state.Scanner) (health.Condition, error) {
+	var a Approval
+	if err := row.Scan(&a.Name, &a.State, state.Millis(&a.CreateTime)); err != nil {
+		return health.Condition{}, fmt.Errorf("read an open approval: %w", err)
+	}
+
+	id := resource.Last(a.Name)
+	if a.State == Approved {
+		return approvalUnused.On(a.Name, "request %s is approved, and waits for its requester", id).From(a.CreateTime).
+			Run("csm approval fetch " + id), nil
+	}
+	return approvalPending.On(a.Name, "request %s waits for approval by a security officer", id).From(a.CreateTime).
+		Fix("review it with {}, then approve or deny it", "csm approval get "+id), nil
+}

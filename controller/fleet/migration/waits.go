@@ -1,0 +1,50 @@
+package migration
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+var (
+	migrationPaused = health.Define(health.Kind{Type: "migration-paused", Scope: health.Cluster, Severity: health.Info,
+		Check: health.CheckAgents, Alerting: health.AdvanceNotice, WaitsFor: "migration:resume", Doc: "A person has paused a migration."})
+	migrationWaits = health.Define(health.Kind{Type: "migration-waits", Scope: health.Cluster, Severity: health.Info, Worst: health.Warning,
+		Check: health.CheckAgents, Advice: true, Alerting: health.AdvanceNotice, WaitsFor: "migration:resume",
+		Doc: "A migration waits for an edit, a restart, passwords or a decision about clients. Any other lasting wait is a warning."})
+)
+
+// operatorSteps lists the reasons that are a planned part of a migration, and that only a person ends.
+var operatorSteps = []string{"edit-by-hand", "restart-by-hand", PasswordsNeeded, "clients-unknown", "plaintext-client", "tls-client",
+	"role-without-rights", "default-role-in-use"}
+
+// Waits reports the migrations that wait for a person. The status already reports those that have halted.
+func (m Migrations) Waits(ctx context.Context) (out []health.Condition, err error) {
+	live, err := m.Live(ctx)
+	for _, x := range live {
+		if c, waits := x.wait(m.Clock.Now()); waits {
+			out = append(out, c)
+		}
+	}
+	return out, err
+}
+
+func (m Migration) wait(now time.Time) (health.Condition, bool) {
+	if m.State == Paused {
+		return migrationPaused.On(m.Cluster, "the migration is paused until an operator resumes it: %s", m.Note).From(m.StateTime).
+			Run("csm migration resume --reason ..."), true
+	}
+
+	// These steps of the agents also follow a long, planned wait. A restart that fails halts the migration.
+	reasons := slices.DeleteFunc(slices.Clone(m.Awaits), func(r Reason) bool { return r.Code == checkingReason.Code || r.Code == "restarting" })
+	blocker := rollout.Blocker(reasons, now.Sub(m.progressTime), operatorSteps...)
+	if m.State != Running || blocker == nil {
+		return health.Condition{}, false
+	}
+
+	c := migrationWaits.On(m.Cluster, "the migration waits for an operator: %s", blocker.Message).From(m.progressTime)
+	return blocker.Advise(c.WorstIf(!slices.Contains(operatorSteps, blocker.Code)), "csm migration status"), true
+}

@@ -1,0 +1,192 @@
+package rotation
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// The gates' own sentences are those of earlier releases, which replicate refusals. This file words them for readers.
+
+// worded returns the gates' reasons as readers see them.
+func (v View) worded(cluster string, reasons []Reason) []Reason {
+	members := make(map[string]Member, len(v.Members))
+	for _, m := range v.Members {
+		members[m.Name] = m
+	}
+
+	out := slices.Clone(reasons)
+	for i := range out {
+		r := &out[i]
+		switch r.Code {
+		case "canary", "seen", "clients", "bundles", "bundle-trust":
+			v.wordClient(r)
+		case "ring-known":
+			r.Shown = v.shownDoubts[r.Message]
+		default:
+			if m, found := members[r.Node]; found {
+				m.word(r)
+			}
+		}
+	}
+	return rollout.Worded(cluster, out)
+}
+
+func (m Member) word(r *Reason) {
+	switch r.Code {
+	case "enrolled":
+		r.Shown.Code = wording.AgentPassive
+		if m.Node == "" {
+			r.Shown.Code = wording.NoAgent
+		} else {
+			r.Remedy = m.seeWhy()
+		}
+	case "up":
+		r.Shown.Code = wording.Down
+		r.Remedy = "start it, or continue without it: `csm rotation set-aside " + m.Name + " --reason ...`"
+	case "started":
+		r.Shown.Code = wording.NeverStarted
+	case "kept":
+		r.Except = keepLeafException(m)
+	case "links":
+		r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
+		r.Remedy = "CSM closes them, one node at a time. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
+			"`, or restart Cassandra there"
+		if m.OldLinks < 0 {
+			r.Shown.Code, r.Except = wording.LinksUnknown, exceptLinks
+			r.Remedy = "restart Cassandra there, or skip this check: `csm rotation retire --except links --reason ...`"
+		}
+	case "installed", "still", "trust-proved", "leaf-proved", "leaf-back":
+		r.Shown.Code = wording.NoStores
+		if i := slices.IndexFunc(m.Stores, func(s Store) bool { return s.Name == r.Shown.Store }); i >= 0 {
+			r.Shown.Code, r.Shown.Port = m.Stores[i].explain(r.Code)
+		}
+		if m.Node != "" {
+			r.Remedy = m.seeWhy()
+		}
+	}
+}
+
+func (m Member) seeWhy() string { return "see `csm why " + resource.Short(m.Node) + "`" }
+
+// explain says why the store closes a gate.
+func (s Store) explain(gate string) (code wording.Code, port string) {
+	switch {
+	case gate == "installed":
+		return wording.StoreBehind, ""
+	case gate == "still":
+		return wording.StoreChanging, ""
+	case gate == "trust-proved":
+		return s.explainTrust()
+	case s.Leaf == phases.Unknown:
+		return wording.LeafUnverified, ""
+	case gate == "leaf-back":
+		return wording.LeafNotRestored, ""
+	}
+	return wording.LeafNotNew, ""
+}
+
+func (s Store) explainTrust() (code wording.Code, port string) {
+	switch i := slices.IndexFunc(s.Ports, func(p Port) bool { return !p.Trusts && p.Exempt == "" }); {
+	case s.Lacks || i < 0:
+		return wording.LacksNewCA, ""
+	case s.Ports[i].Marker || s.Ports[i].ByReload:
+		return wording.ReloadUnverified, s.Ports[i].Name
+	default:
+		return wording.TrustUnverified, s.Ports[i].Name
+	}
+}
+
+func (v View) wordClient(r *Reason) {
+	if r.Except = cmp.Or(r.Except, r.Node); r.Except == "" {
+		r.Shown.Code = wording.NoCanary
+		return
+	}
+
+	waive := "`" + waiveCommand(v.Phase, r.Except) + "`"
+	switch {
+	case r.Except == exceptUnseen:
+		r.Remedy = strings.Replace(unknownClientsRemedy, "{}", waive, 1)
+	case r.Code == "canary" || r.Code == "seen":
+		r.Remedy = "make the client reconnect, or accept that it may lose access: " + waive
+	case r.Code == "clients":
+		r.Remedy = "give it a certificate of the CA that stays, or accept that it loses access: " + waive
+	}
+}
+
+// unknownClientsRemedy has {} in place of the command.
+const unknownClientsRemedy = "let the agents list clients (`cql` in agent.yaml). Or make sure that every application trusts the new CA, " +
+	"and give up this check for all of them: {}"
+
+// waiveCommand returns the command that stops the wait for a client.
+func waiveCommand(phase phases.Phase, client string) string {
+	if phase == phases.Reissued {
+		return "csm rotation retire --except " + client + " --reason ..."
+	}
+	return "csm rotation resume --except " + client + " --reason ..."
+}
+
+// whyUnknown explains a node's incomplete list of clients.
+func whyUnknown(l ring.Look) wording.Message {
+	if l.Unseen == "" && !l.Truncated {
+		return wording.Message{Code: wording.ConnectTimesUnknown, Detail: l.FreshUnseen}
+	}
+	return wording.Message{Code: wording.ClientsUnknown, Detail: cmp.Or(l.Unseen, "there are more than an agent can report")}
+}
+
+func (c Client) describe() string { return c.shown.Or(c.Detail) }
+
+// atRisk is the message of a gate that waits for the client.
+func (c Client) atRisk() wording.Message {
+	if c.Name == exceptUnseen {
+		return wording.Message{Code: wording.AllMayLoseAccess, Detail: c.describe()}
+	}
+	return wording.Message{Code: wording.MayLoseAccess, Detail: c.describe()}
+}
+
+// wordClients must run after the plan's hash is computed, which covers the stored details.
+func wordClients(clients []PlanClient) {
+	for i, c := range clients {
+		clients[i].Detail = c.shown.Or(c.Detail)
+	}
+}
+
+// refusal is gateError in the readers' words, unless refusals are still replicated word for word.
+func (v View) refusal(a *state.Apply, cluster string, reasons []Reason) error {
+	if a.InForce(state.AuditEvents) {
+		reasons = v.worded(cluster, reasons)
+	}
+	return gateError(reasons)
+}
+
+// DescribeExceptions says what an operator gives up with these exceptions, for the plan that they confirm.
+func DescribeExceptions(names []string) (effects []string) {
+	var clients []string
+	for _, name := range names {
+		switch name {
+		case exceptUnseen:
+			effects = append(effects, "the check is given up for all clients that CSM cannot see, however many there are: "+
+				"each one that does not trust the new CA loses access")
+		case exceptSeen:
+			effects = append(effects, "all unregistered clients may lose access, including those that CSM sees later")
+		case exceptMore:
+			effects = append(effects, "an unknown number of further applications with certificates of the outgoing CA may lose access")
+		case exceptLinks:
+			effects = append(effects, "internode connections that use previous certificates are not checked, and may fail when they reopen")
+		default:
+			clients = append(clients, name)
+		}
+	}
+
+	if len(clients) > 0 {
+		effects = append(effects, "these clients may lose access: "+strings.Join(clients, ", "))
+	}
+	return effects
+}
