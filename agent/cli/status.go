@@ -39,7 +39,7 @@ func statusCommand() *cobra.Command {
 			worst := nodestatus.Green
 			t := &cli.Table{Columns: []cli.Column{{Name: "NODE"}, {Name: "MODE"}, {Name: "CONTROLLER"}, {Name: "STORE"},
 				{Name: "STATE", Style: stateStyle}, {Name: "LEAF"},
-				{Name: "GOOD UNTIL"}, {Name: "NEXT"}, {Name: "GENERATION", Right: true, Wide: true}, {Name: "KEYSTORE", Wide: true}}}
+				{Name: "GOOD UNTIL (UTC)"}, {Name: "NEXT"}, {Name: "GENERATION", Right: true, Wide: true}, {Name: "KEYSTORE", Wide: true}}}
 			var items []any
 			var notes strings.Builder
 			for _, s := range all {

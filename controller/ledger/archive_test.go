@@ -155,7 +155,7 @@ func TestEveryListIsTheSameAfterArchiving(t *testing.T) {
 	sum := some.Name[len(some.Name)-64:]
 	decimal, _ := new(big.Int).SetString(some.Serial, 16)
 	filters := []ledger.Filter{{}, {Tenant: "acme"}, {System: true}, {Cluster: prod}, {Node: prod + "/nodes/n2"}, {OfNodes: true},
-		{OfApplications: true}, {Text: "EXAMPLE"}, {Text: "example", NameContains: "host"},
+		{OfApplications: true}, {NoInternal: true}, {Text: "EXAMPLE"}, {Text: "example", NameContains: "host"},
 		{Store: "node"}, {Template: "application"}, {Leaves: true}, {Identity: "spiffe://x/agent/1"}, {Issuer: issuer},
 		{Authority: "tenants/acme/authorities/b"}, {State: ledger.Active}, {State: ledger.Expired}, {State: ledger.Revoked},
 		{ExpiresBefore: some.NotAfter}, {ExpiresAfter: some.NotAfter}, {Serial: some.Serial}, {Key: some.KeySHA256},

@@ -154,6 +154,7 @@ func (m *matcher) match(a *archived) bool {
 		is(m.Store, a.Store) && is(m.Template, a.Template) && is(string(m.State), string(a.state())) &&
 		(m.Authority == "" || strings.HasPrefix(a.Issuer, m.Authority+"/issuers/")) && (!m.OfNodes || a.Node != "") &&
 		(!m.OfApplications || a.Node == "" && a.record.Tenant != "") &&
+		(!m.NoInternal || a.Template != "probe" && (a.Template != "application" || a.Actor != "system")) &&
 		(m.Key == "" || bytes.Equal(m.key, a.KeySha256)) &&
 		(m.Serial == "" || slices.ContainsFunc(m.serials, func(s []byte) bool { return bytes.Equal(s, a.Serial) })) &&
 		(m.ExpiresBefore.IsZero() || expiry < m.ExpiresBefore.UnixMilli()) &&

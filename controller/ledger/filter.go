@@ -77,6 +77,9 @@ func (l *Replicated) where(f Filter) (*where, error) {
 	if f.OfApplications {
 		w.add("c.node = '' AND c.tenant <> ''")
 	}
+	if f.NoInternal {
+		w.add("c.template <> 'probe' AND NOT (c.template = 'application' AND c.actor = 'system')")
+	}
 	if f.OfNodes {
 		w.add("c.node <> ''")
 	}

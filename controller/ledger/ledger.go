@@ -130,6 +130,8 @@ type Filter struct {
 	Leaves, OfNodes bool
 	// OfApplications selects the certificates that belong to neither a node nor the system.
 	OfApplications bool
+	// NoInternal excludes what CSM issues for its own connections: the agents' probes, and the controllers' logins to Cassandra.
+	NoInternal bool
 	// Revocable selects the certificates that a revocation for Reason would change: those not yet revoked, or revoked
 	// for a milder reason.
 	Revocable bool

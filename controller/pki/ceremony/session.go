@@ -102,12 +102,12 @@ func (s *Session) fits() error {
 	}
 	if now.Before(f.last()) {
 		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, and the last line of the transcript is of %s",
-			now.Format(time.DateTime), f.last().Format(time.DateTime)).
+			now.Format(time.RFC3339), f.last().Format(time.RFC3339)).
 			Do("compare it with two watches and set it: date -u -s '2026-03-14 09:00'")
 	}
 	if r := s.Plan.Root; !s.Plan.rehearsal && (now.Before(r.NotBefore.Time) || now.After(r.NotAfter.Time)) {
 		return fault.New(fault.Refused, "clock", "the clock of this machine says %s, when the root is not valid",
-			now.Format(time.DateTime)).
+			now.Format(time.RFC3339)).
 			Do("compare it with two watches and set it: date -u -s '2026-03-14 09:00'; or wait for the day in the plan")
 	}
 	return nil

@@ -153,7 +153,7 @@ func runText(r api.DrillRun, s *cli.Session) string {
 		fmt.Fprintf(&b, "  problem: %s\n", p)
 	}
 	for _, m := range r.Report.Timeline {
-		fmt.Fprintf(&b, "  %s  %s\n", m.Time.Format("15:04:05.0"), m.What)
+		fmt.Fprintf(&b, "  %s  %s\n", m.Time.UTC().Format("15:04:05.0Z"), m.What)
 	}
 	return b.String()
 }

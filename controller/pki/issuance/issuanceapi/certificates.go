@@ -204,7 +204,8 @@ func anyOf(tenant string) string {
 	return tenant
 }
 
-const certificateFields = "state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, notAfter, dns (or a bare word)"
+const certificateFields = "state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, " +
+	"internal=false, notAfter, dns (or a bare word)"
 
 func (s *api) certificateFilter(f *ledger.Filter, filter string) error {
 	return rest.ApplyFilter(filter, certificateFields, func(t rest.Term) (bool, error) {
@@ -237,6 +238,9 @@ func (s *api) certificateFilter(f *ledger.Filter, filter string) error {
 		case "state":
 			f.State = ledger.State(t.Value)
 			return f.State == ledger.Active || f.State == ledger.Revoked || f.State == ledger.Expired, nil
+		case "internal":
+			f.NoInternal = t.Value == "false"
+			return f.NoInternal, nil
 		case "sha256":
 			f.Text = t.Value
 			return true, nil
