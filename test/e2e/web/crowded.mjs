@@ -171,7 +171,7 @@ scenario('a rotation waits on the overview, and its clients are excepted by appl
   await visit(page, `/${tenant}/clusters/staging`)
   await act(page, 'Retire the old CA', { Reason: 'all moved' })
   await see(dialog, 'orders · 30 clients')
-  for (const group of await dialog.getByLabel(/^All of/).all()) await group.check()
+  for (const group of await dialog.getByLabel(/^All /).all()) await group.check()
   await fits()
   await checkAccessible(page)
   await button(dialog, 'Show the plan').click()

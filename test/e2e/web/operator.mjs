@@ -52,6 +52,7 @@ scenario('legacy: an operator adopts a cluster, and a security officer confirms 
   await see(page, 'A security officer or an administrator confirms')
   const officer = await logIn(await createUser('sam', 'security-officer', tenant))
   await visit(officer, `/${tenant}/clusters/legacy`)
+  await officer.getByRole('link', { name: 'Clusters 1 waiting' }).waitFor()
   await submit(officer, 'Replace the certificates', { 'Pause between': '1s', Reason })
   await page.getByRole('img', { name: '1 of 1 nodes proved' }).waitFor(restarts)
   await button(officer, 'Finish the take-over').waitFor(restarts)
@@ -94,6 +95,7 @@ scenario('shop: the operator secures a cluster', async () => {
   await button(page, 'Confirm the passwords').waitFor(restarts)
   await submit(page, 'Confirm the passwords', { File: passwords })
   await page.getByRole('table', { name: 'Proofs of securing' }).waitFor(restarts)
+  await see(page, /Required, tested/)
   await look(page, 'secure-done')
 })
 

@@ -27,6 +27,11 @@ export function can(user: User, operation: Operation, name: string | undefined, 
   )
 }
 
+/** Whether the user has a permission that the controller has named, on a resource. */
+export function hasPermission(user: User, permission: string, name: string): boolean {
+  return scopesOf(user, permission).some((scope) => scope === 'system' || isWithin(name, scope))
+}
+
 /** Returns a check for lists, which show each user their part: whether the user may see any part of one. */
 export function useHolds(tenant: string): (operation: Operation) => boolean {
   const user = useUser()

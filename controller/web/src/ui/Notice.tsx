@@ -6,6 +6,7 @@ import { Problem } from '@/api'
 import { FirstFew } from './FirstFew'
 import { Note } from './Page'
 import { Prose } from './Prose'
+import type { Advice } from './remedy/remedies'
 import { RemedyButton } from './remedy/RemedyButton'
 import { type Tone, toneOf } from './Status'
 import classes from './ui.module.css'
@@ -71,6 +72,7 @@ export function ProblemNotice({
 export interface Finding {
   message: string
   remedy?: string
+  command?: Advice
   severity?: string
   /** With it, the remedy gets a button. */
   resource?: string
@@ -84,14 +86,14 @@ export function Findings({ findings, tone = 'warn' }: { findings: Finding[] | nu
   const worstFirst = [...distinct.values()].sort((a, b) => rank(b) - rank(a))
   return (
     <FirstFew>
-      {worstFirst.map(({ message, remedy, severity, resource }) => (
+      {worstFirst.map(({ message, remedy, command, severity, resource }) => (
         <Notice key={message} tone={severity ? toneOf(severity) : tone} title={<Prose text={message} />}>
           {remedy && (
             <Text>
               <Prose text={remedy} />
             </Text>
           )}
-          {resource && <RemedyButton text={remedy} resource={resource} />}
+          {resource && <RemedyButton command={command} text={remedy} resource={resource} />}
         </Notice>
       ))}
     </FirstFew>

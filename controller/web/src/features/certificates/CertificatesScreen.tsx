@@ -28,11 +28,12 @@ export default function CertificatesScreen() {
   const [filters] = useFilters()
   const query = filters.q?.trim()
   const filter = filterOf(filters)
+  const hidesInternal = !query && !filters.internal
   const certificates = useList<'listCertificates' | 'searchCertificates'>(
     query ? api.searchCertificates : api.listCertificates,
     tenant,
     {
-      query: { query, filter, orderBy: filters.order, pageSize: 25 },
+      query: { query, filter: [filter, hidesInternal && 'internal=false'].filter(Boolean).join(' AND '), orderBy: filters.order, pageSize: 25 },
     },
   )
   const applicationOf = useApplicationOf(tenant)
@@ -53,7 +54,7 @@ export default function CertificatesScreen() {
   return (
     <Page
       title="Certificates"
-      description="Everything that this tenant's authorities have issued."
+      description="What this tenant's authorities have issued."
       actions={<RevokeSerial tenant={tenant} />}
     >
       <Section>
@@ -126,6 +127,7 @@ function FilterRow({ tenant, authority }: { tenant: string; authority?: string }
           choices={{ '': 'Any authority', [authority]: `Signed by ${authority}` }}
         />
       )}
+      <ChoiceFilter param="internal" label="Probes and logins of CSM" choices={{ '': 'Without CSM’s own', shown: 'With CSM’s own' }} />
       <ChoiceFilter param="order" label="Order" choices={{ '': 'Newest first', notAfter: 'Next to expire' }} />
     </Group>
   )

@@ -7,7 +7,7 @@ import { LateNames } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
 import { needsSetup, servesForeign } from '@/features/onboarding/stage'
-import { findingsOf } from '@/features/overview/diagnosis'
+import { useSummaries } from '@/features/overview/diagnosis'
 import { NextSteps } from '@/features/overview/NextSteps'
 import { useCan } from '@/session/permissions'
 import { count } from '@/text/format'
@@ -18,7 +18,8 @@ import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { Gateways } from '../gateways/Gateways'
-import { useClusterBadge, useDiagnosis } from './ClusterTable'
+import { clusterBadge } from './ClusterTable'
+import { ClusterSummary } from './ClusterSummary'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { Nodes } from './Nodes'
@@ -53,19 +54,18 @@ export default function ClusterScreen() {
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
-  const diagnosis = useDiagnosis(name)
-  const problems = findingsOf(diagnosis, name).filter(
+  const summary = useSummaries(tenant, name).summaryOf(name)
+  const problems = (summary?.findings ?? []).filter(
     ({ severity, check }) => severity !== 'info' && check !== 'freeze',
   )
   const nextSteps = problems.length > 0 && <NextSteps findings={problems} />
   const problemsLead = idle && !guided // otherwise the guide or the running change says what comes next
-  const badgeOf = useClusterBadge(diagnosis)
   const navigate = useNavigate()
   return (
     <Page
       title={lastId(name)}
       parent={{ label: 'Clusters', name: `${tenant}/clusters` }}
-      status={cluster && badgeOf(cluster)}
+      status={cluster && clusterBadge(summary)}
       description={
         cluster && (
           <>
@@ -117,10 +117,11 @@ export default function ClusterScreen() {
       {migration && <MigrationProgress migration={migration} />}
       {rotation && <RotationProgress rotation={rotation} />}
       {rollout && <RolloutProgress rollout={rollout} controls={!rotation} />}
+      {!!summary?.nodes && <ClusterSummary summary={summary} />}
       {problemsLead && nextSteps}
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
       {!problemsLead && nextSteps}
-      {managed && idle && <Protection cluster={name} migrations={migrations} />}
+      {managed && idle && <Protection cluster={name} migrations={migrations} nodes={members ?? []} />}
       {cluster && !!members?.length && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
     </Page>

@@ -10,19 +10,37 @@ type Reasons = Schemas['Reason'][] | null | undefined
 /** A plan names a certificate by this many digits of its fingerprint. */
 const idLength = 32
 
-/** Separates the reasons that an exception can lift from all others. Only the remedy has the exception's name. */
+/** These exceptions are not one client each: they give up a whole check. */
+export const waivers: Record<string, { title: string; risk: string } | undefined> = {
+  unseen: {
+    title: 'All clients that CSM cannot see',
+    risk: 'Their number is unknown. Without this check, every application that does not trust the new CA loses access.',
+  },
+  more: {
+    title: 'All clients that CSM has not checked',
+    risk: 'Their number is unknown. Without this check, each one with only a certificate of the outgoing CA loses access.',
+  },
+  links: {
+    title: 'All old connections between nodes',
+    risk: 'Without this check, a connection may fail when it reopens.',
+  },
+}
+
+/** Separates the reasons that an exception can lift from all others. */
 export function splitReasons(reasons: Reasons) {
   const clients = new Map<string, Client>()
   const others: Schemas['Reason'][] = []
-  for (const reason of reasons ?? []) {
-    const name = /--except ([^\s`]+)/.exec(reason.remedy ?? '')?.[1]
+  for (const given of reasons ?? []) {
+// A gate's message continues the name of its member or client.
+const reason = { ...given, message: `${given.node ?? ''} ${given.message}`.trim() }
+    const name = reason.except
     if (name) clients.set(name, { name, detail: reason.message })
-    if (!name || reason.code !== 'clients') others.push(reason)
+    if (!name || (reason.code !== 'clients' && name !== 'unseen')) others.push(reason)
   }
   return { clients: [...clients.values()], others }
 }
 
-/** Groups clients by application. `authority` is the one that the cluster leaves. */
+/** Groups the known clients by application. `authority` is the one that the cluster leaves. */
 export function useClientGroups(clients: Client[], authority: string) {
   const tenant = ancestor(authority, 'tenants')
   const holds = useHolds(tenant)
@@ -46,6 +64,6 @@ export function useClientGroups(clients: Client[], authority: string) {
   }
   return {
     loading: certificates.fetching && !certificates.data,
-    groups: groupBy(clients, ownerOf).sort(([a], [b]) => naturalOrder(a, b)),
+    groups: groupBy(clients.filter(({ name }) => !waivers[name]), ownerOf).sort(([a], [b]) => naturalOrder(a, b)),
   }
 }

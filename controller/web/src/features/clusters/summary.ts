@@ -1,6 +1,6 @@
 import type { Schemas } from '@/api'
-import { count, isSet, label } from '@/text/format'
-import { isWithin, naturalOrder } from '@/text/names'
+import { isSet } from '@/text/format'
+import { naturalOrder } from '@/text/names'
 import type { Tone } from '@/ui/Status'
 
 export type Node = Schemas['Node']
@@ -21,9 +21,12 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   if (stores.some((store) => store.revoked)) return { tone: 'bad', text: 'Revoked' }
   if (has('failed')) return { tone: 'bad', text: 'Failed' }
   if (has('contested')) return { tone: 'bad', text: 'Contested' }
+  if (node.liveness === 'stopped') return { tone: 'bad', text: 'Stopped' }
   if (node.conditions?.some((condition) => condition.severity === 'error')) return { tone: 'bad', text: 'Needs action' }
   if (node.state === 'suspended') return { tone: 'warn', text: 'Suspended' }
   if (!node.agent.connected && !node.agent.pushed) return { tone: 'warn', text: 'Disconnected' }
+  if (node.liveness === 'unreachable') return { tone: 'warn', text: 'Unreachable' }
+  if (node.liveness === 'starting') return { tone: 'busy', text: 'Starting' }
   if (node.frozen) return { tone: 'warn', text: 'Frozen' }
   if (has('rolled-back')) return { tone: 'warn', text: 'Rolled back' }
   if (has('foreign') || node.agent.mode !== 'manage') return { tone: 'idle', text: 'Not managed' }
@@ -31,6 +34,7 @@ export function nodeStatus(node: Node, now: number): { tone: Tone; text: string 
   if (stores.length === 0 || has('absent')) return { tone: 'idle', text: 'No certificate' }
   if (stores.some((store) => store.installed < store.generation)) return { tone: 'busy', text: 'Waiting' }
   if (stores.some((store) => store.state !== 'proven' || store.unproved)) return { tone: 'warn', text: 'Not proved' }
+  if (node.liveness !== 'running') return { tone: 'idle', text: 'Unknown' }
   if (node.conditions?.some(({ severity }) => severity === 'warning')) return { tone: 'warn', text: 'Proved, warning' }
   return { tone: 'ok', text: 'Proved' }
 }
@@ -40,28 +44,30 @@ export function countProved(nodes: Node[], now: number): number {
   return nodes.filter((node) => nodeStatus(node, now).text.startsWith('Proved')).length
 }
 
-/** The one thing to say about a cluster. It is green only if the controllers hear every node and find no problem on any. */
-export function clusterStatus(
-  cluster: Schemas['Cluster'],
-  system: Pick<Schemas['Status'], 'quorum' | 'nodes' | 'conditions'> | undefined,
-  findings: { severity: string }[] | undefined,
-): { tone: Tone; text: string } {
-  const problems = [
-    ...(findings ?? []),
-    ...(system?.nodes ?? []).filter((trouble) => trouble.cluster === cluster.name),
-    ...(system?.conditions ?? []).filter(({ resource }) => isWithin(resource, cluster.name)),
-  ]
-  const has = (wanted: string) => problems.some(({ severity }) => severity === wanted)
-  const disconnected = cluster.nodes - cluster.connected - (cluster.pushed ?? 0)
-  if (has('error') || has('critical')) return { tone: 'bad', text: 'Needs action' }
-  if (cluster.state !== 'active') return { tone: cluster.frozen ? 'warn' : 'idle', text: label(cluster.state) }
-  if (cluster.moving?.length) return { tone: 'busy', text: `${count(cluster.moving.length, 'node')} changing` }
-  if (cluster.nodes === 0) return { tone: 'idle', text: 'No nodes' }
-  if (disconnected > 0) return { tone: 'warn', text: `${disconnected} disconnected` }
-  if (!system?.quorum || !findings) return { tone: 'idle', text: 'Unknown' }
-  if (has('warning')) return { tone: 'warn', text: 'Needs a look' }
-  return { tone: 'ok', text: 'Active' }
+export type Summary = Schemas['ClusterSummary']
+
+const clusterStatuses: Record<Summary['status'], { tone: Tone; text: string }> = {
+  critical: { tone: 'bad', text: 'Needs action' },
+  released: { tone: 'idle', text: 'Released' },
+  frozen: { tone: 'warn', text: 'Frozen' },
+  warning: { tone: 'warn', text: 'Needs a look' },
+  waiting: { tone: 'warn', text: 'Waits for a person' },
+  changing: { tone: 'busy', text: 'Changing' },
+  empty: { tone: 'idle', text: 'No nodes' },
+  unknown: { tone: 'idle', text: 'Unknown' },
+  ok: { tone: 'ok', text: 'OK' },
 }
+
+/** Words the controller's judgement of a cluster. */
+export const clusterStatus = (summary?: Summary) =>
+  (summary && clusterStatuses[summary.status]) ?? clusterStatuses.unknown
+
+export function describeNodes({ running, nodes, notRunning }: Summary): string {
+  const others = Object.entries(notRunning ?? {}).map(([liveness, n]) => `${n} ${liveness}`)
+  return [`${running} of ${nodes} running`, ...others].join(', ')
+}
+
+export const describeWork = ({ work }: Summary) => work?.map(({ title, state }) => `${title} (${state})`).join(', ')
 
 /** When the first of a node's certificates expires. */
 export function firstExpiry(node: Node): string | undefined {

@@ -1,16 +1,22 @@
 import { Group, Stack, Text } from '@mantine/core'
 import { api, type Schemas, useRead } from '@/api'
 import { count } from '@/text/format'
-import { lastId } from '@/text/names'
+import { ancestor, lastId } from '@/text/names'
 import { Loaded } from '@/ui/Loaded'
 import { Note, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
+
+/** The system is also degraded by problems of tenants and nodes, which have their own places. */
+function stateOfControllers({ state, problems, conditions }: Schemas['Status']) {
+  const own = conditions?.some(({ severity, resource }) => severity !== 'info' && !ancestor(resource, 'tenants'))
+  return state === 'degraded' && !problems?.length && !own ? 'healthy' : state
+}
 
 /** The controllers, by region. */
 export function Controllers() {
   const system = useRead(api.getSystem, '', { follows: ['tenants/-/clusters'] })
   return (
-    <Section title="Controllers" actions={system.data && <Status state={system.data.state} />}>
+    <Section title="Controllers" actions={system.data && <Status state={stateOfControllers(system.data)} />}>
       <Loaded query={system}>
         {({ regions, controllers }) => (
           <Stack>

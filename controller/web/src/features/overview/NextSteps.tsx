@@ -18,13 +18,21 @@ type Finding = Schemas['DoctorFinding']
 
 /** The findings of `csm doctor`, worst first. */
 export function NextSteps({ findings, omitted }: Pick<Diagnosis, 'findings' | 'omitted'>) {
+  const all = findings ?? []
+  const byIdentity = new Map(all.map((finding) => [`${finding.resource} ${finding.type}`, finding]))
+  // A critical finding keeps its own place. So does each one of a brief diagnosis, which stands for others too.
+  const causeOf = ({ resource, causedBy, severity }: Finding) =>
+    causedBy && severity !== 'critical' && !omitted ? byIdentity.get(`${resource} ${causedBy}`) : undefined
   return (
     <Section title="What to do next" description="The most urgent comes first.">
-      <Some items={groupBy(findings ?? [], kindOf)}>
+      <Some items={groupBy(all.filter((finding) => !causeOf(finding)), kindOf)}>
         {([kind, [first, ...others]]) => {
           const unread = omitted?.find((entry) => kindOf(entry) === kind)?.count
           return (
             <Step key={kind} finding={first}>
+{all.filter((finding) => causeOf(finding) === first).map(({ message }) => (
+<Text key={message} c="dimmed"><Prose text={`As a result, ${message}`} /></Text>
+))}
               <Folded count={unread ?? others.length}>
                 {unread ? <Omitted kind={kind} /> : <Steps findings={others} />}
               </Folded>
@@ -80,7 +88,7 @@ function Steps({ findings }: { findings: Finding[] }) {
 }
 
 function Step({ finding, children }: { finding: Finding; children?: ReactNode }) {
-  const { severity, resource, subject, message, next, runbook } = finding
+  const { severity, resource, subject, message, next, command, runbook } = finding
   const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
   return (
     <Stack gap={6}>
@@ -96,7 +104,7 @@ function Step({ finding, children }: { finding: Finding; children?: ReactNode })
       <Text>
         <Prose text={message} />
       </Text>
-      <RemedyButton text={next} resource={resource} />
+      <RemedyButton command={command} text={next} resource={resource} />
       {next &&
         (next.startsWith('csm') ? (
           <CodeBlock code={next} />

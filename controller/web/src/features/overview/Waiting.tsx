@@ -2,6 +2,7 @@ import { Button, Group, Text } from '@mantine/core'
 import { Link } from '@tanstack/react-router'
 import { FirstFew } from '@/ui/FirstFew'
 import { Note, Section } from '@/ui/Page'
+import { Prose } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
 import { useWaiting } from './useWaiting'
 
@@ -12,11 +13,11 @@ export function Waiting() {
     <Section title="Waiting for you" description={error && `This list may be incomplete: ${error.message}`}>
       <FirstFew>
         {tasks.map(({ screen, title, detail, verb, since }) => (
-          <Group key={screen + title} justify="space-between" wrap="nowrap">
+          <Group key={screen + title + detail} justify="space-between" wrap="nowrap">
             <div style={{ minWidth: 0 }}>
               <Text fw={550}>{title}</Text>
               <Note>
-                {detail}
+                <Prose text={detail} />
                 {since && ' · '}
                 <Time value={since} />
               </Note>

@@ -1,12 +1,14 @@
 import { api, type Schemas } from '@/api'
 import type { QueryOf } from '@/api/operation'
 import { readOptions } from '@/api/queries'
-import { isWithin } from '@/text/names'
+import { useQuery } from '@tanstack/react-query'
+import { useHolds } from '@/session/permissions'
+import { lastId } from '@/text/names'
 
 export type Diagnosis = Schemas['Diagnosis']
 
 /** Reads the brief diagnosis by default. The whole one has findings for each node, which can be megabytes. */
-export function diagnosisOptions(tenant: string, query: QueryOf<'getDiagnosis'> = { brief: true }) {
+export function diagnosisOptions(tenant: string, query: QueryOf<'getDiagnosis'> = { brief: true, summary: true }) {
   return readOptions(api.getDiagnosis, tenant, { query, follows: [tenant, 'system'] })
 }
 
@@ -18,8 +20,16 @@ export function countFindings({ findings, omitted }: Diagnosis, wanted: string):
     .reduce((sum, item) => sum + ('count' in item ? item.count : 1), 0)
 }
 
-/** The listed findings about a cluster, its nodes and its trust domain. */
-export function findingsOf(diagnosis: Diagnosis | undefined, cluster: string) {
-  const names = [cluster, cluster.replace(/clusters(?=\/[^/]+$)/, 'trustDomains')]
-  return (diagnosis?.findings ?? []).filter(({ resource = '' }) => names.some((name) => isWithin(resource, name)))
+/** The status of a tenant's clusters, or the details of one. After a failed read it is unknown, not as it was. */
+export function useSummaries(tenant: string, cluster?: string) {
+  const { data, error } = useQuery({
+    ...diagnosisOptions(tenant, cluster ? { brief: true, summary: true, cluster: lastId(cluster) } : undefined),
+    enabled: useHolds(tenant)(api.getDiagnosis),
+  })
+  const current = error ? undefined : data
+  return {
+    summaryOf: (name: string) => current?.clusters?.find((summary) => summary.cluster === name),
+    waits: current?.waits ?? [],
+    error,
+  }
 }

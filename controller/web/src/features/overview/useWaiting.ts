@@ -1,11 +1,13 @@
-import { api, type Operation, useList } from '@/api'
+import { api, type Operation, type Schemas, useList } from '@/api'
 import { useRestored } from '@/api/restored'
 import { type Approval, titleOf } from '@/features/approvals/describe'
-import { can, useHolds } from '@/session/permissions'
+import { can, hasPermission, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
-import { count } from '@/text/format'
-import { actorName, ancestor, lastId, shortName } from '@/text/names'
+import { count, label } from '@/text/format'
+import { remedyOf } from '@/ui/remedy/remedies'
+import { useSummaries } from './diagnosis'
+import { actorName, ancestor, isWithin, lastId, shortName } from '@/text/names'
 
 export interface Task {
   /** The resource whose screen has the button. Its menu entry gets the badge. */
@@ -16,7 +18,20 @@ export interface Task {
   since?: string
 }
 
-const isStopped = (state: string) => state === 'paused' || state === 'halted'
+/** These waits depend on who the user is, or have more details in their own lists. */
+const listedInDetail = ['approval-pending', 'approval-unused', 'join-pending', 'restore-held', 'review-overdue']
+
+function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['DoctorFinding'], tenant: string): Task {
+  const cluster = ancestor(resource, 'clusters')
+  const [noun] = waitsFor.split(':')
+  const process = label(noun)
+  return {
+    screen: cluster || (remedyOf(command ?? '', resource, tenant)?.screen ?? tenant),
+    title: cluster ? `${process} of ${lastId(cluster)}` : `${process}: ${shortName(resource)}`,
+    detail: message,
+    verb: 'Continue',
+  }
+}
 
 /** The work in the current tenant that goes on only when a person acts, and that this user may do. */
 export function useWaiting(): { tasks: Task[]; error?: Error | null } {
@@ -32,18 +47,8 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
     ...ifHeld(api.listApprovals),
     query: { filter: 'state=approved' },
   })
-  const rotations = useList(api.listRotations, `${tenant}/trustDomains/-`, {
-    ...ifHeld(api.listRotations, api.resumeRotation),
-    follows: [`${tenant}/clusters/-/rollouts`], // a rotation halts with its rollout
-  })
-  const migrations = useList(
-    api.listMigrations,
-    `${tenant}/clusters/-`,
-    ifHeld(api.listMigrations, api.resumeMigration),
-  )
+  const diagnosis = useSummaries(tenant)
   const bundles = useList(api.listBundles, tenant, ifHeld(api.listBundles))
-
-  const rollouts = useList(api.listRollouts, `${tenant}/clusters/-`, ifHeld(api.listRollouts, api.resumeRollout))
   const reviews = useList(
     api.listAccessReviews,
     `${tenant}/clusters/-`,
@@ -68,15 +73,6 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
         verb: 'Review',
         since: createTime,
       })
-  }
-  for (const { name, state } of rollouts.data ?? []) {
-    const screen = ancestor(name, 'clusters')
-    if (
-      isStopped(state) &&
-      can(user, api.resumeRollout, name) &&
-      !rotations.data?.some(({ cluster }) => cluster === screen)
-    )
-      tasks.push({ screen, title: `Rollout of ${lastId(screen)}`, detail: `It is ${state}`, verb: 'Continue' })
   }
   for (const { name, undecided, createTime } of reviews.data ?? [])
     if (undecided > 0 && can(user, api.closeAccessReview, name))
@@ -107,28 +103,9 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
       verb: 'Complete',
       since: approval.decideTime,
     })
-  for (const { name, cluster, state, phase } of rotations.data ?? []) {
-    const task = { screen: cluster, title: `Rotation of ${lastId(cluster)}`, verb: 'Continue' }
-    if (isStopped(state) && can(user, api.resumeRotation, name)) tasks.push({ ...task, detail: `It is ${state}` })
-    else if (phase === 'reissued' && can(user, api.retireRotation, name))
-      tasks.push({ ...task, detail: 'It waits for you to retire the old CA' })
-  }
-  for (const { name, cluster, state, awaits, creator } of migrations.data ?? []) {
-    if (awaits?.some(({ code }) => code === 'passwords-needed') && [user.actor, user.subject].includes(creator))
-      tasks.push({
-        screen: cluster,
-        title: `Securing ${lastId(cluster)}`,
-        detail: 'It waits for the passwords',
-        verb: 'Continue',
-      })
-    if (isStopped(state) && can(user, api.resumeMigration, name))
-      tasks.push({
-        screen: cluster,
-        title: `Migration of ${lastId(cluster)}`,
-        detail: `It is ${state}`,
-        verb: 'Continue',
-      })
-  }
+  for (const wait of diagnosis.waits)
+    if (!listedInDetail.includes(wait.type ?? '') && hasPermission(user, wait.waitsFor ?? '', wait.resource ?? ''))
+      tasks.push(taskOf(wait, tenant))
   for (const { name, versions, renewalDue } of bundles.data?.filter(({ owner }) => owner === user.subject) ?? []) {
     const task = { screen: name, title: `Bundle ${lastId(name)}` }
     if (versions?.some(({ state }) => state === 'waiting'))
@@ -137,8 +114,8 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
   }
   return {
     // After a change of tenant, a list keeps its previous rows until it has new ones.
-    tasks: tasks.filter(({ screen }) => screen.startsWith(`${tenant}/`) || screen.startsWith('system/')),
-    error: [pending, approved, rotations, migrations, bundles, rollouts, joins, reviews].find(({ error }) => error)
+    tasks: tasks.filter(({ screen }) => isWithin(screen, tenant) || screen.startsWith('system/')),
+    error: [pending, approved, diagnosis, bundles, joins, reviews].find(({ error }) => error)
       ?.error,
   }
 }

@@ -5,15 +5,15 @@ import { useScreenName } from '@/app/location'
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
-import { remedyOf } from './remedies'
+import { type Advice, remedyOf } from './remedies'
 import { requestDialog } from './request'
 
 /** Does in the browser what the csm command in a problem's text does. It opens a dialog, and never confirms one. */
-export function RemedyButton({ text = '', resource = '' }: { text?: string; resource?: string }) {
+export function RemedyButton({ command, text = '', resource = '' }: { command?: Advice; text?: string; resource?: string }) {
   const user = useUser()
   const navigate = useNavigate()
   const here = useScreenName()
-  const remedy = remedyOf(text, resource, `tenants/${useTenants().current}`)
+  const remedy = remedyOf(command ?? text, resource, `tenants/${useTenants().current}`)
   if (!remedy) return null
   const { label, operation, name, screen } = remedy
   if (!can(user, operation, name) || (screen === here && operation.method === 'GET')) return null

@@ -15,3 +15,8 @@ test.each([
   const remedy = remedyOf(text, resource, 'tenants/other')
   expect([remedy?.label, remedy?.screen]).toEqual([label, screen])
 })
+
+test('a command carries its own target', () => {
+  const command = { line: 'csm cluster adopt prod -T a', tenant: 'a', cluster: 'prod' }
+  expect(remedyOf(command, '', 'tenants/other')?.screen).toBe(cluster)
+})

@@ -1,4 +1,4 @@
-import type { Operation } from '@/api'
+import type { Operation, Schemas } from '@/api'
 import { api } from '@/api'
 import { ancestor, lastId } from '@/text/names'
 
@@ -32,6 +32,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['(node approve|node join-request|request)', 'Review the host', api.getCluster, 'cluster'],
   ['rollout (plan|start)', 'Plan a rollout', api.startRollout, 'cluster'],
   ['rotation (plan|start)', 'Rotate the CA', api.startRotation, 'domain'],
+  ['approval', 'Open the approvals', api.listApprovals, 'tenant', 'approvals'],
   ['rotation retire', 'Retire the old CA', api.retireRotation, 'domain'],
   ['migration (plan|start)', 'Plan a migration', api.startMigration, 'cluster'],
   ['(node )?push run', 'Push now', api.runPush, 'cluster', 'pushTargets'],
@@ -56,16 +57,21 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['(rollout|rotation|migration|cluster|node|gateway)', 'Open the cluster', api.getCluster, 'cluster'],
 ]
 
-/** The button for the csm command in a problem's text. What the command names comes before the problem's resource. */
-export function remedyOf(text: string, resource: string, currentTenant: string): Remedy | undefined {
-  const tenant = ancestor(resource, 'tenants') || currentTenant
+/** A condition has its command as a value. Other advice, such as that of compliance, is a text that may contain one. */
+export type Advice = Schemas['RemedyCommand'] | string
+
+/** The button for a csm command. What the command names comes before the problem's resource. */
+export function remedyOf(advice: Advice, resource: string, currentTenant: string): Remedy | undefined {
+  const given: Schemas['RemedyCommand'] = typeof advice === 'string' ? { line: advice } : advice
+  const tenant = given.tenant ? `tenants/${given.tenant}` : ancestor(resource, 'tenants') || currentTenant
   for (const [command, label, operation, scope, below] of rules) {
-    const args = new RegExp(`\\bcsm ${command}(?![\\w-])(?<args>[^\`#;\\n]*)`).exec(text)?.groups?.args
+    const args = new RegExp(`\\bcsm ${command}(?![\\w-])(?<args>[^\`#;\\n]*)`).exec(given.line)?.groups?.args
     if (args === undefined) continue
     const [, clusterOfNode, nodeId] = /^(?: [a-z-]+)? ([a-z0-9-]+)\/([a-z0-9][\w.-]*)/.exec(args) ?? []
     const clusterId =
       / -c ([a-z0-9-]+)/.exec(args)?.[1] ??
       clusterOfNode ??
+given.cluster ??
       lastId(ancestor(resource, 'clusters') || ancestor(resource, 'trustDomains'))
     const cluster = clusterId && `${tenant}/clusters/${clusterId}`
     const name = {
