@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
@@ -63,7 +64,8 @@ func (s Services) system() feature.Feature { return systemapi.Feature(s.systemDe
 func (s Services) systemDeps() systemapi.Deps {
 	return systemapi.Deps{Env: s.Env, Members: s.Quorum, Keyring: s.Keyring, Fleet: s.Fleet, Grace: s.Grace, Health: s.health,
 		Pin: s.SystemCA.Pin, LastBackup: s.Backups.LastCreated, Stopping: s.drain.Stopping, AgentAddresses: s.agentAddresses,
-		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf}
+		CapToken: s.Logins.CapToken, Identity: s.Identity.Leaf, Rollouts: s.Rollouts, Rotations: s.Rotations,
+		Migrations: migration.Migrations{Store: s.Env.Store, Log: s.Env.Log, Clock: s.Env.Clock}}
 }
 
 func (s Services) keyring() feature.Feature {

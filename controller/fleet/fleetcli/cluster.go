@@ -47,14 +47,11 @@ func clusterList(a *cli.App) *cobra.Command {
 }
 
 func clusterGet(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "get [NAME]", Short: "Show a cluster", Args: cobra.MaximumNArgs(1),
+	c := &cobra.Command{Use: "get [NAME]", Short: "Show a cluster's status: nodes, protection, next expiry, work and problems",
+		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Example:           "  csm cluster get prod-eu\n  csm cluster get prod-eu -o yaml"}
-	return a.OnCluster(c, func(s *cli.Session, name string) error {
-		return cli.PrintGet(s, op.GetCluster(name), func(s *cli.Session, v api.Cluster) ui.View {
-			return ui.View{Table: clustersView(s, []api.Cluster{v}).Table, Note: s.Notes(v.Frozen, v.Conditions)}
-		})
-	})
+	return a.OnCluster(c, showCluster)
 }
 
 func clusterCreate(a *cli.App) *cobra.Command {

@@ -36,11 +36,16 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 		{Name: "MODE", Style: cli.StateStyle}, {Name: "CONNECTED", Style: cli.StateStyle}, {Name: "DC/RACK"},
 		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
 		{Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
+	terminal := ui.Terminal(s.Out)
+
 	for _, n := range ns {
 		stores, until := n.WorstStore()
 		mode := n.Agent.Mode
 		if n.Agent.Hold != "" {
 			mode += "*"
+		}
+		if terminal && n.State == "active" { // an active agent does not mean that Cassandra runs
+			n.State = cmp.Or(n.Liveness, n.State)
 		}
 		t.Add(cli.Short(n.Name), n.State, mode, connectedCell(n),
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),
@@ -83,6 +88,7 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	p.Add("node", "%s", n.Name)
 	p.Add("why", "%s", n.Why)
 	p.Add("state", "%s", strings.TrimSpace(n.State+"  "+n.StateReason))
+	p.Add("liveness", "%s", n.Liveness)
 	p.Add("uid", "%s  incarnation %d", n.UID, n.Incarnation)
 	p.Add("names", "%s", strings.Join(append(n.Names.DNS, n.Names.IPs...), ", "))
 	agent := "has not joined"
@@ -102,11 +108,8 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	if n.Frozen != nil {
 		p.Add("frozen", "%s", s.FreezeText(*n.Frozen))
 	}
-	for _, c := range n.Conditions {
-		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
-	}
-	for _, f := range n.Instance.Findings {
-		p.Add(f.Severity, "%s\n%s", f.Message, f.Remedy)
+	for _, c := range problemsOf(n) {
+		p.Add(c.Severity, "%s", strings.TrimSpace(c.Message+"\n"+c.Remedy))
 	}
 	if err := s.Print(ui.View{Pairs: p}); err != nil || len(n.Stores) == 0 {
 		return err
@@ -199,25 +202,6 @@ func proofsCell(ps []api.Proof) string {
 		out = append(out, fmt.Sprintf("%s:%d %s", resource.Last(p.Prober), p.Port.Port, p.Verdict))
 	}
 	return strings.Join(out, ", ")
-}
-
-// Why is the command why.
-func Why(a *cli.App) *cobra.Command {
-	c := &cobra.Command{Use: "why NODE", Short: "Explain why a node changes, waits or does nothing", Args: cobra.ExactArgs(1),
-		ValidArgsFunction: a.CompleteWith(a.NodeNames), Example: "  csm why prod-eu/n7"}
-	return a.OnNode(c, func(s *cli.Session, name string) error {
-		n, raw, err := cli.Get(s, op.GetNode(name))
-		if err != nil {
-			return err
-		}
-		text := n.Why + "\n"
-		for _, f := range n.Instance.Findings {
-			if f.Severity == "error" || f.Severity == "warning" {
-				text += fmt.Sprintf("%s: %s\n  do:  %s\n", f.Severity, f.Message, f.Remedy)
-			}
-		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
-	})
 }
 
 func nodeRenew(a *cli.App) *cobra.Command {

@@ -221,7 +221,6 @@ func (a *App) change(x *Context, setProtected, protected bool) error {
 		}
 		*into = abs
 	}
-	x.Tenant, x.Cluster = Pick(a.tenant, x.Tenant), Pick(a.Cluster, x.Cluster)
 	if setProtected {
 		x.Protected = protected
 	}

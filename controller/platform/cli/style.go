@@ -15,10 +15,10 @@ func StateStyle(s string) ui.Style {
 	case "active", "proven", "healthy", "leader", "voter", "yes", "accepted", "open", "manage", "issuing":
 		return ui.Good
 	case "revoked", "expired", "locked", "disabled", "failed", "contested", "no-quorum", "no", "refused", "wrong-leaf",
-		"down", "unreachable":
+		"down", "unreachable", "stopped":
 		return ui.Bad
 	case "suspended", "rolled-back", "degraded", "frozen", "foreign", "installed-unproven", "unknown", "pending", "moving",
-		"approved", "unsealed", "sealed", "observe", "stage", "writing", "read-only":
+		"approved", "unsealed", "sealed", "observe", "stage", "writing", "read-only", "starting":
 		return ui.Warn
 	}
 	return ui.Plain

@@ -8,6 +8,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/grace"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -21,6 +24,10 @@ type Deps struct {
 	Keyring *keyring.Keyring
 	Fleet   *fleet.Fleet
 	Grace   *grace.Grace
+	// These supply the work in progress for the summaries of clusters.
+	Rollouts   *rollout.Rollouts
+	Rotations  *rotation.Rotations
+	Migrations migration.Migrations
 	// Health holds the conditions of all features.
 	Health *health.Sources
 	// Pin returns the pin of the system CA's signing root, or "" if it is unknown.

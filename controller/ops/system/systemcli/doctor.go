@@ -3,10 +3,12 @@ package systemcli
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -19,6 +21,7 @@ func Doctor(a *cli.App) *cobra.Command {
 		Long: "Checks every controller of the context, the quorum, CAs, nodes, freezes, clocks, policies and templates.\n" +
 			"It changes nothing, and lists what it could not check. If the certificate of a running node is about to\n" +
 			"expire, the first line says: do NOT restart that node. Exit code 0 when there is no problem, 10 otherwise.\n" +
+			"On a terminal, a cause that many nodes share is one paragraph; -o wide lists each node.\n" +
 			"If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
@@ -49,20 +52,18 @@ func printFindings(s *cli.Session, findings []doctor.Finding) error {
 	if s.Machine() {
 		return s.Print(ui.View{Object: findings})
 	}
+
+	var shown []api.DoctorFinding
 	for _, f := range findings {
-		text := ui.OneLine(findingText(f))
-		if ui.Terminal(s.Out) {
-			text = s.Readable(text)
-		}
-		fmt.Fprintf(s.Out, "%-8s %s\n", f.Severity, text)
-		if f.Next != "" {
-			fmt.Fprintf(s.Out, "         next: %s\n", ui.OneLine(f.Next))
-		}
-		if f.Runbook != "" {
-			fmt.Fprintf(s.Out, "         read: %s\n", ui.OneLine(f.Runbook))
-		}
+		shown = append(shown, api.DoctorFinding{Severity: f.Severity, Code: f.Code, Type: f.Type, CausedBy: f.CausedBy,
+			Resource: f.Resource, Subject: f.Subject, Message: f.Message, Next: f.Next, Runbook: f.Runbook})
 	}
-	return nil
+
+	if !ui.Terminal(s.Out) || s.Format() != "table" {
+		_, err := fmt.Fprint(s.Out, cli.FindingsText(shown))
+		return err
+	}
+	return s.Print(ui.View{Prose: true, Text: strings.Join(cli.CauseParagraphs(shown), "")})
 }
 
 func findingText(f doctor.Finding) string {

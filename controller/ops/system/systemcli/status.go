@@ -2,6 +2,7 @@
 package systemcli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
@@ -22,8 +24,9 @@ import (
 // Status returns the `csm status` command.
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
-	c := &cobra.Command{Use: "status", Short: "Show the state of the system and its controllers", Args: cobra.NoArgs,
-		Long: "Shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
+	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
+		Long: "Shows one line for each cluster of the tenant.\n" +
+			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
 			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
 		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
@@ -60,6 +63,10 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
+	if err := printClusters(s, st); err != nil {
+		return err
+	}
+
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, st.State)
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
@@ -102,6 +109,27 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	}
 	fmt.Fprintln(s.Out)
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
+}
+
+// outageTimeout keeps the status quick while a controller is unreachable.
+const outageTimeout = 2 * time.Second
+
+func printClusters(s *cli.Session, st api.Status) error {
+	limit := s.Timeout
+	if !allReachable(st) {
+		limit = outageTimeout
+	}
+	ctx, cancel := context.WithTimeout(s.Cmd.Context(), limit)
+	defer cancel()
+
+	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", "-"))
+	if len(clusters) == 0 {
+		return nil
+	}
+
+	err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)})
+	fmt.Fprintln(s.Out)
+	return err
 }
 
 func regionTable(s *cli.Session, rs []api.Region) *ui.Table {

@@ -1,0 +1,152 @@
+package fleetcli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// maxCauses keeps a cluster's summary on one screen.
+const maxCauses = 4
+
+// summaryTimeout limits the wait for a summary, whose checks may ask unreachable controllers.
+const summaryTimeout = 12 * time.Second
+
+// ReadSummaries returns the status of a cluster, or of all of its tenant if the ID is "-". They only add to a command's
+// result, so a failure is a note. An older controller or a narrow role gets none.
+func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.ClusterSummary {
+	ctx, cancel := context.WithTimeout(ctx, min(s.Timeout, summaryTimeout))
+	defer cancel()
+
+	query := op.GetDiagnosisQuery{Cluster: resource.Last(cluster), Brief: true, Summary: true}
+	d, _, err := cli.Do(ctx, s, op.GetDiagnosis(resource.Parent(cluster), query))
+	if err != nil && !slices.Contains([]fault.Code{fault.Invalid, fault.NotFound, fault.Refused}, fault.From(err).Code) {
+		s.Say("note: the status of clusters is unknown: %s", fault.From(err).Message)
+	}
+	return d.Clusters
+}
+
+// SummaryTable has one line for each cluster.
+func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
+	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATUS", Style: statusStyle}, {Name: "RUNNING", Right: true},
+		{Name: "PROBLEMS", Right: true}, {Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
+	for _, c := range all {
+		t.Add(resource.Last(c.Cluster), c.Status, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems), s.Ago(c.NextExpiry),
+			describeWork(s, c.Work))
+	}
+	return t
+}
+
+func statusStyle(status string) ui.Style {
+	return map[string]ui.Style{"ok": ui.Good, "critical": ui.Bad, "warning": ui.Warn, "waiting": ui.Warn, "frozen": ui.Warn,
+		"unknown": ui.Warn}[status]
+}
+
+func showCluster(s *cli.Session, name string) error {
+	c, raw, err := cli.Get(s, op.GetCluster(name))
+	if err != nil {
+		return err
+	}
+
+	row := clustersView(s, []api.Cluster{c})
+	var summaries []api.ClusterSummary
+	if !s.Machine() && s.Format() != "name" {
+		summaries = ReadSummaries(s.Cmd.Context(), s, name)
+	}
+	if len(summaries) == 0 {
+		row.Note = s.Notes(c.Frozen, c.Conditions)
+		return s.PrintRaw(raw, row)
+	}
+
+	if !ui.Terminal(s.Out) || s.Format() == "wide" { // scripts read this row
+		if err := s.Print(row); err != nil {
+			return err
+		}
+		fmt.Fprintln(s.Out)
+	}
+	if err := s.Print(ui.View{Pairs: summaryPairs(s, c, summaries[0])}); err != nil {
+		return err
+	}
+	return s.Print(ui.View{Prose: true, Text: describeProblems(s, summaries[0])})
+}
+
+func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.Pairs) {
+	p.Add("cluster", "%s", resource.Last(c.Name))
+	p.Add("status", "%s", sum.Status)
+	if c.Frozen != nil {
+		p.Add("frozen", "%s", s.FreezeText(*c.Frozen))
+	}
+
+	nodes := fmt.Sprintf("%d of %d running", sum.Running, sum.Nodes)
+	for _, liveness := range slices.Sorted(maps.Keys(sum.NotRunning)) {
+		nodes += fmt.Sprintf(", %d %s", sum.NotRunning[liveness], liveness)
+	}
+	p.Add("nodes", "%s", nodes)
+
+	p.Add("certificates", "verified on %d of %d nodes (CA %s)", sum.Verified, sum.Nodes, resource.Last(c.Authority))
+	if !sum.NextExpiry.IsZero() {
+		p.Add("next expiry", "%s on %s", s.At(sum.NextExpiry), resource.Last(sum.NextExpiryNode))
+	}
+	for _, x := range sum.Protections {
+		p.Add(x.Title, "%s", describeProtection(s, x, sum.Nodes))
+	}
+
+	p.Add("in progress", "%s", cmp.Or(describeWork(s, sum.Work), cli.NodesCell(c.Moving), "nothing"))
+	p.Add("problems", "%d", sum.Problems)
+	return p
+}
+
+func describeProtection(s *cli.Session, p api.Protection, nodes int) string {
+	switch {
+	case !p.TestTime.IsZero():
+		return "required, tested " + s.Ago(p.TestTime)
+	case p.State == "on":
+		return "required by the settings, not tested"
+	case p.State == "off":
+		return "not required"
+	case p.State == "partly":
+		return fmt.Sprintf("required on only %d of %d nodes", p.Nodes, nodes)
+	case p.Nodes > 0:
+		return fmt.Sprintf("required on %d of %d nodes, unknown on the others", p.Nodes, nodes)
+	}
+	return "unknown"
+}
+
+func describeWork(s *cli.Session, all []api.ClusterWork) string {
+	var parts []string
+	for _, w := range all {
+		parts = append(parts, fmt.Sprintf("%s (%s, started %s)", w.Title, w.State, s.Ago(w.CreateTime)))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func describeProblems(s *cli.Session, sum api.ClusterSummary) string {
+	var findings []api.DoctorFinding
+	for _, f := range sum.Findings {
+		if f.Runbook = ""; f.Severity != "info" || f.WaitsFor != "" {
+			findings = append(findings, f)
+		}
+	}
+
+	causes := cli.CauseParagraphs(findings)
+	if len(causes) == 0 {
+		return ""
+	}
+	if more := len(causes) - maxCauses; more > 0 && ui.Terminal(s.Out) {
+		causes = append(causes[:maxCauses], fmt.Sprintf("%d more: %s\n", more, health.NewCommand(sum.Cluster, "csm doctor").Line))
+	}
+	return "\n" + strings.Join(causes, "")
+}

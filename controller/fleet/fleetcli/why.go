@@ -1,0 +1,83 @@
+package fleetcli
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// Why is the command why.
+func Why(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "why NODE|CLUSTER", Short: "Explain why a node changes, waits or does nothing", Args: cobra.ExactArgs(1),
+		Long:              "For a cluster it shows the same as `csm cluster get`.",
+		ValidArgsFunction: a.CompleteWith(a.NodeNames), Example: "  csm why prod-eu/n7\n  csm why prod-eu"}
+	return a.Run(c, func(s *cli.Session, args []string) error {
+		err := explainNode(s, args[0])
+		if fault.Is(err, fault.NotFound) || fault.Is(err, fault.Invalid) {
+			if cluster, found := findCluster(s, args[0]); found {
+				return showCluster(s, cluster)
+			}
+		}
+		return err
+	})
+}
+
+// findCluster returns the full name of the cluster that arg names, if it exists. With -c, arg can only be a node.
+func findCluster(s *cli.Session, arg string) (string, bool) {
+	if arg == "" || s.Cluster != "" {
+		return "", false
+	}
+
+	name := s.NameIn("clusters", arg)
+	_, _, err := cli.Get(s, op.GetCluster(name))
+	return name, err == nil
+}
+
+func explainNode(s *cli.Session, arg string) error {
+	name, err := s.NodeName(arg)
+	if err != nil {
+		return err
+	}
+	n, raw, err := cli.Get(s, op.GetNode(name))
+	if err != nil {
+		return err
+	}
+
+	text := n.Why + "\n"
+	for _, c := range problemsOf(n) {
+		if c.Severity == health.Info {
+			continue
+		}
+
+		text += fmt.Sprintf("%s: %s\n", c.Severity, c.Message)
+		if c.Remedy != "" {
+			text += fmt.Sprintf("  do:  %s\n", c.Remedy)
+		}
+	}
+	return s.Print(ui.View{Object: raw, Prose: true, Text: text})
+}
+
+// problemsOf returns a node's conditions, and then those findings of its agent that are not among them.
+func problemsOf(n api.Node) []api.Condition {
+	all := slices.Clone(n.Conditions)
+	for i, c := range all {
+		if c.CausedBy != "" {
+			all[i].Message = "as a result, " + c.Message
+		}
+	}
+
+	for _, f := range n.Instance.Findings {
+		if !slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Type == f.Code }) {
+			all = append(all, api.Condition{Severity: f.Severity, Message: f.Message, Remedy: health.Qualify(n.Name, f.Remedy)})
+		}
+	}
+	return all
+}

@@ -1,0 +1,130 @@
+// Package summary answers "is this cluster fine?" for csm and the web interface alike.
+//
+// It reads nothing, and detects no problem itself: it counts the doctor's findings. A cluster is ok only while every node is
+// known to run.
+package summary
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+)
+
+// ClusterSummary is the status of one cluster.
+type ClusterSummary struct {
+	Cluster  string `json:"cluster"`
+	Status   string `json:"status" enum:"critical,released,frozen,warning,waiting,changing,empty,unknown,ok" doc:"the first that applies"`
+	Nodes    int    `json:"nodes" doc:"without removed nodes"`
+	Running  int    `json:"running" doc:"nodes whose Cassandra is known to run"`
+	Verified int    `json:"verified" doc:"running nodes whose certificates from CSM were all verified by a handshake"`
+
+	NotRunning map[string]int `json:"notRunning,omitempty" doc:"the other nodes, by their liveness"`
+
+	NextExpiry     time.Time `json:"nextExpiry,omitzero" doc:"of the certificates in the nodes' stores"`
+	NextExpiryNode string    `json:"nextExpiryNode,omitempty"`
+
+	Work     []ClusterWork `json:"work,omitempty"`
+	Problems int           `json:"problems" doc:"root causes of warnings and critical findings; each counts once for all nodes"`
+
+	Findings    []doctor.Finding       `json:"findings,omitempty" doc:"of the cluster and its CA; only if the request names the cluster"`
+	Protections []migration.Protection `json:"protections,omitempty" doc:"only if the request names the cluster"`
+}
+
+// ClusterWork is an unfinished process.
+type ClusterWork struct {
+	Name       string    `json:"name"`
+	Title      string    `json:"title" example:"take-over"`
+	State      string    `json:"state" example:"waiting"`
+	CreateTime time.Time `json:"createTime"`
+}
+
+// Facts are what the summary of one cluster rests on.
+type Facts struct {
+	Cluster fleet.Cluster
+	Nodes   []fleet.Outline
+	Work    []ClusterWork
+	// Findings may also hold those of other resources.
+	Findings []doctor.Finding
+	// Current is false if the facts may be old or incomplete, such as without a quorum.
+	Current bool
+}
+
+// Of summarises a cluster.
+func Of(f Facts) ClusterSummary {
+	s := ClusterSummary{Cluster: f.Cluster.Name, Work: f.Work, NotRunning: map[string]int{}}
+	for _, n := range f.Nodes {
+		if !n.Removed {
+			s.addNode(n)
+		}
+	}
+
+	causes := map[string]bool{}
+	for _, x := range f.Findings {
+		if !isWithin(x.Resource, f.Cluster.Name) && !isWithin(x.Resource, f.Cluster.TrustDomain) && !isWithin(x.Resource, f.Cluster.Authority) {
+			continue
+		}
+
+		s.Findings = append(s.Findings, x)
+		if x.Severity != doctor.Info {
+			causes[cmp.Or(x.CausedBy, x.Type, x.Code)] = true
+		}
+	}
+
+	s.Problems = len(causes)
+	s.Status = s.judge(f)
+	return s
+}
+
+func isWithin(name, parent string) bool {
+	rest, found := strings.CutPrefix(name, parent)
+	return found && (rest == "" || rest[0] == '/')
+}
+
+func (s *ClusterSummary) addNode(n fleet.Outline) {
+	s.Nodes++
+
+	verified := len(n.Stores) > 0
+	for _, store := range n.Stores {
+		verified = verified && store.State == "proven"
+		if !store.NotAfter.IsZero() && (s.NextExpiry.IsZero() || store.NotAfter.Before(s.NextExpiry)) {
+			s.NextExpiry, s.NextExpiryNode = store.NotAfter, n.Name
+		}
+	}
+
+	if n.Liveness != nodehealth.Running {
+		s.NotRunning[n.Liveness]++
+		return
+	}
+	s.Running++
+	if verified {
+		s.Verified++
+	}
+}
+
+func (s ClusterSummary) judge(f Facts) string {
+	switch {
+	case slices.ContainsFunc(s.Findings, func(x doctor.Finding) bool { return x.Severity == doctor.Critical }):
+		return "critical"
+	case f.Cluster.Released != nil:
+		return "released"
+	case f.Cluster.Frozen != nil:
+		return "frozen"
+	case s.Problems > 0:
+		return "warning"
+	case slices.ContainsFunc(s.Findings, func(x doctor.Finding) bool { return x.WaitsFor != "" }):
+		return "waiting"
+	case len(s.Work)+len(f.Cluster.Moving) > 0:
+		return "changing"
+	case s.Nodes == 0:
+		return "empty"
+	case !f.Current || s.Running < s.Nodes:
+		return "unknown"
+	}
+	return "ok"
+}

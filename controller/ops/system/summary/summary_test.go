@@ -1,0 +1,53 @@
+package summary
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+)
+
+const prod = "tenants/a/clusters/prod"
+
+func healthyFacts() Facts {
+	return Facts{Current: true,
+		Cluster: fleet.Cluster{Name: prod, TrustDomain: "tenants/a/trustDomains/prod", Authority: "tenants/a/authorities/root"},
+		Nodes:   []fleet.Outline{{Liveness: nodehealth.Running}, {Liveness: nodehealth.Unknown, Removed: true}}}
+}
+
+func TestStatus(t *testing.T) {
+	finding := func(x doctor.Finding) func(*Facts) { return func(f *Facts) { f.Findings = []doctor.Finding{x} } }
+	for name, tt := range map[string]struct {
+		change func(*Facts)
+		want   string
+	}{
+		"another cluster's problem": {finding(doctor.Finding{Resource: prod + "-2", Severity: doctor.Critical}), "ok"},
+		"a node's problem":          {finding(doctor.Finding{Resource: prod + "/nodes/n1", Severity: doctor.Warning}), "warning"},
+		"the CA's problem":          {finding(doctor.Finding{Resource: "tenants/a/authorities/root", Severity: doctor.Critical}), "critical"},
+		"a wait":                    {finding(doctor.Finding{Resource: prod, Severity: doctor.Info, WaitsFor: "rotation:retire"}), "waiting"},
+		"a silent node":             {func(f *Facts) { f.Nodes[0].Liveness = nodehealth.Unreachable }, "unknown"},
+		"no quorum":                 {func(f *Facts) { f.Current = false }, "unknown"},
+		"no nodes":                  {func(f *Facts) { f.Nodes = nil }, "empty"},
+		"a rollout":                 {func(f *Facts) { f.Work = []ClusterWork{{}} }, "changing"},
+	} {
+		f := healthyFacts()
+		tt.change(&f)
+
+		if got := Of(f).Status; got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestOneCauseIsOneProblem(t *testing.T) {
+	f := healthyFacts()
+	for _, node := range []string{prod + "/nodes/n1", prod + "/nodes/n2"} {
+		f.Findings = append(f.Findings, doctor.Finding{Resource: node, Severity: doctor.Warning, Type: "held"},
+			doctor.Finding{Resource: node, Severity: doctor.Warning, Type: "leaf-expires", CausedBy: "held"})
+	}
+
+	if got := Of(f).Problems; got != 1 {
+		t.Errorf("got %d problems, want 1", got)
+	}
+}

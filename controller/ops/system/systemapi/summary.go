@@ -1,0 +1,126 @@
+package systemapi
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// Diagnosis is the doctor's result. With the parameter summary, it also has the status of each cluster and the waits.
+type Diagnosis struct {
+	doctor.Diagnosis
+	Clusters []summary.ClusterSummary `json:"clusters,omitempty"`
+	Waits    []doctor.Finding         `json:"waits,omitempty" doc:"the findings that wait for a person, one for each kind and cluster or other resource"`
+}
+
+// summarise takes the whole diagnosis, before it is made brief.
+func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Reach, d *Diagnosis, quorum bool) error {
+	d.Waits = distinctWaits(d.Findings)
+
+	clusters, err := s.selectedClusters(ctx, in)
+	if err != nil {
+		return fmt.Errorf("list clusters: %w", err)
+	}
+	work, err := s.workByCluster(ctx)
+	if err != nil {
+		return err
+	}
+	outlines, err := s.Fleet.Outlines(ctx, reach.Covers)
+	if err != nil {
+		return fmt.Errorf("read nodes: %w", err)
+	}
+
+	nodes, running := map[string][]fleet.Outline{}, map[string]bool{}
+	for _, n := range outlines {
+		cluster := resource.Parent(n.Name)
+		nodes[cluster], running[n.Name] = append(nodes[cluster], n), quorum && n.Liveness == nodehealth.Running
+	}
+	incomplete := in.SkipNodes || slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Type == health.CheckFailed.Type })
+
+	for _, c := range clusters {
+		if !reach.Covers(c.Name) {
+			continue
+		}
+
+		sum := summary.Of(summary.Facts{Cluster: c, Nodes: nodes[c.Name], Work: work[c.Name], Findings: d.Findings, Current: quorum && !incomplete})
+		if resource.Last(c.Name) != in.Cluster {
+			sum.Findings = nil
+		} else if sum.Protections, err = s.Migrations.Protections(ctx, c.Name, func(node string) bool { return running[node] }); err != nil {
+			return err
+		}
+		d.Clusters = append(d.Clusters, sum)
+	}
+	return nil
+}
+
+func distinctWaits(findings []doctor.Finding) (out []doctor.Finding) {
+	listed := map[[2]string]bool{}
+	for _, f := range findings {
+		owner, _, _ := strings.Cut(f.Resource, "/nodes/")
+		if key := [2]string{f.Type, owner}; f.WaitsFor != "" && !listed[key] {
+			out, listed[key] = append(out, f), true
+		}
+	}
+	return out
+}
+
+func (s *api) selectedClusters(ctx context.Context, in *diagnosisRequest) (all []fleet.Cluster, err error) {
+	for page := (fleet.Page{Size: 1000}); ; {
+		var clusters []fleet.Cluster
+		if clusters, page.Token, err = s.Fleet.ListClusters(ctx, in.Tenant, page); err != nil {
+			return nil, err
+		}
+
+		for _, c := range clusters {
+			if cmp.Or(in.Cluster, "-") == "-" || resource.Last(c.Name) == in.Cluster {
+				all = append(all, c)
+			}
+		}
+		if page.Token == "" {
+			return all, nil
+		}
+	}
+}
+
+func (s *api) workByCluster(ctx context.Context) (map[string][]summary.ClusterWork, error) {
+	work := map[string][]summary.ClusterWork{}
+	add := func(cluster, name, title, state string, created time.Time) {
+		work[cluster] = append(work[cluster], summary.ClusterWork{Name: name, Title: title, State: state, CreateTime: created})
+	}
+
+	rotations, err := s.Rotations.Unfinished(ctx, func(string) bool { return true })
+	if err != nil {
+		return nil, fmt.Errorf("list rotations: %w", err)
+	}
+	for _, r := range rotations {
+		add(r.Cluster, r.Name, r.Title(), r.State, r.CreateTime)
+	}
+
+	rollouts, err := s.Rollouts.Unfinished(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list rollouts: %w", err)
+	}
+	for _, r := range rollouts {
+		add(r.Spec.Cluster, r.Name, "rollout", r.State, r.CreateTime)
+	}
+
+	migrations, err := s.Migrations.Live(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list migrations: %w", err)
+	}
+	for _, m := range migrations {
+		add(m.Cluster, m.Name, "migration", m.State, m.CreateTime)
+	}
+	return work, nil
+}

@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+)
+
+func TestOneCauseOnManyNodesIsOneParagraph(t *testing.T) {
+	var findings []api.DoctorFinding
+	for i := range 100 {
+		node := fmt.Sprintf("tenants/a/clusters/prod/nodes/n%02d", i)
+		findings = append(findings,
+			api.DoctorFinding{Severity: "warning", Resource: node, Type: "leaf-expires", CausedBy: "held", Message: fmt.Sprint("days left: ", i)},
+			api.DoctorFinding{Severity: "warning", Resource: node, Type: "held", Message: "it is held", Next: "release it"})
+	}
+	findings = append(findings,
+		api.DoctorFinding{Severity: "warning", Resource: "tenants/a/clusters/dev/nodes/n1", Subject: "dev/n1", Type: "held", Message: "it is held"})
+
+	const want = `warning  100 nodes of prod (n00,n01,n02,+97): it is held
+         thus: 100 nodes of prod (n00,n01,n02,+97), such as n00: days left: 0
+         next: release it
+warning  dev/n1: it is held
+`
+	if got := strings.Join(CauseParagraphs(findings), ""); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}
