@@ -511,6 +511,10 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	if n.inventory.cut != nil {
 		f.Findings = append(f.Findings, n.inventory.cut)
 	}
+	if f.Running && !n.presence.Normal() && len(f.Findings) < 90 {
+		f.Findings = append(f.Findings, &agentv1.Finding{Code: "cassandra-starting", Severity: string(cassandra.Info),
+			Message: "only some of Cassandra's ports listen"})
+	}
 	n.addObservation(f)
 	f.HostId = n.inst.HostID(f.Ring)
 	f.Links, f.Reload = n.linkFacts(), n.reloadFacts()

@@ -2,10 +2,12 @@ package fleet
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -76,13 +78,12 @@ func (r *nodeLoader) addConditions(ctx context.Context, n *Node) (err error) {
 	if err := r.f.markRevoked(ctx, r.q, n.Stores); err != nil {
 		return err
 	}
-	if n.Conditions, err = readConditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
-		return err
+
+	facts := n.healthFacts()
+	if facts.Recorded, err = readConditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
+		return fmt.Errorf("read the conditions of %s: %w", n.Name, err)
 	}
-	if n.lifecycle.Released == 0 { // a released cluster has no problems to report
-		n.Conditions = append(n.Conditions, judgeNode(*n, r.now)...)
-	}
-	sortWorstFirst(n.Conditions)
+	n.Conditions, n.Liveness = facts.Conditions(r.now), facts.Liveness()
 	return nil
 }
 
@@ -107,9 +108,18 @@ func (r *nodeLoader) addDetails(ctx context.Context, n *Node) (err error) {
 	if err != nil {
 		return err
 	}
-	if all := listObstacles(*n); len(all) > 0 {
+	var turn nodehealth.Turn
+	if b != nil {
+		turn = nodehealth.Turn{Node: b.Node, Unproved: b.Unproved != ""}
+	}
+
+	facts := n.healthFacts()
+	if all := facts.Obstacles(); len(all) > 0 {
 		n.Obstacle = &all[0]
 	}
-	n.Why = explainNode(*n, b, r.now)
+	n.Why = facts.Explain(n.Conditions, turn, r.now)
+	for i, f := range n.Instance.Findings {
+		n.Instance.Findings[i] = f.Shown(n.Name, n.Conditions)
+	}
 	return nil
 }

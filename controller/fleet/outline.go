@@ -12,7 +12,7 @@ import (
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
 type Outline struct {
-	Name               string
+	Name, Liveness     string
 	Connected, Running bool
 	Conditions         []Condition
 	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
@@ -30,7 +30,7 @@ type StoreOutline struct {
 func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != record.Revoked }
 
 func outlineOf(n Node) Outline {
-	o := Outline{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
+	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
 	if !n.expectsAgent() {
 		return o
 	}

@@ -213,13 +213,25 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath,
 		ListenAddress: c.ListenAddress, BroadcastAddress: c.BroadcastAddress,
 		RPCAddress: c.RpcAddress, StoragePort: c.StoragePort, NativePort: c.NativePort, Datacenter: c.Datacenter,
-		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running}
+		Rack: c.Rack, Version: c.CassandraVersion, Running: c.Running, InternodeTLS: tlsMode(c.Internode)}
 	n.Links, n.Instance.Reload = ring.LinksFrom(n.Name, c.Links), move.ReloadOf(&c)
 	for _, x := range c.Findings {
 		n.Instance.Findings = append(n.Instance.Findings,
 			Finding{Code: x.Code, Severity: x.Severity, Message: x.Message, Remedy: x.Remedy, Store: x.Store, Blocks: x.Blocks})
 	}
 	return n, nil
+}
+
+func tlsMode(s *agentv1.TLSSection) string {
+	switch {
+	case s == nil:
+		return ""
+	case !s.Enabled:
+		return "none"
+	case s.ClientAuth != "true":
+		return "one-way"
+	}
+	return "mutual"
 }
 
 func (f *Fleet) markRevoked(ctx context.Context, q state.Querier, stores []Store) error {

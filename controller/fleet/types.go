@@ -5,6 +5,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -67,6 +68,8 @@ type Node struct {
 	Frozen     *freeze.Freeze  `json:"frozen,omitempty"`
 	Conditions []Condition     `json:"conditions,omitempty"`
 	Obstacle   *Obstacle       `json:"obstacle,omitempty" doc:"the first thing that an operator must do before its certificates can change"`
+	// Liveness is one of the constants of package nodehealth.
+	Liveness string `json:"liveness,omitempty" enum:"running,starting,stopped,unreachable,unknown" doc:"whether Cassandra runs; unreachable: its agent is not connected"`
 	// Why explains in one sentence what the node is waiting for, or that it is up to date.
 	Why        string    `json:"why"`
 	CreateTime time.Time `json:"createTime"`
@@ -116,18 +119,12 @@ type Instance struct {
 	Version          string       `json:"version,omitempty"`
 	Running          bool         `json:"running"`
 	Findings         []Finding    `json:"findings,omitempty"`
+	InternodeTLS     string       `json:"internodeTls,omitempty" enum:"none,one-way,mutual" doc:"as cassandra.yaml sets it; absent if unknown"`
 	Reload           *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
 }
 
 // Finding is a problem or a notable fact on a node, with its remedy.
-type Finding struct {
-	Code     string `json:"code"`
-	Severity string `json:"severity"`
-	Message  string `json:"message"`
-	Remedy   string `json:"remedy,omitempty"`
-	Store    string `json:"store,omitempty" doc:"store that it concerns; empty: the whole node"`
-	Blocks   bool   `json:"blocks,omitempty" doc:"the agent does not write the store because of it"`
-}
+type Finding = nodehealth.Finding
 
 // Store is the desired and the actual state of one keystore and truststore pair.
 type Store struct {

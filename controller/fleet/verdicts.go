@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -51,7 +52,7 @@ func verdictOf(n Node, now time.Time) *verdict {
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
 	}
-	deadlines := []time.Time{n.Agent.Transition.Add(maxAgentAbsence), n.Agent.Joined.Add(maxAgentAbsence)}
+	deadlines := []time.Time{n.Agent.Transition.Add(nodehealth.MaxAgentAbsence), n.Agent.Joined.Add(nodehealth.MaxAgentAbsence)}
 	if n.Agent.Connected {
 		deadlines = nil
 	}

@@ -4171,6 +4171,14 @@ components:
     Condition:
       additionalProperties: false
       properties:
+        causedBy:
+          description: type of the condition that is its root cause
+          examples:
+            - held
+          type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if it has one
         message:
           type: string
         remedy:
@@ -4187,7 +4195,9 @@ components:
           format: date-time
           type: string
         type:
-          description: agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding
+          description: stable word; docs/reference/conditions.md lists them
+          examples:
+            - agent-away
           type: string
       required:
         - type
@@ -5532,6 +5542,14 @@ components:
     DoctorFinding:
       additionalProperties: false
       properties:
+        advice:
+          description: it is a warning that does not make the system degraded
+          type: boolean
+        causedBy:
+          description: type of its root cause, on the same node or on the cluster's nodes
+          examples:
+            - held
+          type: string
         check:
           description: the part of csm check that it belongs to
           examples:
@@ -5542,6 +5560,9 @@ components:
           examples:
             - leaf-expires
           type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of next, if it has one
         message:
           examples:
             - the certificate of store node expires in 6d
@@ -5569,6 +5590,16 @@ components:
           description: the resource as csm shows it
           examples:
             - prod-eu/n7
+          type: string
+        type:
+          description: type of the condition; it differs from code only for controllers
+          examples:
+            - leaf-expires
+          type: string
+        waitsFor:
+          description: work waits for a person with this permission
+          examples:
+            - restore:resume
           type: string
       required:
         - severity
@@ -7020,6 +7051,13 @@ components:
             - array
             - "null"
         hostId:
+          type: string
+        internodeTls:
+          description: as cassandra.yaml sets it; absent if unknown
+          enum:
+            - none
+            - one-way
+            - mutual
           type: string
         listenAddress:
           type: string
@@ -10013,6 +10051,15 @@ components:
         links:
           $ref: '#/components/schemas/NodeLinks'
           description: internode connections that still use certificates from before the last reload
+        liveness:
+          description: 'whether Cassandra runs; unreachable: its agent is not connected'
+          enum:
+            - running
+            - starting
+            - stopped
+            - unreachable
+            - unknown
+          type: string
         name:
           type: string
         names:
@@ -13694,6 +13741,32 @@ components:
         - startTime
         - action
         - target
+      type: object
+    RemedyCommand:
+      additionalProperties: false
+      properties:
+        cluster:
+          examples:
+            - prod-eu
+          type: string
+        line:
+          description: works in any context; replace ... and words in capitals
+          examples:
+            - csm node renew prod-eu/n7 -T default
+          type: string
+        node:
+          examples:
+            - n7
+          type: string
+        onHost:
+          description: it must run on the host of the node or controller
+          type: boolean
+        tenant:
+          examples:
+            - default
+          type: string
+      required:
+        - line
       type: object
     RemoveControllerRequest:
       additionalProperties: false

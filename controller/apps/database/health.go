@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -51,27 +52,48 @@ func (s *Service) Conditions(ctx context.Context) (out []health.Condition, err e
 	return out, err
 }
 
+var (
+	accessNotEnded = health.Define(health.Kind{Type: "access-not-ended", Scope: health.Cluster,
+		Severity: health.Error, Check: health.CheckControllers, NeedsCassandra: true,
+		Doc: "A database role should have ended, but may still work."})
+	databaseUnreachable = health.Define(health.Kind{Type: "database-unreachable", Scope: health.Cluster,
+		Severity: health.Warning, Check: health.CheckControllers, NeedsCassandra: true,
+		Doc: "The controllers cannot connect or log in to a cluster."})
+	rolePending = health.Define(health.Kind{Type: "role-pending", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckControllers, NeedsCassandra: true,
+		Doc: "A database role could not be created or changed yet."})
+	accessCannotEnd = health.Define(health.Kind{Type: "access-cannot-end", Scope: health.Cluster,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "The settings of a cluster do not let CSM end the access of a role."})
+	roleDrift = health.Define(health.Kind{Type: "role-drift", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "Database roles were changed outside CSM."})
+	roleBlocked = health.Define(health.Kind{Type: "role-blocked", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "A database role differs from its declaration, and CSM cannot restore it."})
+	authReplicationWeak = health.Define(health.Kind{Type: "auth-replication-weak", Scope: health.Cluster,
+		Severity: health.Warning, Check: health.CheckControllers, Advice: true,
+		Doc: "The keyspace system_auth has so few replicas that the loss of a node can stop logins."})
+	databaseSettings = health.Define(health.Kind{Type: "database-settings", Scope: health.Cluster,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "Settings of Cassandra weaken the control of access."})
+	broadAccess = health.Define(health.Kind{Type: "broad-access", Scope: health.Cluster, Severity: health.Info,
+		Check: health.CheckControllers, Doc: "Applications have broader permissions than they may need."})
+	groupRemovalHeld = health.Define(health.Kind{Type: "group-removal-held", Scope: health.Cluster,
+		Severity: health.Error, Check: health.CheckControllers, WaitsFor: "database:apply",
+		Doc: "CSM holds back a large removal from a directory group, so its members keep their access."})
+	groupNotSynced = health.Define(health.Kind{Type: "group-not-synced", Scope: health.Cluster,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "CSM cannot read the members of a directory group."})
+)
+
 // Conditions returns what is wrong with the roles of one cluster.
 func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 	flag := " -c " + resource.Last(c.Cluster)
-	add := func(kind, severity, message, remedy string) {
-		if message != "" {
-			out = append(out, health.Condition{Type: kind, Severity: severity, Resource: Name(c.Cluster), Message: message, Remedy: remedy})
-		}
-	}
-	add("access-not-ended", health.Error, counts.endingProblem, "CSM keeps trying; `csm db roles"+flag+" --state ending` lists the roles")
-	add("database-unreachable", health.Warning, c.Status.Problem, "`csm db check"+flag+"` tries again")
-	add("role-pending", health.Warning, counts.pendingProblem, "CSM keeps trying; `csm db roles"+flag+" --state pending` lists the roles")
-	add("access-cannot-end", health.Warning, c.Status.CannotEnd, "use CassandraAuthorizer and an authenticator on every node")
+	problem := func(k *health.Kind, message string) health.Condition { return k.On(Name(c.Cluster), "%s", message) }
+
+	var drift string
 	if counts.Drifted > 0 {
-		add("role-drift", health.Warning, fmt.Sprintf("roles changed outside CSM: %d", counts.Drifted),
-			"`csm db plan"+flag+"` shows the difference, and `csm db apply"+flag+"` restores the roles")
+		drift = fmt.Sprintf("roles changed outside CSM: %d", counts.Drifted)
 	}
-	add("role-blocked", health.Warning, counts.activeProblem,
-		"the role differs from its declaration, and apply cannot restore it; `csm db plan"+flag+"` lists all such roles")
-	add("auth-replication-weak", health.Warning, c.Status.Replication.Message, c.Status.Replication.Remedy)
-	add("database-settings", health.Warning, firstFew(c.Status.Warnings), "")
-	add("broad-access", health.Info, c.Status.Broad, "`csm db observe"+flag+" --for 7d` finds the permissions that they use")
 	var held, failed []string
 	for _, p := range c.GroupProblems {
 		if p.Held {
@@ -80,8 +102,21 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 			failed = append(failed, p.Group+": "+p.Message)
 		}
 	}
-	add("group-removal-held", health.Error, firstFew(held),
-		"these people keep their access; correct the directory, or run `csm db apply"+flag+"` and have it approved")
-	add("group-not-synced", health.Warning, firstFew(failed), "see `csm user directory test`; CSM keeps trying")
-	return out
+
+	out = []health.Condition{
+		problem(accessNotEnded, counts.endingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state ending"),
+		problem(databaseUnreachable, c.Status.Problem).Fix("{} tries again", "csm db check"+flag),
+		problem(rolePending, counts.pendingProblem).Fix("CSM keeps trying; {} lists the roles", "csm db roles"+flag+" --state pending"),
+		problem(accessCannotEnd, c.Status.CannotEnd).Do("use CassandraAuthorizer and an authenticator on every node"),
+		problem(roleDrift, drift).Fix("`csm db plan` shows the difference, and {} restores the roles", "csm db apply"+flag),
+		problem(roleBlocked, counts.activeProblem).
+			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
+		problem(authReplicationWeak, c.Status.Replication.Message).Do(c.Status.Replication.Remedy),
+		problem(databaseSettings, firstFew(c.Status.Warnings)),
+		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),
+		problem(groupRemovalHeld, firstFew(held)).
+			Fix("these people keep their access; correct the directory, or run {} and have it approved", "csm db apply"+flag),
+		problem(groupNotSynced, firstFew(failed)).Do("see `csm user directory test`; CSM keeps trying"),
+	}
+	return slices.DeleteFunc(out, func(c health.Condition) bool { return c.Message == "" })
 }

@@ -3,7 +3,6 @@ package auditapi
 
 import (
 	"context"
-	"fmt"
 	"path/filepath"
 	"time"
 
@@ -88,12 +87,14 @@ func backlog(ctx context.Context, store *state.Store) (p audit.Progress, since t
 	return p, since, err
 }
 
+var auditUnsigned = health.Define(health.Kind{Type: "audit-unsigned", Scope: health.System, Severity: health.Warning,
+	Check: health.CheckControllers, Doc: "No signed checkpoint covers the newest audit events."})
+
 func conditions(ctx context.Context, env feature.Env) ([]health.Condition, error) {
 	p, since, err := backlog(ctx, env.Store)
 	if err != nil || since.IsZero() || env.Clock.Since(since) < unsignedTooLong {
 		return nil, err
 	}
-	return []health.Condition{{Type: "audit-unsigned", Severity: "warning", Resource: events.Name, Since: since,
-		Message: fmt.Sprintf("no signed checkpoint covers the newest %d audit events", p.Next-p.Signed),
-		Remedy:  `look for "sign audit checkpoints" and "seal the audit log" in the controllers' logs`}}, nil
+	return []health.Condition{auditUnsigned.On(events.Name, "no signed checkpoint covers the newest %d audit events", p.Next-p.Signed).
+		From(since).Do(`look for "sign audit checkpoints" and "seal the audit log" in the controllers' logs`)}, nil
 }

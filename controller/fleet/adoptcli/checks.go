@@ -2,10 +2,10 @@ package adoptcli
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -134,11 +134,15 @@ func takeoverBlockers(r ring) (out []reason) {
 
 // withoutClientAuth lists the nodes with another CA's certificate whose internode port asks for no certificate.
 func withoutClientAuth(r ring) (names []string) {
-	for _, x := range findings(r, func(f api.Concern) bool {
-		return f.Code == "no-client-auth" && strings.Contains(f.Message, "server_encryption_options")
-	}) {
-		if slices.ContainsFunc(r.Nodes, func(n api.Node) bool { return resource.Last(n.Name) == x.Node && hasStore(n, isForeign) }) {
-			names = append(names, x.Node)
+	reported := findings(r, func(f api.Concern) bool { return f.Code == "no-client-auth" && older.IsAboutInternode(f.Message) })
+
+	for _, n := range r.Nodes {
+		name, lacks := resource.Last(n.Name), n.Instance.InternodeTLS == "one-way"
+		if n.Instance.InternodeTLS == "" {
+			lacks = slices.ContainsFunc(reported, func(x reason) bool { return x.Node == name })
+		}
+		if lacks && hasStore(n, isForeign) {
+			names = append(names, name)
 		}
 	}
 	return names
@@ -146,7 +150,7 @@ func withoutClientAuth(r ring) (names []string) {
 
 // trustsByReload reports whether the controllers accept a verified reload for the member. Earlier releases would wait forever.
 func trustsByReload(m api.PlanMember) bool {
-	return slices.ContainsFunc(m.Unprovable, func(text string) bool { return strings.HasPrefix(text, "internode") })
+	return older.ExemptsInternode(m.Unprovable)
 }
 
 // findings returns the chosen readiness findings.

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -42,6 +43,10 @@ func RecordMachines(a *state.Apply, n record.Node, says *agentv1.AgentFacts, ins
 	return nil
 }
 
+var copiedState = health.Define(health.Kind{Type: "copied-state", Scope: health.Node, Severity: health.Error,
+	Check: health.CheckAgents, Runbook: "identity-conflict", Causes: []*health.Kind{nodehealth.AgentSuspended},
+	Doc: "Two machines use the identity of one node."})
+
 // Condition returns the copied-state condition if the node's identity was seen on several machines, and nil otherwise.
 func Condition(ctx context.Context, q state.Querier, node string) (*health.Condition, error) {
 	var since int64
@@ -60,11 +65,10 @@ func Condition(ctx context.Context, q state.Querier, node string) (*health.Condi
 	if err != nil || len(list) < 2 {
 		return nil, err
 	}
-	return &health.Condition{Type: "copied-state", Severity: "error", Resource: node, Since: state.Time(since),
-		Message: "the identity of this node came from machines " + strings.Join(list, " and "),
-		Remedy: fmt.Sprintf("keep one machine with `csm node resume %s --keep MACHINE --reason ... --yes`; "+
-			"if the copy may be stolen, run `csm node rejoin %s` instead",
-			resource.Short(node), resource.Short(node))}, nil
+	c := copiedState.On(node, "the identity of this node came from machines %s", strings.Join(list, " and ")).From(state.Time(since)).
+		Fix("keep one machine with {}; if the copy may be stolen, run `csm node rejoin "+resource.Short(node)+"` instead",
+			"csm node resume "+resource.Short(node)+" --keep MACHINE --reason ... --yes")
+	return &c, nil
 }
 
 // Pin binds a shared identity to one machine. keep is a prefix of that machine's hash, in hex.

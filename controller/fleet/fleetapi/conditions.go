@@ -9,6 +9,10 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+var stateRolledBack = health.Define(health.Kind{Type: "state-rolled-back", Scope: health.System,
+	Severity: health.Error, Check: health.CheckControllers, Runbook: "state-rolled-back", Observer: health.Witness,
+	Doc: "Agents have seen a later state than the controllers have."})
+
 // conditions reports a rolled-back state, which is older than what agents have received from it. The conditions of
 // nodes come from package fleet.
 func (d Deps) conditions(context.Context) ([]health.Condition, error) {
@@ -24,8 +28,8 @@ func (d Deps) conditions(context.Context) ([]health.Condition, error) {
 	if more := len(nodes) - len(names); more > 0 {
 		list += fmt.Sprintf(" and %d more", more)
 	}
-	return []health.Condition{{Type: "state-rolled-back", Severity: health.Error, Resource: "system",
-		Message: "the state of the controllers went back, as after a disk snapshot was restored. Later changes are lost, " +
-			"revocations included. Agents that have seen a later state are refused and renew nothing (" + list + ")",
-		Remedy: "stop all controllers, then run `csm-controller recover --rolled-back` on one; read the runbook first"}}, nil
+	return []health.Condition{stateRolledBack.On("system",
+		"the state of the controllers went back, as after a disk snapshot was restored. Later changes are lost, "+
+			"revocations included. Agents that have seen a later state are refused and renew nothing (%s)", list).
+		Fix("stop all controllers, then run {} on one; read the runbook first", "csm-controller recover --rolled-back")}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -24,13 +25,7 @@ func (e Expiry) Condition(name string, z Freeze, now time.Time) *health.Conditio
 	if e.Stores == 0 {
 		return nil
 	}
-	c := &health.Condition{Type: "expires-frozen", Severity: "warning", Resource: name, Message: e.Message(z), Since: z.Since,
-		Remedy: "`" + UnfreezeCommand(z.Scope) +
-			"` in time: nothing is renewed before; do not restart a node whose certificate has expired"}
-	if e.First.Sub(now) < 24*time.Hour {
-		c.Severity = "error"
-	}
-	return c
+	return new(nodehealth.JudgeFrozenExpiry(name, z.Scope, e.Message(z), e.First.Sub(now)).From(z.Since))
 }
 
 // Message describes the certificates that expire under a freeze.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
@@ -81,10 +80,12 @@ func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err err
 		return err
 	}
 	for i := range f.rolloutGates {
-		r := &f.rolloutGates[i]
-		r.Message = strings.Replace(r.Message, ", and not by this rollout", "", 1)
-		r.Message = strings.Replace(r.Message, ", not by this rollout,", "", 1)
-		if r.Code == "member-down" {
+		switch r := &f.rolloutGates[i]; r.Code {
+		case "other-moves":
+			r.Message = resource.Short(r.Node) + " is on the move"
+		case "other-unproved":
+			r.Message = resource.Short(r.Node) + " has moved and is not proved"
+		case "member-down":
 			r.Remedy = "start it; if it is gone for good, run `nodetool removenode` and `csm node remove`"
 		}
 	}

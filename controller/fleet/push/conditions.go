@@ -20,11 +20,12 @@ func (p *Pusher) Conditions(ctx context.Context) (out []health.Condition, err er
 	return out, err
 }
 
+var pushFailed = health.Define(health.Kind{Type: "push-failed", Scope: health.Node, Severity: health.Warning,
+	Worst: health.Error, Check: health.CheckControllers,
+	Doc: "A push over SSH failed. It is an error after three missed checks."})
+
 func (t Target) condition(now time.Time) (health.Condition, bool) {
-	c := health.Condition{Type: "push-failed", Severity: health.Warning, Resource: t.Node, Remedy: t.Remedy,
-		Message: "the last push to " + resource.Short(t.Node) + " failed: " + t.Message}
-	if !t.LastSuccess.IsZero() && now.Sub(t.LastSuccess) > 3*checkEvery {
-		c.Severity = health.Error
-	}
+	c := pushFailed.On(t.Node, "the last push to %s failed: %s", resource.Short(t.Node), t.Message).Do(t.Remedy).
+		WorstIf(!t.LastSuccess.IsZero() && now.Sub(t.LastSuccess) > 3*checkEvery)
 	return c, t.Failures > 0 && !t.Connected() && !t.dormant && t.AgentState != record.Revoked
 }

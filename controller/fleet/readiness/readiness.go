@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -45,7 +46,13 @@ const pageSize = 1000
 // Cluster reports on the cluster with the given full name, as of now. A CA certificate that is on every node is parsed
 // only once.
 func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
-	return s.buildReport(ctx, cluster, "", now)
+	report, err := s.buildReport(ctx, cluster, "", now)
+	for _, n := range report.Nodes {
+		for i, f := range n.Findings {
+			n.Findings[i].Remedy = health.Qualify(cluster, f.Remedy)
+		}
+	}
+	return report, err
 }
 
 // buildReport builds the report for the case that authority signs the next certificates. An empty authority selects the cluster's.

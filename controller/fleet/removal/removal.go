@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -54,10 +55,9 @@ func (r Proposal) message() string {
 
 // Condition returns the proposal as a condition, with its remedy.
 func (r Proposal) Condition() health.Condition {
-	return health.Condition{Type: "removal-proposed", Severity: "warning", Resource: r.node, Message: r.message(), Since: r.since,
-		Remedy: fmt.Sprintf("if the node has left permanently, run `csm node remove %s --reason decommissioned --dry-run`, "+
-			"then with --plan",
-			resource.Short(r.node))}
+	return nodehealth.RemovalProposed.On(r.node, "%s", r.message()).From(r.since).
+		Fix("if the node has left permanently, run {}, then with --plan",
+			"csm node remove "+resource.Short(r.node)+" --reason decommissioned --dry-run")
 }
 
 // List returns the proposals for a node, or for the nodes of a cluster.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -63,8 +64,8 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 func obstacleTo(kind string, all []fleet.Obstacle) *fleet.Obstacle {
 	for _, o := range all {
 		switch {
-		case o.Code == fleet.NotTakenOver && kind != Renew:
-		case o.Code == fleet.NamesRequired && kind != Renew && kind != Leaf:
+		case o.Code == nodehealth.NotTakenOver && kind != Renew:
+		case o.Code == nodehealth.NamesRequired && kind != Renew && kind != Leaf:
 		default:
 			return &o
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -23,11 +24,11 @@ func planObstacles(ctx context.Context, q state.Querier, now time.Time, p Rotati
 		for _, o := range obstacles[node] {
 			r := Reason{Code: o.Code, Obstacle: o.Code, Node: shortName(node), Message: "cannot move: " + o.Message, Remedy: o.Remedy}
 			switch {
-			case o.Code == fleet.NotTakenOver, o.Code == fleet.NamesRequired: // the rotation fixes the first; its risks list the second
+			case o.Code == nodehealth.NotTakenOver, o.Code == nodehealth.NamesRequired: // the rotation fixes the first; its risks list the second
 				continue
 			case slices.ContainsFunc(p.Holds, func(h Reason) bool { return h.Code == o.Code }): // the plan lists it already
 				continue
-			case o.Code == fleet.NotOnboarded:
+			case o.Code == nodehealth.NotOnboarded:
 				r.Node, r.Message = "", "the cluster is not onboarded, so no agent changes a truststore that CSM did not write"
 			}
 			if !slices.Contains(out, r) {

@@ -2,7 +2,6 @@ package systemca
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -14,6 +13,15 @@ import (
 // stuckAfter is how long an automatic rotation may wait for a gate before it asks for an operator.
 const stuckAfter = 7 * day
 
+var (
+	systemPinChanges = health.Define(health.Kind{Type: "system-pin-changes", Scope: health.System,
+		Severity: health.Info, Check: health.CheckControllers, Alerting: health.AdvanceNotice,
+		Doc: "The system CA has a new root, and its old pin will stop working."})
+	systemRotationWaits = health.Define(health.Kind{Type: "system-rotation-waits", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "An automatic rotation of the system CA makes no progress."})
+)
+
 // Conditions reports what an operator must know of an automatic rotation: the new pin, and a gate that stays closed.
 func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err error) {
 	s, err := r.readSchedule(ctx)
@@ -24,10 +32,10 @@ func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err
 	waitsSince := x.since
 	if at, ok := x.retireTime(); ok {
 		waitsSince = at
-		out = append(out, health.Condition{Type: "system-pin-changes", Severity: health.Info, Resource: authority.SystemName,
-			Since: x.since, Message: fmt.Sprintf("the system CA has a new root with the pin %s; CSM withdraws the old one on %s",
-				identity.Pin(s.root.Certificate), at.Format(time.DateOnly)),
-			Remedy: "replace the old pin in pods, SDKs and templates of agent.yaml; csm and joined agents follow by themselves"})
+		out = append(out, systemPinChanges.On(authority.SystemName,
+			"the system CA has a new root with the pin %s; CSM withdraws the old one on %s",
+			identity.Pin(s.root.Certificate), at.Format(time.DateOnly)).From(x.since).
+			Do("replace the old pin in pods, SDKs and templates of agent.yaml; csm and joined agents follow by themselves"))
 	}
 	if r.clock.Since(waitsSince) < stuckAfter {
 		return out, nil
@@ -37,7 +45,6 @@ func (r *Rotations) Conditions(ctx context.Context) (out []health.Condition, err
 		return out, err
 	}
 	first := rotation.Reasons[0]
-	return append(out, health.Condition{Type: "system-rotation-waits", Severity: health.Warning, Resource: authority.SystemName,
-		Since: waitsSince, Message: "the rotation of the system CA waits: " + strings.TrimSpace(first.Node+" "+first.Message),
-		Remedy: first.Remedy}), nil
+	return append(out, systemRotationWaits.On(authority.SystemName, "the rotation of the system CA waits: %s",
+		strings.TrimSpace(first.Node+" "+first.Message)).From(waitsSince).Do(first.Remedy)), nil
 }

@@ -37,6 +37,10 @@ func severityOf(i ExpiringItem, usual string, now time.Time) string {
 	return ""
 }
 
+var expiresSoon = health.Define(health.Kind{Type: "expires-soon", Scope: health.Anywhere, Severity: health.Info,
+	Worst: health.Error, Check: health.CheckExpiry,
+	Doc: "A credential or an exception expires soon. It is an error in its last days if it is in use."})
+
 // Conditions reports the items that expire soon, and those that expired while they were in use.
 func (c *Catalog) Conditions(ctx context.Context) (out []health.Condition, _ error) {
 	items, err := c.Items(ctx, func(k Kind) bool { return k.Alert != "" })
@@ -44,8 +48,7 @@ func (c *Catalog) Conditions(ctx context.Context) (out []health.Condition, _ err
 	for _, i := range items {
 		k, _ := KindNamed(i.Kind)
 		if severity := severityOf(i, k.Alert, now); severity != "" {
-			out = append(out, health.Condition{Type: "expires-soon", Severity: severity, Resource: i.Resource,
-				Message: describe(i, now), Remedy: i.Remedy})
+			out = append(out, expiresSoon.On(i.Resource, "%s", describe(i, now)).As(severity).Do(i.Remedy))
 			c.rememberOwners(i)
 		}
 	}

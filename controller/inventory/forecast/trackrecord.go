@@ -2,7 +2,6 @@ package forecast
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -125,13 +124,18 @@ func (f *Forecaster) Warnings(ctx context.Context) (map[string]int, error) {
 	return byCluster, err
 }
 
+var renewalAtRisk = health.Define(health.Kind{Type: "renewal-at-risk", Scope: health.Cluster,
+	Severity: health.Warning, Check: health.CheckControllers,
+	Doc: "Renewals of the next 30 days are expected to fail."})
+
 // Conditions reports the clusters with renewals that are expected to fail.
 func (f *Forecaster) Conditions(ctx context.Context) (all []health.Condition, err error) {
 	warnings, err := f.Warnings(ctx)
 	for _, cluster := range slices.Sorted(maps.Keys(warnings)) {
-		all = append(all, health.Condition{Type: "renewal-at-risk", Severity: health.Warning, Resource: cluster,
-			Message: fmt.Sprintf("renewals of the next 30 days are expected to fail: %d", warnings[cluster]),
-			Remedy:  "`csm inventory forecast` shows the reasons and remedies", Affected: warnings[cluster]})
+		c := renewalAtRisk.On(cluster, "renewals of the next 30 days are expected to fail: %d", warnings[cluster]).
+			Fix("{} shows the reasons and remedies", "csm inventory forecast")
+		c.Affected = warnings[cluster]
+		all = append(all, c)
 	}
 	return all, err
 }

@@ -92,6 +92,15 @@ func Lost(reports []Report, controllers int) (ids []string) {
 	return ids
 }
 
+var (
+	archiveSegmentLost = health.Define(health.Kind{Type: "archive-segment-lost", Scope: health.System,
+		Severity: health.Error, Check: health.CheckControllers, OfRecords: true,
+		Doc: "No intact copy of an archive segment is left."})
+	archiveIncomplete = health.Define(health.Kind{Type: "archive-incomplete", Scope: health.Controller,
+		Severity: health.Warning, Check: health.CheckControllers, OfRecords: true,
+		Doc: "A copy of an archive segment is missing or damaged."})
+)
+
 // Conditions explains the reports of a system with the given number of controllers.
 func Conditions(reports []Report, controllers int) (out []health.Condition) {
 	lost := Lost(reports, controllers)
@@ -100,10 +109,9 @@ func Conditions(reports []Report, controllers int) (out []health.Condition) {
 		if reports[0].inLedger(id) {
 			message = "Cassandra has lost archive segment " + id + ", and no controller has a copy"
 		}
-		out = append(out, health.Condition{Type: "archive-segment-lost", Severity: health.Error, Resource: Segment{ID: id}.Name(),
-			Since: reports[0].Since, Message: message,
-			Remedy: "on a controller, run `csm-controller backup restore-archive BACKUP --recovery-share FILE` with a backup " +
-				"that holds it; without one, give it up with `csm audit retention abandon " + id + " --reason ...`"})
+		out = append(out, archiveSegmentLost.On(Segment{ID: id}.Name(), "%s", message).From(reports[0].Since).
+			Fix("on a controller, run {} with a backup that holds it; without one, give it up with "+
+				"`csm audit retention abandon "+id+" --reason ...`", "csm-controller backup restore-archive BACKUP --recovery-share FILE"))
 	}
 	for _, r := range reports {
 		i := slices.IndexFunc(r.Problems, func(p *clusterv1.SegmentProblem) bool { return !slices.Contains(lost, p.Id) })
@@ -111,9 +119,8 @@ func Conditions(reports []Report, controllers int) (out []health.Condition) {
 			continue
 		}
 		p := r.Problems[i]
-		c := health.Condition{Type: "archive-incomplete", Severity: health.Warning, Resource: resource.Controller(r.Controller),
-			Since: r.Since, Message: fmt.Sprintf("archive segment %s is %s on %s", p.Id, p.Problem, r.Controller),
-			Remedy: "the controller is fetching it from the others; remove no controller meanwhile"}
+		c := archiveIncomplete.On(resource.Controller(r.Controller), "archive segment %s is %s on %s", p.Id, p.Problem, r.Controller).
+			From(r.Since).Do("the controller is fetching it from the others; remove no controller meanwhile")
 		problem, inLedger := strings.CutSuffix(p.Problem, onRing)
 		if inLedger {
 			c.Message = fmt.Sprintf("archive segment %s is %s on Cassandra", p.Id, problem)

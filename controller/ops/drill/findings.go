@@ -2,17 +2,11 @@ package drill
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
-)
 
-// Finding is a drill result that an operator should know about.
-type Finding struct {
-	// Type is drill-failed, drill-slower, drill-overdue or drill-runs.
-	Type, Severity, Message, Remedy string
-	Since                           time.Time
-}
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
 
 const (
 	// slower is the least increase that counts as a regression. The recovery must also take twice as long as usual.
@@ -23,12 +17,25 @@ const (
 	missed = 3
 )
 
+var (
+	drillRuns = health.Define(health.Kind{Type: "drill-runs", Scope: health.System, Severity: health.Info,
+		Check: health.CheckControllers, Doc: "A drill is simulating a fault."})
+	drillOverdue = health.Define(health.Kind{Type: "drill-overdue", Scope: health.System, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "drill-failed", Doc: "A scheduled drill has missed three runs."})
+	drillFailed = health.Define(health.Kind{Type: "drill-failed", Scope: health.System, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckControllers, Runbook: "drill-failed",
+		Doc: "The last drill failed. It is an error if writes were lost."})
+	drillSlower = health.Define(health.Kind{Type: "drill-slower", Scope: health.System, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "drill-failed",
+		Doc: "Recovery in the last drill took at least twice as long as usual."})
+)
+
 // findings compares the last run of each drill with earlier runs. It is pure.
-func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
+func findings(planned []Schedule, runs []Run, now time.Time) (out []health.Condition) {
 	for _, k := range Kinds {
 		if r := Newest(runs, k.Name); r != nil && r.State == Running {
-			out = append(out, Finding{"drill-runs", "info", fmt.Sprintf("the drill %s runs: its fault is simulated", k.Name),
-				"csm system drill abort --reason '…'", r.CreateTime})
+			out = append(out, drillRuns.On("system", "the drill %s runs: its fault is simulated", k.Name).
+				From(r.CreateTime).Run("csm system drill abort --reason ..."))
 		}
 		last := Judged(runs, k.Name)
 		if last != nil {
@@ -43,9 +50,9 @@ func findings(planned []Schedule, runs []Run, now time.Time) (out []Finding) {
 				since = last.CreateTime
 			}
 			if now.Sub(since) > missed*s.every {
-				out = append(out, Finding{"drill-overdue", "warning",
-					fmt.Sprintf("the drill %s is to run every %s, and did not since %s", k.Name, s.every, since.Format(time.DateOnly)),
-					"see what holds it: csm system drill run " + k.Name + " --dry-run", since})
+				out = append(out, drillOverdue.On("system", "the drill %s is to run every %s, and did not since %s",
+					k.Name, s.every, since.Format(time.DateOnly)).
+					From(since).Fix("{} shows what holds it", "csm system drill run "+k.Name+" --dry-run"))
 			}
 		}
 	}
@@ -64,19 +71,15 @@ func usual(runs []Run, last Run) (out []time.Duration) {
 }
 
 // judgeLast returns a finding if the run failed, or took much longer than the median of the earlier runs.
-func judgeLast(r Run, before []time.Duration) []Finding {
+func judgeLast(r Run, before []time.Duration) []health.Condition {
 	remedy := "csm system drill report " + r.ID
 	if r.State == Failed {
 		why := "see its report"
 		if len(r.Report.Problems) > 0 {
 			why = r.Report.Problems[0]
 		}
-		severity := "warning"
-		if r.Report.Lost > 0 {
-			severity = "error"
-		}
-		return []Finding{{"drill-failed", severity, fmt.Sprintf("the last drill %s failed: %s", r.Scenario.Drill, why),
-			remedy, r.CreateTime}}
+		return []health.Condition{drillFailed.On("system", "the last drill %s failed: %s", r.Scenario.Drill, why).
+			WorstIf(r.Report.Lost > 0).From(r.CreateTime).Run(remedy)}
 	}
 	if len(before) < 2 {
 		return nil
@@ -86,13 +89,12 @@ func judgeLast(r Run, before []time.Duration) []Finding {
 	if took < 2*median || took < median+slower {
 		return nil
 	}
-	return []Finding{{"drill-slower", "warning",
-		fmt.Sprintf("in the last drill %s no write was acknowledged for %s; before it was %s", r.Scenario.Drill,
-			took.Round(100*time.Millisecond), median.Round(100*time.Millisecond)), remedy, r.CreateTime}}
+	return []health.Condition{drillSlower.On("system", "in the last drill %s no write was acknowledged for %s; before it was %s",
+		r.Scenario.Drill, took.Round(100*time.Millisecond), median.Round(100*time.Millisecond)).From(r.CreateTime).Run(remedy)}
 }
 
 // Findings returns the current findings of all drills.
-func (d *Drills) Findings(ctx context.Context) ([]Finding, error) {
+func (d *Drills) Findings(ctx context.Context) ([]health.Condition, error) {
 	planned, runs, err := d.Overview(ctx)
 	return findings(planned, runs, time.Now()), err
 }

@@ -63,17 +63,36 @@ func controllerOf(env feature.Env, d Deps) keyspace.Controller {
 	}
 }
 
+var (
+	loginNotRenewed = health.Define(health.Kind{Type: "ledger-login-not-renewed", Scope: health.Controller,
+		Severity: health.Warning, Check: health.CheckControllers, OfRecords: true,
+		Doc: "A controller's session on the ledger's ring works, but cannot be replaced."})
+	_ = health.Define(health.Kind{Type: keyspace.NotConfigured, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true, Doc: "A controller lacks settings for the ledger's ring."})
+	_ = health.Define(health.Kind{Type: keyspace.Unreachable, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true, Doc: "A controller cannot reach the ledger's ring."})
+	_ = health.Define(health.Kind{Type: keyspace.LoginRefused, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true, Doc: "The ledger's ring refuses a controller's login."})
+	_ = health.Define(health.Kind{Type: keyspace.SchemaMissing, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true, Doc: "The ledger's keyspace or tables do not exist."})
+	_ = health.Define(health.Kind{Type: keyspace.SchemaDiffers, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true,
+		Doc: "The ledger's keyspace differs from the schema that CSM needs."})
+	_ = health.Define(health.Kind{Type: keyspace.Foreign, Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, OfRecords: true, Doc: "The ledger's keyspace belongs to another system."})
+)
+
 func conditions(s keyspace.Status, controller string) []health.Condition {
 	if s.Problem == nil {
 		return nil
 	}
-	c := health.Condition{Type: s.Problem.Reason, Severity: health.Error, Resource: resource.Controller(controller),
-		Message: s.Problem.Message, Remedy: s.Problem.Remedy, Since: s.Since}
+
+	// The reason of the fault is the type of the condition.
+	c := health.KindOf(s.Problem.Reason).On(resource.Controller(controller), "%s", s.Problem.Message).As(health.Error)
 	if s.Connected {
-		c.Type, c.Severity = "ledger-login-not-renewed", health.Warning
-		c.Message = "the session on the ledger's ring works, but cannot be replaced: " + c.Message
+		c = loginNotRenewed.On(c.Resource, "the session on the ledger's ring works, but cannot be replaced: %s", c.Message)
 	}
-	return []health.Condition{c}
+	return []health.Condition{c.From(s.Since).Do(s.Problem.Remedy)}
 }
 
 // LedgerSchema is the CQL that prepares a ring for the ledger.

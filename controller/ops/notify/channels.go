@@ -192,6 +192,9 @@ func (n *Notifier) Test(ctx context.Context, c Channel, actor string) error {
 	return err
 }
 
+var channelFailing = health.Define(health.Kind{Type: "channel-failing", Scope: health.Anywhere,
+	Severity: health.Error, Check: health.CheckControllers, Doc: "A channel cannot deliver, and its events wait."})
+
 // Conditions reports the channels that cannot deliver.
 func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := Channels.All(ctx, n.Store)
@@ -202,14 +205,8 @@ func (n *Notifier) Conditions(ctx context.Context) (out []health.Condition, err 
 		if c.Problem == "" {
 			continue
 		}
-		test := "csm notify test " + c.ShortName()
-		if c.tenant() != "" {
-			test += " -T " + c.tenant()
-		}
-		out = append(out, health.Condition{Type: "channel-failing", Severity: health.Error, Resource: c.Name,
-			Since:   c.FailingSince,
-			Message: fmt.Sprintf("the channel %s cannot deliver, and its events wait: %s", c.Name, c.Problem),
-			Remedy:  test})
+		out = append(out, channelFailing.On(c.Name, "the channel %s cannot deliver, and its events wait: %s", c.Name, c.Problem).
+			From(c.FailingSince).Run(c.command("test")))
 	}
 	return out, err
 }

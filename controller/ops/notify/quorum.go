@@ -14,6 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -55,7 +56,7 @@ func (w *QuorumWatch) Run(ctx context.Context) error {
 	if err != nil || now.Sub(w.since) < max(settings.Delays.Raise, minOutage) {
 		return err
 	}
-	a, err := alert.Unstored(ctx, w.Store, alert.NoQuorum, resource.Controller(w.Controller), now)
+	a, err := alert.Unstored(ctx, w.Store, health.NoQuorum.Type, resource.Controller(w.Controller), now)
 	if err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (w *QuorumWatch) resolve(ctx context.Context) error {
 	if start.IsZero() {
 		return nil
 	}
-	a, err := alert.Unstored(ctx, w.Store, alert.NoQuorum, resource.Controller(w.Controller), now)
+	a, err := alert.Unstored(ctx, w.Store, health.NoQuorum.Type, resource.Controller(w.Controller), now)
 	if err != nil {
 		return err
 	}

@@ -74,6 +74,15 @@ func (n *Notifier) listRefusals(ctx context.Context, c Channel, recipients bool)
 		ORDER BY length(subject), subject`, c.Name, state.Flag(recipients))
 }
 
+var (
+	channelMessageRefused = health.Define(health.Kind{Type: "channel-message-refused", Scope: health.Anywhere,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "A channel has set aside messages that its destination refused."})
+	channelRecipientRefused = health.Define(health.Kind{Type: "channel-recipient-refused", Scope: health.Anywhere,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "A mail server refuses a recipient of a channel."})
+)
+
 // refusalConditions reports the channels that have set something aside.
 func (n *Notifier) refusalConditions(ctx context.Context, all []Channel) (out []health.Condition, err error) {
 	for _, c := range all {
@@ -82,24 +91,22 @@ func (n *Notifier) refusalConditions(ctx context.Context, all []Channel) (out []
 			return nil, err
 		}
 		if r.Messages > 0 {
-			remedy := "give them up with `" + c.command("skip") + " --reason TEXT`"
+			remedy, command := "give them up with {}", c.command("skip")+" --reason TEXT"
 			if c.canReplay() {
-				remedy = "correct the destination and run `" + c.command("replay") + "`, or " + remedy
+				remedy, command = "correct the destination and run {}, or give them up with `"+command+"`", c.command("replay")
 			}
-			out = append(out, health.Condition{Type: "channel-message-refused", Severity: health.Warning, Resource: c.Name,
-				Since: r.Oldest.Since, Remedy: remedy, Message: fmt.Sprintf(
-					"the channel %s has set aside refused messages (%d): %s", c.ShortName(), r.Messages, r.Oldest.Problem)})
+			out = append(out, channelMessageRefused.On(c.Name, "the channel %s has set aside refused messages (%d): %s",
+				c.ShortName(), r.Messages, r.Oldest.Problem).From(r.Oldest.Since).Fix(remedy, command))
 		}
 		if len(r.Recipients) > 0 {
 			var names []string
 			for _, recipient := range r.Recipients {
 				names = append(names, recipient.Subject)
 			}
-			out = append(out, health.Condition{Type: "channel-recipient-refused", Severity: health.Warning, Resource: c.Name,
-				Since:   r.Recipients[0].Since,
-				Message: fmt.Sprintf("the channel %s cannot mail %s: %s", c.ShortName(), strings.Join(names, ", "), r.Recipients[0].Problem),
-				Remedy: fmt.Sprintf("set the recipients with `%s --to ADDRESSES`, or repair the mailbox and run `%s`",
-					c.command("update"), c.command("test"))})
+			out = append(out, channelRecipientRefused.On(c.Name, "the channel %s cannot mail %s: %s",
+				c.ShortName(), strings.Join(names, ", "), r.Recipients[0].Problem).From(r.Recipients[0].Since).
+				Fix("set the recipients with {}, or repair the mailbox and run `"+c.command("test")+"`",
+					c.command("update")+" --to ADDRESSES"))
 		}
 	}
 	return out, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/config"
@@ -92,10 +93,10 @@ func (n *Notifier) CheckRule(ctx context.Context, channel string, r *clusterv1.C
 		if err != nil {
 			return err
 		}
-		if isAlert && strings.EqualFold(r.Severity, events.Critical.String()) && !alert.CanBeCritical(kind) {
+		if isAlert && strings.EqualFold(r.Severity, events.Critical.String()) && !health.KindOf(kind).HasOwnAlerts() {
 			return badRule("an alert of type %s is never critical", kind).Do("use --severity high, or leave it out")
 		}
-		if isAlert && alert.IsOfSystem(kind) && (events.TenantOf(channel) != "" || len(r.Tenants)+len(r.Owners) > 0) {
+		if isAlert && health.KindOf(kind).OfSystem() && (events.TenantOf(channel) != "" || len(r.Tenants)+len(r.Owners) > 0) {
 			return badRule("an alert of type %s belongs to no tenant", kind).Do("use a channel of the system, without --for-tenant or --owner")
 		}
 	}
@@ -118,7 +119,7 @@ func checkEventType(word string, declared []events.Type) error {
 		return nil
 	}
 	unknown := badRule("there are no events of type %.80q", word)
-	if slices.Contains(alert.Types(), alert.CanonicalType(word)) {
+	if health.Declared(word) {
 		unknown.Message += "; did you mean " + alertPrefix + word + "?"
 	} else if near := config.Nearest(clip.Bytes(word, 80), known); near != "" {
 		unknown.Message += "; did you mean " + near + "?"

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -142,6 +141,9 @@ func (s *Reports) startFor(ctx context.Context, c ReportSchedule) (jobs.Job, err
 	return s.Start(ctx, Name(tenantOf(c.Name), c.Report), c.ReportOptions)
 }
 
+var reportFailing = health.Define(health.Kind{Type: "report-failing", Scope: health.Tenant, Severity: health.Warning,
+	Check: health.CheckControllers, Doc: "The last run of a report schedule failed."})
+
 // Conditions reports the schedules whose last run failed.
 func (s *Reports) Conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := Schedules.All(ctx, s.Store)
@@ -150,9 +152,8 @@ func (s *Reports) Conditions(ctx context.Context) (out []health.Condition, err e
 			return out, err
 		}
 		if c.Problem != "" {
-			out = append(out, health.Condition{Type: "report-failing", Severity: health.Warning, Resource: c.Name,
-				Message: fmt.Sprintf("the last run of the report schedule %s failed: %s", resource.Last(c.Name), c.Problem),
-				Remedy:  "csm report schedule list -T " + tenantOf(c.Name)})
+			out = append(out, reportFailing.On(c.Name, "the last run of the report schedule %s failed: %s",
+				resource.Last(c.Name), c.Problem).Run("csm report schedule list"))
 		}
 	}
 	return out, err

@@ -2,7 +2,6 @@ package residencyapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -40,6 +39,10 @@ func (s *api) metrics() feature.Metrics {
 		}}
 }
 
+var tenantRegionsDown = health.Define(health.Kind{Type: "tenant-regions-down", Scope: health.Tenant,
+	Severity: health.Error, Check: health.CheckControllers,
+	Doc: "No controller in a tenant's regions is ready with its keys."})
+
 // conditions reports bound tenants that no controller can serve.
 func (s *api) conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := s.bound(ctx)
@@ -51,9 +54,9 @@ func (s *api) conditions(ctx context.Context) (out []health.Condition, err error
 		if len(b.Holders) == 0 {
 			remedy = b.Unreachable().Remedy
 		}
-		out = append(out, health.Condition{Type: "tenant-regions-down", Severity: health.Error, Resource: resource.Tenant(b.Tenant),
-			Message: fmt.Sprintf("no controller in %s is ready with the keys of tenant %s: it gets no certificates or revocation lists",
-				list(b.Regions), b.Tenant), Remedy: remedy})
+		out = append(out, tenantRegionsDown.On(resource.Tenant(b.Tenant),
+			"no controller in %s is ready with the keys of tenant %s: it gets no certificates or revocation lists",
+			list(b.Regions), b.Tenant).Do(remedy))
 	}
 	return out, err
 }

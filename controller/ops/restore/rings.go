@@ -132,6 +132,10 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 	return nil
 }
 
+var restoreHeld = health.Define(health.Kind{Type: "restore-held", Scope: health.Anywhere, Severity: health.Error,
+	Check: health.CheckControllers, Runbook: "all-controllers-lost", WaitsFor: "restore:resume",
+	Doc: "After a restore, unfinished work or renewals wait for a review."})
+
 // BlockedRings returns a condition for each ring that renews nothing after the hold, because it has left the backup's CA.
 func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]health.Condition, error) {
 	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (found []health.Condition, err error) {
@@ -147,13 +151,20 @@ func (s Service) BlockedRings(ctx context.Context, status restored.Status) ([]he
 				return nil, err
 			}
 			if !t.Released && slices.ContainsFunc(stores, func(s ahead.Store) bool { return len(s.Retired) > 0 }) {
-				found = append(found, health.Condition{Type: "restore-held", Severity: health.Error, Resource: cluster, Since: status.Time,
-					Message: "renewals in " + displayName(cluster) + " wait: the ring has retired a CA that the restored state still uses",
-					Remedy:  restored.Remedy})
+				found = append(found, HeldCondition(cluster, status,
+					"renewals in "+displayName(cluster)+" wait: the ring has retired a CA that the restored state still uses"))
 			}
 		}
 		return found, err
 	})
+}
+
+// HeldCondition returns the condition of the system or a cluster that waits after a restore.
+func HeldCondition(name string, status restored.Status, message string) health.Condition {
+	c := restoreHeld.On("system", "%s", message).From(status.Time).
+		Fix("read `csm backup review`, then run {} and confirm its plan", "csm backup resume --dry-run")
+	c.Resource = name // the remedy acts on the whole system
+	return c
 }
 
 // findSuccessor returns the one authority of the tenant that all changed stores trust, or "" if there is none or several.

@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -84,7 +83,7 @@ func (s Service) newerBackups(ctx context.Context, status restored.Status) (foun
 // storeFindings returns the conditions of the ledger's keyspace and of the archive.
 func (s Service) storeFindings(ctx context.Context) (found []RestoreFinding) {
 	for _, c := range s.Health.Conditions(ctx) {
-		if noun, _, _ := strings.Cut(c.Type, "-"); noun == "ledger" || noun == "archive" || c.Type == health.CheckFailed {
+		if c.Kind().OfRecords || c.Type == health.CheckFailed {
 			found = append(found, RestoreFinding{c.Severity, c.Message, c.Remedy})
 		}
 	}

@@ -2,7 +2,6 @@ package tenantapi
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -68,6 +67,14 @@ func (s *api) collect(ctx context.Context, to chan<- prometheus.Metric) error {
 	return nil
 }
 
+var (
+	tenantSuspended = health.Define(health.Kind{Type: "tenant-suspended", Scope: health.Tenant,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "A tenant is suspended, so its applications get no certificates."})
+	tenantQuota = health.Define(health.Kind{Type: "tenant-quota", Scope: health.Tenant, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "A tenant has used its quota of certificates for the day."})
+)
+
 // conditions reports suspended tenants, whose applications cannot renew, and tenants that can issue no more today.
 func (s *api) conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := s.tenants.List(ctx)
@@ -76,9 +83,9 @@ func (s *api) conditions(ctx context.Context) (out []health.Condition, err error
 	}
 	for _, t := range all {
 		if t.State == tenant.Suspended {
-			out = append(out, health.Condition{Type: "tenant-suspended", Severity: "warning", Resource: t.Name(), Since: t.Since,
-				Message: fmt.Sprintf("tenant %s is suspended (%s): its nodes renew, but its applications cannot", t.ID, t.Reason),
-				Remedy:  fmt.Sprintf("run `csm tenant resume %s --reason ...` before their certificates expire, or delete the tenant", t.ID)})
+			out = append(out, tenantSuspended.On(t.Name(), "tenant %s is suspended (%s): its nodes renew, but its applications cannot",
+				t.ID, t.Reason).From(t.Since).
+				Fix("run {} before their certificates expire, or delete the tenant", "csm tenant resume "+t.ID+" --reason ..."))
 		}
 		if limit := t.Quota.CertificatesPerDay; limit > 0 && t.State == tenant.Active {
 			u, err := s.tenants.Usage(ctx, t.ID)
@@ -86,9 +93,8 @@ func (s *api) conditions(ctx context.Context) (out []health.Condition, err error
 				return nil, err
 			}
 			if u.CertificatesToday >= limit {
-				out = append(out, health.Condition{Type: "tenant-quota", Severity: "warning", Resource: t.Name(),
-					Message: fmt.Sprintf("tenant %s has used its quota of certificates per day (%d)", t.ID, limit),
-					Remedy:  fmt.Sprintf("wait until midnight UTC, or raise it with `csm tenant set-quota %s`", t.ID)})
+				out = append(out, tenantQuota.On(t.Name(), "tenant %s has used its quota of certificates per day (%d)", t.ID, limit).
+					Fix("wait until midnight UTC, or raise it with {}", "csm tenant set-quota "+t.ID+" --max-certificates-per-day NUMBER"))
 			}
 		}
 	}

@@ -40,18 +40,25 @@ func (p *Port) collect(_ context.Context, to chan<- prometheus.Metric) error {
 	return nil
 }
 
+var (
+	certificateFailed = health.Define(health.Kind{Type: "api-certificate-failed", Scope: health.Controller,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers,
+		Doc: "The API port cannot get a new certificate. It is an error if it has none."})
+	certificateExpires = health.Define(health.Kind{Type: "api-certificate-expires", Scope: health.Controller,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckExpiry,
+		Doc: "The certificate of the API port expires soon. It is an error once it has expired."})
+)
+
 func (p *Port) conditions(controller string) (out []health.Condition) {
-	add := func(kind, severity, message, remedy string) {
-		out = append(out, health.Condition{Type: kind, Severity: severity, Resource: resource.Controller(controller),
-			Message: message, Remedy: remedy})
-	}
+	name := resource.Controller(controller)
 	cert := p.Certificate()
 	if err := p.Failure(); err != nil {
 		f := fault.From(err)
 		if cert == nil {
-			add("api-certificate-failed", "error", "the API port has no certificate for browsers: "+f.Message, f.Remedy)
+			out = append(out, certificateFailed.On(name, "the API port has no certificate for browsers: %s", f.Message).
+				As(health.Error).Do(f.Remedy))
 		} else {
-			add("api-certificate-failed", "warning", "the API port keeps its previous certificate: "+f.Message, f.Remedy)
+			out = append(out, certificateFailed.On(name, "the API port keeps its previous certificate: %s", f.Message).Do(f.Remedy))
 		}
 	}
 	if cert == nil {
@@ -60,9 +67,9 @@ func (p *Port) conditions(controller string) (out []health.Condition) {
 	const remedy = "replace the file api_tls.certificate, or set api_tls.authority to a CA that can sign and restart"
 	switch left, end := p.Clock.Until(cert.NotAfter), cert.NotAfter.UTC().Format(time.RFC3339); {
 	case left <= 0:
-		add("api-certificate-expires", "error", "the certificate of the API port expired at "+end, remedy)
+		out = append(out, certificateExpires.On(name, "the certificate of the API port expired at %s", end).As(health.Error).Do(remedy))
 	case left < min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/4):
-		add("api-certificate-expires", "warning", "the certificate of the API port expires at "+end, remedy)
+		out = append(out, certificateExpires.On(name, "the certificate of the API port expires at %s", end).Do(remedy))
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -116,7 +117,7 @@ func (s *Session) do(q call) (*answer, error) {
 
 // computesNoPlans recognises the answer of a controller of an earlier release to a request for a plan.
 func computesNoPlans(err error) bool {
-	return fault.HasReason(err, "bad-request") && strings.Contains(fault.From(err).Message, "query."+plan.Query)
+	return fault.HasReason(err, "bad-request") && older.RefusesParameter(fault.From(err).Message, plan.Query)
 }
 
 // confirmWithoutPlan confirms a change on a controller of an earlier release. It shows the command's help in place of

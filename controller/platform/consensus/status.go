@@ -1,9 +1,8 @@
 package consensus
 
 import (
-	"cmp"
 	"context"
-	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Status is the control plane as this controller sees it.
@@ -154,7 +152,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	s.Quorum = s.Leader != "" && answer >= voters/2+1
 	s.Conditions = n.problems(ctx, s)
 	for _, c := range s.Conditions {
-		s.Problems = append(s.Problems, c.Message)
+		s.Problems = append(s.Problems, strings.TrimSuffix(c.Message+": "+c.Remedy, ": "))
 	}
 	return s, nil
 }
@@ -174,61 +172,6 @@ func (n *Node) Answers(name string) bool {
 		return c.failed == nil
 	}
 	return time.Since(c.at) < goneAfter
-}
-
-// absenceSeverity returns an error for a voter that has been away for longer than a restart takes: the next failure may lose the
-// quorum.
-func absenceSeverity(voter bool, away time.Duration) string {
-	if voter && away >= 15*time.Minute {
-		return health.Error
-	}
-	return health.Warning
-}
-
-// problems describes the conditions that need an administrator's attention.
-func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) {
-	add := func(severity, kind, controller, format string, args ...any) {
-		out = append(out, health.Condition{Type: kind, Severity: severity, Resource: resource.Controller(controller),
-			Message: fmt.Sprintf(format, args...)})
-	}
-	if !s.Quorum {
-		add(health.Error, "no-quorum", s.Name, "%v", n.noQuorum())
-	}
-	for _, m := range s.Members {
-		switch {
-		case m.State == string(members.Pending):
-			add(health.Info, "controller-pending", m.Name,
-				"%s waits for approval: compare its key %s, then `csm system approve %s --fingerprint …`",
-				m.Name, m.KeyFingerprint, m.Name)
-			continue
-		case !m.Reachable && n.excluded.Load() != nil: // already reported above
-		case !m.Reachable:
-			add(absenceSeverity(m.Voter, time.Since(cmp.Or(n.contacts.get(m.ID).at, n.began))), "controller-unreachable", m.Name,
-				"%s (%s) does not answer %s: start csm-controller there, or mend the network on port 9642",
-				m.Name, m.Address, s.Name)
-		case m.ClockOffset.Abs() > MaxClockOffset:
-			add(health.Warning, "clock-offset", m.Name,
-				"the clock of %s is off by %s against %s: set it (chrony, systemd-timesyncd)",
-				m.Name, m.ClockOffset.Round(time.Second), s.Name)
-		}
-		if m.Reachable && m.DiskFree < n.cfg.MinDiskFree {
-			add(health.Error, "disk-low", m.Name,
-				"the disk of %s has %.1f %% free: below %.1f %% it takes no writes as a leader; free or add disk space there",
-				m.Name, m.DiskFree*100, n.cfg.MinDiskFree*100)
-		}
-	}
-	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {
-		add(health.Warning, "state-clock-ahead", s.Name,
-			"the clock of the state is %s ahead of the clock of %s: an earlier leader dated writes in the future",
-			ahead.Round(time.Second), s.Name)
-	}
-	if f := n.clockWrong(); f != nil {
-		add(health.Warning, "clock-wrong", s.Name, "%v", f)
-	}
-	if waits := n.schemaProblem(ctx); waits != "" {
-		add(health.Warning, "schema-change-waits", s.Name, "%s", waits)
-	}
-	return out
 }
 
 // Verify implements Quorum: it proposes a marker, and each controller hashes its state as it was right after it.

@@ -88,6 +88,7 @@ func Fold(conditions []Condition) []Condition {
 
 	out := make([]Condition, 0, len(all))
 	for _, root := range roots {
+		all[root].CausedBy = ""
 		out = append(append(out, all[root]), consequences[root]...)
 	}
 	return out

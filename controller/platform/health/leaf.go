@@ -4,9 +4,6 @@ import (
 	"time"
 )
 
-// LeafExpires is the type of the condition of a node whose certificate was not renewed in time.
-const LeafExpires = "leaf-expires"
-
 // LeafWarning and LeafError are the remaining lifetimes at which LeafExpires has these severities.
 const LeafWarning, LeafError = 21 * 24 * time.Hour, 7 * 24 * time.Hour
 

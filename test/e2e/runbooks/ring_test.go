@@ -148,7 +148,7 @@ func (e *deployment) proofFails(t *testing.T) {
 		t.Errorf("a renewal that is spoiled went well: %s", out)
 	}
 	e.expect("csm doctor", 10, "prod-eu/n7: the last install of store", "was rolled back", "runbooks/proof-fails.md",
-		"next: `csm why prod-eu/n7`")
+		"next: `csm why prod-eu/n7 -T default`")
 	if after := e.sum("csm_agent_rollbacks_total"); after <= before {
 		t.Errorf("%v rollbacks, then %v", before, after)
 	}

@@ -2,7 +2,6 @@ package directoryapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -32,26 +31,31 @@ func (a *api) metrics() feature.Metrics {
 		}}
 }
 
+var (
+	loginSourceFailed = health.Define(health.Kind{Type: "login-source-failed", Scope: health.System,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers,
+		Doc: "A server of a login source fails. It is an error if all its servers fail."})
+	loginSourceNoRefresh = health.Define(health.Kind{Type: "login-source-no-refresh", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers, Advice: true,
+		Doc: "CSM cannot ask an identity provider whether its users may keep their sessions."})
+)
+
 // conditions reports each failed server. It is an error if the source has no other server that works.
 func (a *api) conditions(context.Context) (out []health.Condition, _ error) {
 	for _, s := range a.sources {
-		name, all, severity := s.Info().Name, s.Status(), "error"
-		if slices.ContainsFunc(all, func(st directory.Status) bool { return st.Err == nil }) {
-			severity = "warning"
-		}
+		name, all := s.Info().Name, s.Status()
+		usable := slices.ContainsFunc(all, func(st directory.Status) bool { return st.Err == nil })
 		for _, st := range all {
 			if st.Err != nil {
 				f := fault.From(st.Err)
-				out = append(out, health.Condition{Type: "login-source-failed", Severity: severity,
-					Resource: collection + "/" + name, Remedy: f.Remedy,
-					Message: fmt.Sprintf("%s cannot use %s for logins: %s", a.env.Controller, st.Server, f.Message)})
+				out = append(out, loginSourceFailed.On(collection+"/"+name, "%s cannot use %s for logins: %s",
+					a.env.Controller, st.Server, f.Message).WorstIf(!usable).Do(f.Remedy))
 			}
 		}
 		for _, st := range sessionsOf(s) {
 			if st.Err != nil {
 				f := fault.From(st.Err)
-				out = append(out, health.Condition{Type: "login-source-no-refresh", Severity: health.Warning,
-					Resource: collection + "/" + name, Remedy: f.Remedy, Message: fmt.Sprintf("%s, %s: %s", name, st.Server, f.Message)})
+				out = append(out, loginSourceNoRefresh.On(collection+"/"+name, "%s, %s: %s", name, st.Server, f.Message).Do(f.Remedy))
 				break
 			}
 		}

@@ -2,7 +2,6 @@ package loginapi
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -97,6 +96,10 @@ func (s *api) existingAccounts(ctx context.Context, subjects *[]string) (*[]stri
 	return &all, nil
 }
 
+var leaverCredentials = health.Define(health.Kind{Type: "leaver-credentials", Scope: health.System,
+	Severity: health.Warning, Check: health.CheckControllers, Advice: true,
+	Doc: "A disabled user made credentials that still work."})
+
 // leaverConditions reports working credentials whose maker was disabled without an administrator seeing the plan.
 func (s *api) leaverConditions(ctx context.Context) ([]health.Condition, error) {
 	return state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) (out []health.Condition, _ error) {
@@ -107,9 +110,9 @@ func (s *api) leaverConditions(ctx context.Context) ([]health.Condition, error) 
 		made, err := s.Credentials.ByMaker(ctx, q, s.Env.Clock.Now())
 		for _, u := range users {
 			if left := made[u.Subject()]; len(left) > 0 {
-				out = append(out, health.Condition{Type: "leaver-credentials", Severity: health.Warning, Resource: u.Name(),
-					Message: fmt.Sprintf("%s is disabled (%s), but made credentials that still work: %d", u.Subject(), u.DisabledBy, len(left)),
-					Remedy:  fmt.Sprintf("review them with `csm user get %s`; to keep them, run `csm user disable %[1]s`", u.Name())})
+				out = append(out, leaverCredentials.On(u.Name(), "%s is disabled (%s), but made credentials that still work: %d",
+					u.Subject(), u.DisabledBy, len(left)).
+					Fix("review them with `csm user get "+u.Name()+"`; to keep them, run {}", "csm user disable "+u.Name()))
 			}
 		}
 		return out, err

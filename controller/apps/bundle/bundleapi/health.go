@@ -2,7 +2,6 @@ package bundleapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -39,17 +38,27 @@ func conditions(s *lifecycle.Service) health.Source {
 	}
 }
 
+var (
+	bundleOldCA = health.Define(health.Kind{Type: "bundle-old-ca", Scope: health.Tenant, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "A bundle was made before its cluster changed its CA."})
+	bundleExpires = health.Define(health.Kind{Type: "bundle-expires", Scope: health.Tenant, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckExpiry,
+		Doc: "A bundle is due for renewal. It is an error in the last third of that time."})
+	bundleEndPending = health.Define(health.Kind{Type: "bundle-end-pending", Scope: health.Tenant,
+		Severity: health.Error, Check: health.CheckControllers,
+		Doc: "A version of a bundle has ended, but may still work on some nodes."})
+)
+
 func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 	id := resource.Last(b.Name)
-	renew := fmt.Sprintf("its owner %s runs `csm bundle renew %s` and gives the application the new file; "+
-		"if `csm app refresh` keeps it, see that log", b.Owner, id)
+	renew := "its owner " + b.Owner + " runs {} and gives the application the new file; " +
+		"if `csm app refresh` keeps it, see that log"
 	if b.newCA {
-		out = append(out, health.Condition{Type: "bundle-old-ca", Severity: health.Warning, Resource: b.Name, Remedy: renew,
-			Message: fmt.Sprintf("the bundle %s was made before the cluster %s got its present CA", id, resource.Last(b.Cluster))})
+		out = append(out, bundleOldCA.On(b.Name, "the bundle %s was made before the cluster %s got its present CA",
+			id, resource.Last(b.Cluster)).Fix(renew, "csm bundle renew "+id))
 	}
 	if c, due := expiryOf(b, now); due {
-		c.Remedy = renew
-		out = append(out, c)
+		out = append(out, c.Fix(renew, "csm bundle renew "+id))
 	}
 	if c, found := oldVersionInUse(b, now); found {
 		out = append(out, c)
@@ -58,9 +67,8 @@ func conditionsOf(b Bundle, now time.Time) (out []health.Condition) {
 		return v.State == string(bundle.Ending) && now.Sub(v.ExpireTime) > endPatience
 	}); i >= 0 {
 		v := b.Versions[i]
-		out = append(out, health.Condition{Type: "bundle-end-pending", Severity: health.Error, Resource: b.Name, Since: v.ExpireTime,
-			Message: fmt.Sprintf("version %d of the bundle %s may still work on some nodes: %s", v.Number, id, v.Detail),
-			Remedy:  "bring the nodes back; CSM keeps trying"})
+		out = append(out, bundleEndPending.On(b.Name, "version %d of the bundle %s may still work on some nodes: %s",
+			v.Number, id, v.Detail).From(v.ExpireTime).Do("bring the nodes back; CSM keeps trying"))
 	}
 	return out
 }
@@ -70,13 +78,9 @@ func expiryOf(b Bundle, now time.Time) (c health.Condition, due bool) {
 	if b.RenewTime.IsZero() || now.Before(b.RenewTime) {
 		return c, false
 	}
-	c = health.Condition{Type: "bundle-expires", Severity: health.Warning, Resource: b.Name, Since: b.RenewTime,
-		Message: fmt.Sprintf("the bundle %s expires at %s, and its open sessions end then", resource.Last(b.Name),
-			b.ExpireTime.UTC().Format(time.RFC3339))}
-	if b.ExpireTime.Sub(now) < b.ExpireTime.Sub(b.RenewTime)/3 {
-		c.Severity = health.Error
-	}
-	return c, true
+	c = bundleExpires.On(b.Name, "the bundle %s expires at %s, and its open sessions end then", resource.Last(b.Name),
+		b.ExpireTime.UTC().Format(time.RFC3339))
+	return c.From(b.RenewTime).WorstIf(b.ExpireTime.Sub(now) < b.ExpireTime.Sub(b.RenewTime)/3), true
 }
 
 var bundleCount = feature.Desc("csm_bundles",

@@ -21,6 +21,17 @@ const (
 	deployWithin = time.Hour
 )
 
+var (
+	bundleOldVersionInUse = health.Define(health.Kind{Type: "bundle-old-version-in-use", Scope: health.Tenant,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers, Advice: true,
+		Doc: "An application still uses a replaced bundle. It is an error in the last third of the overlap."})
+	bundleCannotLogIn = health.Define(health.Kind{Type: "bundle-cannot-log-in", Scope: health.Tenant,
+		Severity: health.Error, Check: health.CheckControllers,
+		Doc: "A bundle lacks the kind of login that its ring now requires."})
+	bundleDiffers = health.Define(health.Kind{Type: "bundle-differs", Scope: health.Tenant, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "The role of a bundle differs on the ring."})
+)
+
 // oldVersionInUse reports a replaced version that has a session, or that had one while no newer version has. The last
 // third of its remaining time is an error.
 func oldVersionInUse(b Bundle, now time.Time) (c health.Condition, found bool) {
@@ -34,15 +45,11 @@ func oldVersionInUse(b Bundle, now time.Time) (c health.Condition, found bool) {
 			continue
 		}
 		id := resource.Last(b.Name)
-		c = health.Condition{Type: "bundle-old-version-in-use", Severity: health.Warning, Resource: b.Name, Since: since,
-			Message: fmt.Sprintf("version %d of the bundle %s is still in use, and ends with its sessions at %s", v.Number, id,
-				v.ExpireTime.UTC().Format(time.RFC3339)),
-			Remedy: fmt.Sprintf("its owner %s restarts the application with version %d; `csm bundle get %s` shows the last use",
-				b.Owner, b.Version, id)}
-		if v.ExpireTime.Sub(now) < overlap/3 {
-			c.Severity = health.Error
-		}
-		return c, true
+		c = bundleOldVersionInUse.On(b.Name, "version %d of the bundle %s is still in use, and ends with its sessions at %s",
+			v.Number, id, v.ExpireTime.UTC().Format(time.RFC3339)).
+			Fix(fmt.Sprintf("its owner %s restarts the application with version %d; {} shows the last use", b.Owner, b.Version),
+				"csm bundle get "+id)
+		return c.From(since).WorstIf(v.ExpireTime.Sub(now) < overlap/3), true
 	}
 	return c, false
 }
@@ -65,16 +72,16 @@ func loginConditions(b Bundle, ring database.Status) []health.Condition {
 		if !bundle.State(v.State).Works() {
 			continue
 		}
-		which := fmt.Sprintf("version %d of the bundle %s ", v.Number, id)
+		which := fmt.Sprintf("version %d of the bundle %s", v.Number, id)
 		if ring.Login == database.LoginPassword && v.login != database.LoginPassword ||
 			ring.Login == database.LoginCertificate && v.login == database.LoginNone {
-			return []health.Condition{{Type: "bundle-cannot-log-in", Severity: health.Error, Resource: b.Name,
-				Message: which + "was made before the ring asked for a " + ring.Login + ", and cannot log in",
-				Remedy:  fmt.Sprintf("run `csm bundle renew %s`, give the application the new file, and revoke this version", id)}}
+			return []health.Condition{
+				bundleCannotLogIn.On(b.Name, "%s was made before the ring asked for a %s, and cannot log in", which, ring.Login).
+					Fix("run {}, give the application the new file, and revoke this version", "csm bundle renew "+id)}
 		}
 		if i := slices.IndexFunc(ring.Mismatches, func(m database.Mismatch) bool { return m.Role == v.Role }); i >= 0 {
-			return []health.Condition{{Type: "bundle-differs", Severity: health.Warning, Resource: b.Name,
-				Message: which + ring.Mismatches[i].Message, Remedy: ring.Mismatches[i].Remedy}}
+			m := ring.Mismatches[i]
+			return []health.Condition{bundleDiffers.On(b.Name, "%s %s", which, m.Message).Do(health.Qualify(b.Cluster, m.Remedy))}
 		}
 	}
 	return nil

@@ -99,12 +99,15 @@ func (s *service) awaitsTakeOver(ctx context.Context, name string) bool {
 	return early && err == nil
 }
 
+var gatewayNotReady = health.Define(health.Kind{Type: "gateway-not-ready", Scope: health.Tenant,
+	Severity: health.Warning, Check: health.CheckControllers, NeedsCassandra: true,
+	Doc: "A gateway cannot serve applications."})
+
 func (s *service) hostedConditions(ctx context.Context) (found []health.Condition, err error) {
 	for _, p := range s.proxies {
 		if err := p.Ready(); err != nil && !s.awaitsTakeOver(ctx, p.Name) {
-			found = append(found, health.Condition{Type: "gateway-not-ready", Severity: health.Warning, Resource: p.Name,
-				Message: fmt.Sprintf("controller %s cannot serve the gateway: %v", s.Controller, err),
-				Remedy:  fmt.Sprintf("see `csm gateway get %s` and the controller's log", p.Name)})
+			found = append(found, gatewayNotReady.On(p.Name, "controller %s cannot serve the gateway: %v", s.Controller, err).
+				Fix("see {} and the controller's log", "csm gateway get "+p.Name))
 		}
 	}
 	return found, nil
@@ -122,8 +125,7 @@ func (s *service) diagnose(ctx context.Context) (found []health.Condition, err e
 			return found, err
 		}
 		if v.State != stateReady && !s.awaitsTakeOver(ctx, g.Name) {
-			found = append(found, health.Condition{Type: "gateway-not-ready", Severity: health.Warning, Resource: g.Name,
-				Message: v.Problem, Remedy: v.Remedy})
+			found = append(found, gatewayNotReady.On(g.Name, "%s", v.Problem).Do(v.Remedy))
 		}
 	}
 	return found, nil

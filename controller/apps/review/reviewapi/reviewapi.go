@@ -53,13 +53,15 @@ func Feature(reviews review.Service) feature.Feature {
 	}
 }
 
+var reviewOverdue = health.Define(health.Kind{Type: "review-overdue", Scope: health.Tenant, Severity: health.Warning,
+	Check: health.CheckControllers, Doc: "An access review is open after its due date."})
+
 func (s api) conditions(ctx context.Context) (out []health.Condition, err error) {
 	open, err := s.reviews.AllOpen(ctx)
 	for _, r := range open {
 		if s.reviews.Database.Clock.Now().After(r.DueTime) {
-			out = append(out, health.Condition{Type: "review-overdue", Severity: health.Warning, Resource: r.Name, Since: r.DueTime,
-				Message: fmt.Sprintf("the access review is overdue; undecided logins: %d", r.Undecided),
-				Remedy:  "decide them, then run `csm db review close " + resource.Last(r.Name) + "`"})
+			out = append(out, reviewOverdue.On(r.Name, "the access review is overdue; undecided logins: %d", r.Undecided).
+				From(r.DueTime).Fix("decide them, then run {}", "csm db review close "+resource.Last(r.Name)))
 		}
 	}
 	return out, err

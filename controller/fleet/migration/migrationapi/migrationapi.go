@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 var permissions = rest.Permissions{
@@ -35,12 +34,16 @@ func Feature(env feature.Env, writeRoles migration.RoleWriter) feature.Feature {
 			Wake: []string{ring.HealthSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
 }
 
+var migrationHalted = health.Define(health.Kind{Type: "migration-halted", Scope: health.Cluster,
+	Severity: health.Error, Check: health.CheckControllers, WaitsFor: "migration:resume",
+	Doc: "A migration to TLS has halted."})
+
 func conditions(ctx context.Context, m migration.Migrations) (out []health.Condition, err error) {
 	live, err := m.Live(ctx)
 	for _, x := range live {
 		if x.State == migration.Halted {
-			out = append(out, health.Condition{Type: "migration-halted", Severity: health.Error, Resource: x.Cluster, Since: x.StateTime,
-				Message: "the migration has halted: " + x.Note, Remedy: "see `csm migration status -c " + resource.Last(x.Cluster) + "`"})
+			out = append(out, migrationHalted.On(x.Cluster, "the migration has halted: %s", x.Note).From(x.StateTime).
+				Fix("see {}", "csm migration status"))
 		}
 	}
 	return out, err

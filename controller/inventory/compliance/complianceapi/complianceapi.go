@@ -154,13 +154,16 @@ func (s *service) assessDue(ctx context.Context) error {
 	return err
 }
 
+var remediationStopped = health.Define(health.Kind{Type: "remediation-stopped", Scope: health.Tenant,
+	Severity: health.Warning, Check: health.CheckControllers, WaitsFor: "remediation:resume",
+	Doc: "Automatic remediation has stopped after a failure."})
+
 func (s *service) conditions(ctx context.Context) (out []health.Condition, err error) {
 	all, err := s.standings(ctx)
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if by := all[id].StoppedBy; by != "" {
-			out = append(out, health.Condition{Type: "remediation-stopped", Severity: health.Warning, Resource: resource.Tenant(id),
-				Message: "automatic remediation is stopped, because " + resource.Last(by) + " failed",
-				Remedy:  "see `csm compliance finding remediations -T " + id + "`, then run `csm compliance resume -T " + id + "`"})
+			out = append(out, remediationStopped.On(resource.Tenant(id), "automatic remediation is stopped, because %s failed",
+				resource.Last(by)).Fix("see `csm compliance finding remediations`, then run {}", "csm compliance resume"))
 		}
 	}
 	return out, err

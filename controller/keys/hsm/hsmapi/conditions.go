@@ -2,7 +2,6 @@ package hsmapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -21,20 +20,24 @@ func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
 	return tokenConditions(tokens, authorities, d.Env.Clock.Now()), err
 }
 
+var (
+	tokenOut = health.Define(health.Kind{Type: "token-out", Scope: health.Controller, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckControllers, Runbook: "hsm-token-lost",
+		Doc: "An HSM token is locked or fails. It is an error if no token works."})
+	noToken = health.Define(health.Kind{Type: "no-token", Scope: health.Anywhere, Severity: health.Error,
+		Check: health.CheckControllers, Runbook: "hsm-token-lost",
+		Doc: "The keys of a CA are in HSMs, and no controller reports one."})
+)
+
 // tokenConditions reports tokens that are out of use. If there is no token at all, it reports the authorities that need
 // one. It skips tokens that are still opening, and unreachable controllers, which have their own condition.
 func tokenConditions(tokens []Token, authorities []string, now time.Time) (out []health.Condition) {
-	severity := health.Error
-	if slices.ContainsFunc(tokens, func(t Token) bool { return t.State == "ready" || t.State == "opening" }) {
-		severity = health.Warning
-	}
+	usable := slices.ContainsFunc(tokens, func(t Token) bool { return t.State == "ready" || t.State == "opening" })
 	for _, t := range tokens {
-		c := health.Condition{Type: "token-out", Severity: severity, Resource: t.Name, Since: t.StateTime,
-			Remedy: "csm key hsm list",
-			Message: fmt.Sprintf("the HSM token is out of use, %s since %s: %s", t.State, cli.Ago(now, t.StateTime),
-				t.Problem)}
+		c := tokenOut.On(t.Name, "the HSM token is out of use, %s since %s: %s", t.State, cli.Ago(now, t.StateTime), t.Problem).
+			WorstIf(!usable).From(t.StateTime).Run("csm key hsm list")
 		if t.State == "locked" {
-			c.Remedy = "csm key hsm activate " + resource.Last(t.Name) + "   # after you corrected the PIN"
+			c = c.Run("csm key hsm activate " + resource.Last(t.Name) + "   # after you corrected the PIN")
 		}
 		if t.State == "locked" || t.State == "failing" {
 			out = append(out, c)
@@ -44,8 +47,8 @@ func tokenConditions(tokens []Token, authorities []string, now time.Time) (out [
 		return out
 	}
 	for _, name := range authorities {
-		out = append(out, health.Condition{Type: "no-token", Severity: health.Error, Resource: name, Remedy: "csm key hsm list",
-			Message: "the keys of this authority are in HSMs, and no controller reports one: it signs nothing"})
+		out = append(out, noToken.On(name, "the keys of this authority are in HSMs, and no controller reports one: it signs nothing").
+			Run("csm key hsm list"))
 	}
 	return out
 }

@@ -2,7 +2,6 @@ package vaultapi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -22,28 +21,32 @@ func (d Deps) diagnose(ctx context.Context) ([]health.Condition, error) {
 	return vaultConditions(vaults, authorities, d.Env.Clock.Now()), err
 }
 
+var (
+	vaultMissing = health.Define(health.Kind{Type: "no-vault", Scope: health.Anywhere, Severity: health.Error,
+		Check: health.CheckControllers, Runbook: "vault-out",
+		Doc: "The keys of a CA are in Vault, and no controller has a Vault."})
+	vaultOut = health.Define(health.Kind{Type: "vault-out", Scope: health.Controller, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckControllers, Runbook: "vault-out",
+		Doc: "A controller cannot use Vault. It is an error if none can."})
+)
+
 // vaultConditions reports controllers that cannot use Vault. If no controller has a Vault, it reports the authorities
 // that need one. It skips unreachable controllers, which have their own condition.
 func vaultConditions(vaults []Vault, authorities []string, now time.Time) (out []health.Condition) {
 	if len(vaults) == 0 {
 		for _, name := range authorities {
-			out = append(out, health.Condition{Type: "no-vault", Severity: health.Error, Resource: name,
-				Remedy:  "csm key vault status",
-				Message: "the keys of this authority are in Vault, and no controller has a Vault: it signs nothing"})
+			out = append(out, vaultMissing.On(name, "the keys of this authority are in Vault, and no controller has a Vault: it signs nothing").
+				Run("csm key vault status"))
 		}
 	}
-	severity := health.Error
-	if slices.ContainsFunc(vaults, func(v Vault) bool { return v.State == "ready" || v.State == "connecting" }) {
-		severity = health.Warning
-	}
+	usable := slices.ContainsFunc(vaults, func(v Vault) bool { return v.State == "ready" || v.State == "connecting" })
 	for _, v := range vaults {
 		if v.Problem == "" || v.State == "unknown" {
 			continue
 		}
-		out = append(out, health.Condition{Type: "vault-out", Severity: severity, Resource: v.Name, Since: v.StateTime,
-			Message: fmt.Sprintf("the controller has a problem with Vault, %s since %s: %s",
-				v.State, cli.Ago(now, v.StateTime), v.Problem),
-			Remedy: "csm key vault test " + resource.Last(v.Name)})
+		out = append(out, vaultOut.On(v.Name, "the controller has a problem with Vault, %s since %s: %s",
+			v.State, cli.Ago(now, v.StateTime), v.Problem).
+			WorstIf(!usable).From(v.StateTime).Run("csm key vault test "+resource.Last(v.Name)))
 	}
 	return out
 }

@@ -97,6 +97,10 @@ func (s service) maintain(ctx context.Context) error {
 
 func (s service) controllers() []string { return append(s.env.Quorum.Peers(), s.env.Controller) }
 
+var archivingFailed = health.Define(health.Kind{Type: "archiving-failed", Scope: health.System,
+	Severity: health.Warning, Check: health.CheckControllers,
+	Doc: "The last run of archiving failed, so old records stay in the state."})
+
 func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 	controllers := s.controllers()
 	reports, err := s.archive.Reports(ctx, controllers...)
@@ -106,9 +110,8 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 	all := archive.Conditions(reports, len(controllers))
 	last, found, err := s.mover.LastFinished(ctx)
 	if found && last.State == jobs.Failed {
-		all = append(all, health.Condition{Type: "archiving-failed", Severity: health.Warning, Resource: archive.Retention{}.Name(),
-			Since: last.EndTime, Message: "old records stay in the state because archiving failed: " + last.Fault.Message,
-			Remedy: "correct that, then run `csm audit retention run --wait`"})
+		all = append(all, archivingFailed.On(archive.Retention{}.Name(), "old records stay in the state because archiving failed: %s",
+			last.Fault.Message).From(last.EndTime).Fix("correct that, then run {}", "csm audit retention run --wait"))
 	}
 	return all, err
 }

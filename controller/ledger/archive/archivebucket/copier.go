@@ -2,7 +2,6 @@ package archivebucket
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
@@ -81,6 +80,18 @@ func (c Copier) Purge(ctx context.Context) error {
 // strayAge exceeds the time for which a file waits for its entry in the catalog, or for its deletion.
 const strayAge = 3 * time.Hour
 
+var (
+	archiveNotCopied = health.Define(health.Kind{Type: "archive-not-copied", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers, OfRecords: true,
+		Doc: "The bucket lacks segments of the archive."})
+	archiveCopiesLocked = health.Define(health.Kind{Type: "archive-copies-locked", Scope: health.System,
+		Severity: health.Info, Check: health.CheckControllers, OfRecords: true,
+		Doc: "Object lock keeps deleted segments in the bucket."})
+	archiveCopiesUnknown = health.Define(health.Kind{Type: "archive-copies-unknown", Scope: health.System,
+		Severity: health.Info, Check: health.CheckControllers, OfRecords: true,
+		Doc: "The bucket holds segments that are not in the catalog."})
+)
+
 // Diagnose reports how the bucket differs from the catalog.
 func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error) {
 	readable, others, err := c.survey(ctx)
@@ -103,17 +114,16 @@ func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error
 			hidden++
 		}
 	}
-	add := func(n int, kind, severity, what, remedy string) {
+	add := func(n int, kind *health.Kind, what, remedy string) {
 		if n > 0 {
-			out = append(out, health.Condition{Type: kind, Severity: severity, Resource: archive.Retention{}.Name(),
-				Message: fmt.Sprintf("%s %s: %d", c.Store.Bucket.Location(""), what, n), Remedy: remedy})
+			out = append(out, kind.On(archive.Retention{}.Name(), "%s %s: %d", c.Store.Bucket.Location(""), what, n).Do(remedy))
 		}
 	}
-	add(missing, "archive-not-copied", health.Warning, "lacks segments of the archive",
+	add(missing, archiveNotCopied, "lacks segments of the archive",
 		"the leader copies them each minute; if this lasts, its log says why")
-	add(hidden, "archive-copies-locked", health.Info, "still holds deleted segments, which object lock kept",
+	add(hidden, archiveCopiesLocked, "still holds deleted segments, which object lock kept",
 		"the leader deletes each within an hour of the end of its lock")
-	add(stray, "archive-copies-unknown", health.Info, "holds segments that are not in the catalog, and that retention does not delete",
+	add(stray, archiveCopiesUnknown, "holds segments that are not in the catalog, and that retention does not delete",
 		"backups from before a restore may need them; see docs/guides/s3.md")
 	return out, nil
 }

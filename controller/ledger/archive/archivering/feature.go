@@ -2,7 +2,6 @@ package archivering
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/keyspace"
@@ -38,12 +37,15 @@ func Feature(env feature.Env, m Mover, k *keyspace.Keyspace) feature.Feature {
 	}
 }
 
+var ledgerAuditBehind = health.Define(health.Kind{Type: "ledger-audit-behind", Scope: health.System,
+	Severity: health.Warning, Check: health.CheckControllers, OfRecords: true,
+	Doc: "Many audit events wait to be moved to Cassandra."})
+
 func (m Mover) conditions(ctx context.Context) ([]health.Condition, error) {
 	w, err := m.due(ctx)
 	if err != nil || w.events < tooManyWaiting {
 		return nil, err
 	}
-	return []health.Condition{{Type: "ledger-audit-behind", Severity: health.Warning, Resource: events.Name,
-		Message: fmt.Sprintf("%d audit events wait in the state for Cassandra", w.events),
-		Remedy:  `this is normal during a migration; otherwise look for "move audit events to Cassandra" in the leader's log`}}, nil
+	return []health.Condition{ledgerAuditBehind.On(events.Name, "%d audit events wait in the state for Cassandra", w.events).
+		Do(`this is normal during a migration; otherwise look for "move audit events to Cassandra" in the leader's log`)}, nil
 }

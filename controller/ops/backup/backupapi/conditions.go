@@ -17,6 +17,17 @@ const (
 	oldBackup     = 7 * 24 * time.Hour
 )
 
+var (
+	noBackup = health.Define(health.Kind{Type: "no-backup", Scope: health.System, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "backup-old", Advice: true,
+		Doc: "No backup is configured, or none was verified yet."})
+	backupOld = health.Define(health.Kind{Type: "backup-old", Scope: health.System, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "backup-old", Doc: "The last verified backup is too old."})
+	backupUnusable = health.Define(health.Kind{Type: "backup-unusable", Scope: health.System,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers, Runbook: "backup-old",
+		Doc: "Backups cannot be written, found or opened. It is an error if no verified backup is left."})
+)
+
 // conditions reports a missing, lost or old backup, and a controller that cannot make one.
 func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	all, err := d.Backups.Records(ctx)
@@ -29,8 +40,8 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	}
 	var own []health.Condition
 	if f := d.Backups.Obstacle(target); f != nil && !d.Env.Rehearsal {
-		own = append(own, health.Condition{Type: "backup-unusable", Severity: health.Warning, Resource: resource.Controller(d.Env.Controller),
-			Message: d.Env.Controller + " makes no backups while it leads: " + f.Message, Remedy: f.Remedy})
+		own = append(own, backupUnusable.On(resource.Controller(d.Env.Controller), "%s makes no backups while it leads: %s",
+			d.Env.Controller, f.Message).Do(f.Remedy))
 	}
 	var newest backup.Backup
 	if i := slices.IndexFunc(all, func(k backup.Backup) bool { return k.Usable() || k.Lost() }); i >= 0 {
@@ -41,25 +52,28 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 	if target.Every > 0 {
 		limit = missedBackups * target.Every
 	}
-	c := health.Condition{Type: "no-backup", Severity: health.Warning, Resource: "system"}
+
+	const create = "csm backup create"
+	var c health.Condition
 	switch {
 	case !target.Enabled() && own == nil:
-		c.Message = "no backup is configured: when all controllers are lost, so are the CAs"
-		c.Remedy = d.Backups.SetupRemedy(target)
+		c = noBackup.On("system", "no backup is configured: when all controllers are lost, so are the CAs").
+			Do(d.Backups.SetupRemedy(target))
 	case newest.Lost():
-		c.Type, c.Message = "backup-unusable", "the newest backup is lost: "+newest.Problem
-		c.Remedy = "check the mount or the bucket's lifecycle rules, and what else writes there; then run `csm backup create`"
+		c = backupUnusable.On("system", "the newest backup is lost: %s", newest.Problem).
+			Fix("check the mount or the bucket's lifecycle rules, and what else writes there; then run {}", create)
 		if !slices.ContainsFunc(all, backup.Backup.Usable) {
-			c.Severity, c.Message = health.Error, c.Message+"; no verified backup is left"
+			c = c.As(health.Error)
+			c.Message += "; no verified backup is left"
 		}
 	case newest.OldShare:
-		c.Type, c.Message = "backup-unusable", "no verified backup opens with the current recovery share"
-		c.Remedy = "keep the previous share, and run `csm backup create`"
+		c = backupUnusable.On("system", "no verified backup opens with the current recovery share").
+			Fix("keep the previous share, and run {}", create)
 	case last.IsZero():
-		c.Message, c.Remedy = "there is no verified backup yet", "run `csm backup create`"
+		c = noBackup.On("system", "there is no verified backup yet").Fix("run {}", create)
 	case now.Sub(last) > limit:
-		c.Type, c.Message, c.Since = "backup-old", "the last verified backup was made "+cli.Ago(now, last), last
-		c.Remedy = "`csm backup list` shows what failed; `csm backup create` makes one now"
+		c = backupOld.On("system", "the last verified backup was made %s", cli.Ago(now, last)).From(last).
+			Fix("`csm backup list` shows what failed; {} makes one now", create)
 	default:
 		return own, nil
 	}

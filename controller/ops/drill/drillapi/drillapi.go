@@ -32,7 +32,7 @@ type api struct {
 
 // Feature returns the routes, metrics and background loops for drills.
 func Feature(d Deps) feature.Feature {
-	return feature.Feature{Conditions: d.conditions,
+	return feature.Feature{Conditions: d.Drills.Findings,
 		Permissions: permissions, Routes: d.routes, Peers: d.servePeers, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{
 			{Name: "run drills", Run: d.Drills.Coordinate},
 			{Name: "run scheduled drills", Leader: true, Every: time.Minute, Run: d.Drills.RunDue},

@@ -55,11 +55,8 @@ const maxGap = 2 * time.Minute
 
 var conditionSeverities = map[string]events.Severity{health.Warning: events.Medium, health.Error: events.High}
 
-// advanceNotices are the conditions that reach a channel with default rules even as mere information, but then only once.
-var advanceNotices = []string{"authority-expires", "system-pin-changes"}
-
 func isAdvanceNotice(a Alert) bool {
-	return slices.Contains(advanceNotices, a.Type) &&
+	return health.KindOf(a.Type).Alerting == health.AdvanceNotice &&
 		slices.Equal(slices.Collect(maps.Values(a.levels())), []uint16{uint16(events.Critical - events.Info)})
 }
 
@@ -110,7 +107,7 @@ func groupConditions(seen health.Observation) map[string]conditionGroup {
 	groups := map[string]conditionGroup{}
 	add := func(c health.Condition, about string) {
 		// The ExpiryTracker announces expiries, and each controller its own loss of the quorum.
-		if name := nameOf(c.Type, about); !isExpiry(CanonicalType(c.Type)) && c.Type != NoQuorum {
+		if name := nameOf(c.Type, about); !c.Kind().HasOwnAlerts() {
 			groups[name] = conditionGroup{about, append(groups[name].conditions, c)}
 		}
 	}
@@ -133,7 +130,7 @@ func (g conditionGroup) compare(name string, old Alert) comparison {
 	for _, c := range g.conditions {
 		severity := conditionSeverities[c.Severity]
 		m := member{level: uint16(events.Critical - severity), severity: severity, resource: c.Resource}
-		if slices.Contains(advanceNotices, c.Type) {
+		if c.Kind().Alerting == health.AdvanceNotice {
 			m.severity = max(severity, events.Medium)
 		}
 		if len(g.conditions) > 1 {
@@ -189,7 +186,7 @@ func compareConditions(seen health.Observation, open []Alert) (out []comparison)
 
 // observerOf returns the only controller that can see the end of an alert, or "" if the leader can.
 func observerOf(a Alert) string {
-	if strings.HasPrefix(a.Type, "controller-") {
+	if health.KindOf(a.Type).Observer == health.Peers {
 		return ""
 	}
 	name := strings.TrimPrefix(a.Resource, "system/")

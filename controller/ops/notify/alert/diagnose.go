@@ -2,7 +2,6 @@ package alert
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -27,13 +26,9 @@ func (t *ExpiryTracker) Conditions(ctx context.Context) (out []health.Condition,
 		if !isExpiry(a.Type) || a.Type == NodeExpiry {
 			continue
 		}
-		c := health.Condition{Type: a.Type, Severity: health.Warning, Resource: a.Resource, Since: a.Created,
-			Message: strings.TrimPrefix(a.Summary, DisplayName(a.Resource)+": "),
-			Remedy:  "`csm notify alerts -o wide` lists the certificates; " + a.Remedy}
-		if a.Severity >= events.High {
-			c.Severity = health.Error
-		}
-		out = append(out, c)
+		message := strings.TrimPrefix(a.Summary, DisplayName(a.Resource)+": ")
+		out = append(out, health.KindOf(a.Type).On(a.Resource, "%s", message).From(a.Created).WorstIf(a.Severity >= events.High).
+			Fix("{} lists the certificates; "+a.Remedy, "csm notify alerts -o wide"))
 	}
 	more, err := t.storeConditions(ctx, ofStores)
 	return append(out, more...), err
@@ -53,21 +48,15 @@ func (t *ExpiryTracker) storeConditions(ctx context.Context, announced map[uint6
 			continue
 		}
 		w, node, store := warning{cert, level}, resource.Parent(cert.Store), resource.Last(cert.Store)
-		c := health.Condition{Type: NodeExpiry, Resource: node}
 		switch {
 		case cert.unread:
-			if c.Severity = health.Warning; w.severity() >= events.High {
-				c.Severity = health.Error
-			}
-			c.Message = fmt.Sprintf("the agent reads no certificate in store %s; the last one that it read %s", store, w.when())
-			c.Remedy = "run `csm-agent inspect` on the node, and repair the store"
+			out = append(out, nodeExpiry.On(node, "the agent reads no certificate in store %s; the last one that it read %s",
+				store, w.when()).As(health.Warning).WorstIf(w.severity() >= events.High).
+				Fix("run {} on the node, and repair the store", "csm-agent inspect"))
 		case cert.NotAfter.Sub(now) > health.LeafWarning:
-			c.Severity, c.Remedy = health.Info, "csm why "+resource.Short(node)
-			c.Message = fmt.Sprintf("the certificate of store %s expires at %s", store, cert.NotAfter.UTC().Format(time.RFC3339))
-		default:
-			continue
+			out = append(out, nodeExpiry.On(node, "the certificate of store %s expires at %s",
+				store, cert.NotAfter.UTC().Format(time.RFC3339)).Run("csm why "+resource.Short(node)))
 		}
-		out = append(out, c)
 	}
 	return out, err
 }

@@ -22,8 +22,23 @@ const (
 	ServedExpiry = "served-certificate-expires"
 )
 
+var (
+	nodeExpiry = health.Define(health.Kind{Type: NodeExpiry, Scope: health.Node, Severity: health.Info,
+		Worst: health.Error, Check: health.CheckExpiry, Alerting: health.ByThreshold,
+		Doc: "Certificates of nodes have passed a threshold of expiry."})
+	_ = health.Define(health.Kind{Type: IssuedExpiry, Scope: health.Anywhere, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckExpiry, Alerting: health.ByThreshold,
+		Doc: "Certificates of applications have passed a threshold of expiry."})
+	_ = health.Define(health.Kind{Type: FoundExpiry, Scope: health.Tenant, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckExpiry, Alerting: health.ByThreshold,
+		Doc: "Certificates that were found in files have passed a threshold of expiry."})
+	_ = health.Define(health.Kind{Type: ServedExpiry, Scope: health.Tenant, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckExpiry, Alerting: health.ByThreshold,
+		Doc: "Certificates that a scan saw on ports have passed a threshold of expiry."})
+)
+
 func isExpiry(kind string) bool {
-	return kind == NodeExpiry || kind == IssuedExpiry || kind == FoundExpiry || kind == ServedExpiry
+	return health.KindOf(kind).Alerting == health.ByThreshold
 }
 
 const (

@@ -56,15 +56,19 @@ func Feature(env feature.Env, config Config, log audit.Log) feature.Feature {
 	return f
 }
 
+var auditCopyFailing = health.Define(health.Kind{Type: "audit-copy-failing", Scope: health.Controller,
+	Severity: health.Warning, Check: health.CheckControllers,
+	Doc: "A controller cannot write its copy of the audit log."})
+
 func (c *copier) run(ctx context.Context) error {
 	err := c.catchUp(ctx)
 	if err == nil || ctx.Err() != nil {
 		c.failure.Store(nil)
 		return nil
 	}
-	failure := health.Condition{Type: "audit-copy-failing", Severity: health.Warning, Resource: "system/controllers/" + c.Controller,
-		Since: c.Clock.Now(), Message: fmt.Sprintf("%s cannot copy the audit log to %s, and the events wait: %v", c.Controller, c.to, err),
-		Remedy: "check that the folder of audit_log.to exists, has free space, and is writable for the controller"}
+	failure := auditCopyFailing.On("system/controllers/"+c.Controller, "%s cannot copy the audit log to %s, and the events wait: %v",
+		c.Controller, c.to, err).From(c.Clock.Now()).
+		Do("check that the folder of audit_log.to exists, has free space, and is writable for the controller")
 	if previous := c.failure.Load(); previous != nil {
 		failure.Since = previous.Since
 	} else {

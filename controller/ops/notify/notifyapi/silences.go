@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
@@ -83,7 +84,7 @@ func (s *api) createSilence(ctx context.Context, name string, b NewSilence) erro
 	case !strings.HasPrefix(about+"/", parent+"/") && (parent != "system" || events.TenantOf(about) == ""):
 		return fault.New(fault.Invalid, "bad-resource", "%.200q is not the full name of a resource in %s", about, parent).
 			Do("write it like tenants/%s/clusters/prod-eu", cmp.Or(events.TenantOf(name), resource.DefaultTenant))
-	case alert.IsOfSystem(b.AlertType) && events.TenantOf(about) != "":
+	case health.KindOf(b.AlertType).OfSystem() && events.TenantOf(about) != "":
 		return fault.New(fault.Invalid, "bad-alert-type", "an alert of type %.80q belongs to no tenant or cluster", b.AlertType).
 			Do("name the silence system/%s, without -c", resource.Last(name))
 	case !n.Store.InForce(alert.SchemaNotices):

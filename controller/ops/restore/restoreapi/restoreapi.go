@@ -90,6 +90,6 @@ func (s api) conditions(ctx context.Context) ([]health.Condition, error) {
 	if !status.Held {
 		return s.BlockedRings(ctx, status)
 	}
-	return []health.Condition{{Type: "restore-held", Severity: health.Error, Resource: "system", Since: status.Time,
-		Message: "the system was restored from " + status.Source + "; unfinished work waits for a review", Remedy: restored.Remedy}}, nil
+	return []health.Condition{restore.HeldCondition("system", status,
+		"the system was restored from "+status.Source+"; unfinished work waits for a review")}, nil
 }

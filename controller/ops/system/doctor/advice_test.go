@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"os"
 	"path"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
 // worst returns the first finding of a healthy system after the changes.
@@ -23,7 +23,7 @@ func worst(changes ...change) Finding {
 func TestAnExpiringCertificateOfAnotherCAAsksForAdoption(t *testing.T) {
 	t.Parallel()
 	x := worst(expiresIn(2*day), func(f *Facts) { f.Nodes[0].Stores[0].State = "foreign" })
-	if x.Next != "csm cluster adopt prod" {
+	if x.Next != "csm cluster adopt prod -T default" {
 		t.Errorf("got %+v", x)
 	}
 }
@@ -78,7 +78,7 @@ func TestExpiryUnderAFreezeAsksToUnfreeze(t *testing.T) {
 	t.Parallel()
 	alarm := freeze.Expiry{Stores: 2, First: noon}.Message(freeze.Freeze{Scope: "tenants/default/clusters/prod"})
 	x := worst(problem(alarm))
-	if x.Message != alarm || x.Next != "csm cluster unfreeze prod --reason WHY" || x.Runbook != Runbook("frozen-too-long") {
+	if x.Message != alarm || x.Next != "csm cluster unfreeze prod --reason WHY -T default" || x.Runbook != Runbook("frozen-too-long") {
 		t.Errorf("got %+v", x)
 	}
 }
@@ -91,11 +91,40 @@ func TestANodeWithoutItsAgentIsNotToldToRenew(t *testing.T) {
 	}
 }
 
-func TestEveryConditionsRunbookExists(t *testing.T) {
+var (
+	testDisk = health.Define(health.Kind{Type: "test-disk", Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, Runbook: "disk-full", Doc: "A test."})
+	testLogin = health.Define(health.Kind{Type: "test-login", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckControllers, NeedsCassandra: true, Doc: "A test."})
+)
+
+func TestTheKindDecidesAboutAControllersProblemAndNotItsText(t *testing.T) {
 	t.Parallel()
-	for kind, name := range runbooks {
-		if _, err := os.Stat("../../../../docs/runbooks/" + name + ".md"); err != nil {
-			t.Errorf("%s: %v", kind, err)
+	const text, name = "the clock of csm2 waits for approval", "system/controllers/csm2"
+
+	got := worst(problem(text), func(f *Facts) { f.Problems = []health.Condition{testDisk.On(name, text)} })
+
+	want := Finding{Severity: Critical, Code: "problem", Type: "test-disk", Check: "controllers", Resource: name, Message: text,
+		Runbook: Runbook("disk-full")}
+	if got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestAFailedLoginFollowsOnlyFromAWhollyStoppedCluster(t *testing.T) {
+	t.Parallel()
+	f := healthy()
+	onNode("warning", "cassandra-stopped")(&f)
+	f.Status.Conditions = []api.Condition{{Type: testLogin.Type, Severity: "warning", Resource: "tenants/default/clusters/prod/database"}}
+
+	if got := Diagnose(f, DefaultLimits).Findings[1].CausedBy; got != "cassandra-stopped" {
+		t.Errorf("all stopped: got the cause %q, want cassandra-stopped", got)
+	}
+
+	f.Nodes = append(healthy().Nodes, f.Nodes...)
+	for _, x := range Diagnose(f, DefaultLimits).Findings {
+		if x.CausedBy != "" {
+			t.Errorf("one runs: got the cause %q, want none", x.CausedBy)
 		}
 	}
 }

@@ -2,88 +2,90 @@ package doctor
 
 import (
 	"cmp"
+	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// runbooks maps the type of a condition to its runbook.
-var runbooks = map[string]string{
-	"authority-revoked": "ca-compromised",
-	"agent-away":        "agent-not-heard",
-	"agent-suspended":   "identity-conflict",
-	"backup-old":        "backup-old",
-	"backup-unusable":   "backup-old",
-	"controller-moved":  "controller-moved",
-	"copied-state":      "identity-conflict",
-	"crl-late":          "revocation-late",
-	"drill-failed":      "drill-failed",
-	"drill-overdue":     "drill-failed",
-	"drill-slower":      "drill-failed",
-	"expires-frozen":    "frozen-too-long",
-	"frozen":            "frozen-too-long",
-	"authority-expires": "ca-expired",
-	"held":              "frozen-too-long",
-	"leaf-revoked":      "ca-compromised",
-	"no-backup":         "backup-old",
-	"no-token":          "hsm-token-lost",
-	"no-vault":          "vault-out",
-	"ocsp-late":         "revocation-late",
-	"restore-held":      "all-controllers-lost",
-	"state-rolled-back": "state-rolled-back",
-	"store-contested":   "store-contested",
-	"store-failed":      "proof-fails",
-	"store-rolled-back": "proof-fails",
-	"token-out":         "hsm-token-lost",
-	"vault-out":         "vault-out",
-}
-
-// checks maps the type of a condition to its check, where that is not the default for its resource.
-var checks = map[string]string{
-	"authority-expires": CheckExpiry,
-	"held":              CheckFreeze,
-	"one-address":       CheckAddresses,
-	"policy-misread":    CheckRules,
-	"template-misread":  CheckRules,
-
-	"certificate-expires": CheckExpiry, "found-certificate-expires": CheckExpiry, "served-certificate-expires": CheckExpiry,
-	"node-certificate-expires": CheckExpiry, "expires-soon": CheckExpiry,
-}
-
-func fromCondition(c api.Condition, subject, defaultCheck string) Finding {
-	severity := c.Severity
-	if severity == health.Error {
-		severity = Critical
+// findingOf takes all but the subject from a condition and its kind.
+func findingOf(c health.Condition, subject string) Finding {
+	k := c.Kind()
+	x := Finding{Severity: c.Severity, Code: c.Type, Type: c.Type, Check: k.Check, Resource: c.Resource, Subject: subject,
+		Message: c.Message, Next: c.Remedy, Command: c.Command, CausedBy: c.CausedBy, WaitsFor: k.WaitsFor,
+		Advice: c.Severity == health.Warning && k.Advice, Runbook: Runbook(cmp.Or(k.Runbook, older.Runbook(c.Type)))}
+	if c.Severity == health.Error {
+		x.Severity = Critical
 	}
-	return Finding{Severity: severity, Code: c.Type, Check: cmp.Or(checks[c.Type], defaultCheck), Resource: c.Resource,
-		Subject: subject, Message: c.Message, Next: c.Remedy, Runbook: Runbook(runbooks[c.Type])}
+	return x
+}
+
+func conditionOf(c api.Condition) health.Condition {
+	out := health.KindOf(c.Type).On(c.Resource, "%s", c.Message)
+	out.Severity, out.Remedy, out.Command, out.CausedBy = c.Severity, c.Remedy, (*health.RemedyCommand)(c.Command), c.CausedBy
+	return out
 }
 
 func systemConditions(f Facts, _ Limits) (out []Finding) {
-	for _, c := range f.Status.Conditions {
-		subject := "system"
-		if c.Type == "authority-expires" {
-			subject = c.Resource
+	stopped := stoppedClusters(f.Nodes)
+	add := func(wire api.Condition, subject string) {
+		c := conditionOf(wire)
+		if c.Kind().NeedsCassandra && stopped[clusterOf(c.Resource)] {
+			c.CausedBy = nodehealth.CassandraStopped.Type
 		}
-		out = append(out, fromCondition(c, subject, CheckControllers))
+		out = append(out, findingOf(c, subject))
+	}
+
+	for _, c := range f.Status.Conditions {
+		if c.Type == health.AuthorityExpires.Type {
+			add(c, c.Resource)
+		} else {
+			add(c, cmp.Or(resource.Short(c.Resource), "system"))
+		}
 	}
 	for _, c := range f.Diagnosed {
 		subject := resource.Last(c.Resource)
 		if resource.Segment(c.Resource, "nodes") == subject {
 			subject = resource.Short(c.Resource)
 		}
-		out = append(out, fromCondition(c, subject, CheckControllers))
+		add(c, subject)
 	}
 	return out
+}
+
+func clusterOf(name string) string {
+	return resource.Cluster(resource.Segment(name, "tenants"), resource.Segment(name, "clusters"))
+}
+
+// stoppedClusters says for each cluster whether Cassandra is stopped on all its nodes.
+func stoppedClusters(nodes []api.Node) map[string]bool {
+	stopped := map[string]bool{}
+	for _, n := range nodes {
+		cluster := resource.Parent(n.Name)
+		if soFar, seen := stopped[cluster]; soFar || !seen {
+			stopped[cluster] = slices.ContainsFunc(n.Conditions, func(c api.Condition) bool {
+				return c.Type == nodehealth.CassandraStopped.Type
+			})
+		}
+	}
+	return stopped
 }
 
 func nodeConditions(f Facts, _ Limits) (out []Finding) {
 	for _, n := range f.Nodes {
 		for _, c := range n.Conditions {
-			if c.Type != "leaf-expires" { // expiringLeaves reports it, with the caller's limits
-				out = append(out, fromCondition(c, resource.Short(n.Name), CheckAgents))
+			if c.Type == health.LeafExpires.Type { // expiringLeaves reports it, with the caller's limits
+				continue
 			}
+
+			x := findingOf(conditionOf(c), resource.Short(n.Name))
+			if !health.Declared(c.Type) { // from a newer agent
+				x.Check = health.CheckAgents
+			}
+			out = append(out, x)
 		}
 	}
 	return out

@@ -1,49 +1,59 @@
 package doctor
 
 import (
-	"slices"
-	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 )
 
 func noQuorum(f Facts, _ Limits) []Finding {
 	if f.Status.Quorum {
 		return nil
 	}
-	return []Finding{{Severity: Critical, Code: "no-quorum", Check: CheckQuorum, Resource: "system", Subject: "system",
-		Message: "the controllers have no quorum: they issue and change nothing. Nodes keep their certificates",
-		Next:    "csm system controllers   # then start csm-controller on those that are not reachable",
-		Runbook: Runbook("no-quorum")}}
+	c := health.NoQuorum.On("system", "the controllers have no quorum: they issue and change nothing. Nodes keep their certificates").
+		Run("csm system controllers   # then start csm-controller on those that are not reachable")
+	return []Finding{findingOf(c, "system")}
 }
 
-// controllerProblems classifies the status's problems by their text, which is all that older controllers send.
+// Scripts know the problems of the status by these codes. The field Type tells them apart.
+const problemCode, approvalCode = "problem", "approval"
+
 func controllerProblems(f Facts, _ Limits) (out []Finding) {
 	if !f.Status.Quorum {
 		return nil // they only repeat noQuorum
 	}
-	for _, p := range f.Status.Problems {
-		x := Finding{Severity: Warning, Code: "problem", Check: CheckControllers, Resource: "system"}
-		x.Message, x.Next, _ = strings.Cut(p, ": ")
-		_, frozen, underFreeze := strings.Cut(p, " under the freeze of ")
-		switch {
-		case underFreeze:
-			scope, _, _ := strings.Cut(frozen, ",")
-			x.Message, x.Next, x.Runbook = p, "csm "+unfreezeCommand(scope)+" --reason WHY", Runbook("frozen-too-long")
-		case strings.Contains(p, "the clock of "):
-			x.Runbook = Runbook("clock-wrong")
-		case strings.Contains(p, "the disk of "):
-			x.Severity, x.Runbook = Critical, Runbook("disk-full")
-		case strings.Contains(p, "waits for approval"):
-			x.Severity, x.Code, x.Message, x.Next = Info, "approval", p, "csm system controllers -o wide"
-		default:
-			x.Runbook = Runbook("controller-lost")
+	if len(f.Problems) == 0 {
+		for _, text := range f.Status.Problems {
+			out = append(out, olderFinding(older.ParseProblem(text)))
 		}
-		if slices.Contains(f.Errors, p) {
-			x.Severity = Critical
+	}
+
+	for _, c := range f.Problems {
+		x := findingOf(c, "")
+		x.Code, x.Check = problemCode, health.CheckControllers
+		if x.WaitsFor != "" {
+			x.Code = approvalCode
 		}
 		out = append(out, x)
 	}
 	return out
+}
+
+func olderFinding(p older.Problem) Finding {
+	c := health.Condition{Severity: p.Severity, Resource: "system", Message: p.Message, Remedy: p.Remedy}
+	if p.FreezeScope != "" {
+		c.Resource = p.FreezeScope
+		c = c.Run(nodehealth.UnfreezeCommand(p.FreezeScope))
+	}
+
+	x := findingOf(c, "")
+	x.Code, x.Runbook = problemCode, Runbook(p.Runbook)
+	if p.Pending {
+		x.Code = approvalCode
+	}
+	return x
 }
 
 func mixedVersions(f Facts, _ Limits) []Finding {
@@ -56,7 +66,7 @@ func mixedVersions(f Facts, _ Limits) []Finding {
 	if len(versions) < 2 {
 		return nil
 	}
-	return []Finding{{Severity: Info, Code: "versions", Check: CheckControllers, Resource: "system", Subject: "system",
+	return []Finding{{Severity: Info, Code: "versions", Check: health.CheckControllers, Resource: "system", Subject: "system",
 		Message: "the controllers run different versions: finish the upgrade", Next: "csm system controllers"}}
 }
 
@@ -66,7 +76,7 @@ func gracePeriod(f Facts, _ Limits) []Finding {
 	if g == nil {
 		return nil
 	}
-	return []Finding{{Severity: Info, Code: "grace", Check: CheckAgents, Resource: "system", Subject: "system",
+	return []Finding{{Severity: Info, Code: "grace", Check: health.CheckAgents, Resource: "system", Subject: "system",
 		Message: "agents may renew identities that expired however long ago, until " +
 			g.Until.Format(time.RFC3339) + ": " + g.Reason,
 		Next: "csm system grace --end --reason WHY"}}

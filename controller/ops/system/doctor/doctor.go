@@ -20,23 +20,12 @@ const (
 	Info     = "info"
 )
 
-// The checks that findings belong to. `csm check` selects by these names.
-const (
-	CheckRestart     = "restart"
-	CheckQuorum      = "quorum"
-	CheckControllers = "controllers"
-	CheckExpiry      = "expiry"
-	CheckAgents      = "agents"
-	CheckFreeze      = "freeze"
-	CheckAddresses   = "addresses"
-	CheckRules       = "rules"
-)
+// CheckRestart is the check of the warning against a restart, which only the doctor prints. health.Checks has the others.
+const CheckRestart = "restart"
 
 var (
 	severityOrder = []string{Critical, Warning, Info}
-	checkOrder    = []string{
-		CheckRestart, CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckFreeze, CheckAddresses, CheckRules,
-	}
+	checkOrder    = append([]string{CheckRestart}, health.Checks...)
 )
 
 // DoctorFinding is one thing that an operator should know. Its name is unique among the schemas of the REST API.
@@ -49,6 +38,12 @@ type DoctorFinding struct {
 	Message  string `json:"message" example:"the certificate of store node expires in 6d"`
 	Next     string `json:"next,omitempty" example:"csm node renew prod-eu/n7 --wait" doc:"what to do next"`
 	Runbook  string `json:"runbook,omitempty" format:"uri"`
+
+	Type     string                `json:"type,omitempty" example:"leaf-expires" doc:"type of the condition; it differs from code only for controllers"`
+	Command  *health.RemedyCommand `json:"command,omitempty" doc:"the command of next, if it has one"`
+	CausedBy string                `json:"causedBy,omitempty" example:"held" doc:"type of its root cause, on the same node or on the cluster's nodes"`
+	WaitsFor string                `json:"waitsFor,omitempty" example:"restore:resume" doc:"work waits for a person with this permission"`
+	Advice   bool                  `json:"advice,omitempty" doc:"it is a warning that does not make the system degraded"`
 }
 
 // Finding is the short name of DoctorFinding.
@@ -71,8 +66,8 @@ type Facts struct {
 	Nodes  []api.Node
 	// Diagnosed holds the conditions from the features' slower checks, which the status does not show.
 	Diagnosed []api.Condition
-	// Errors holds those of Status.Problems whose conditions are errors.
-	Errors []string
+	// Problems holds the conditions behind Status.Problems. Only a controller knows them; csm leaves it empty.
+	Problems []health.Condition
 }
 
 // Limits are the remaining lifetimes at which a node's certificate is a warning, or critical.
@@ -104,10 +99,11 @@ func Diagnose(f Facts, l Limits) Diagnosis {
 	return d
 }
 
-// Sort orders findings by severity, and then by check. It is stable.
+// Sort orders findings by severity, root causes before consequences, and then by check. It is stable.
 func Sort(findings []Finding) {
 	slices.SortStableFunc(findings, func(a, b Finding) int {
 		return cmp.Or(slices.Index(severityOrder, a.Severity)-slices.Index(severityOrder, b.Severity),
+			cmp.Compare(a.CausedBy, b.CausedBy),
 			slices.Index(checkOrder, a.Check)-slices.Index(checkOrder, b.Check))
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -34,19 +35,21 @@ func doNotRestart(f Facts, _ Limits) []Finding {
 	if len(nodes) == 0 {
 		return nil
 	}
+
+	command := health.NewCommand(nodes[0],
+		"csm cluster reissue -c "+resource.Segment(nodes[0], "clusters")+" --reason expired --dry-run"+caFirst(f, nodes[0]))
 	return []Finding{{Severity: Critical, Code: "do-not-restart", Check: CheckRestart, Resource: nodes[0],
 		Subject: resource.Short(nodes[0]),
 		Message: "do NOT restart Cassandra on " + listNodes(nodes) + ": the certificate has expired or expires " +
 			"within a day. " +
 			"Open connections continue, but after a restart no peer would accept the node",
-		Next:    "csm cluster reissue -c " + resource.Segment(nodes[0], "clusters") + " --reason expired --dry-run" + caFirst(f, nodes[0]),
-		Runbook: Runbook("certificate-expired")}}
+		Next: command.Line, Command: command, Runbook: Runbook("certificate-expired")}}
 }
 
 // caFirst qualifies the advice to renew if a CA of the node's tenant is at its end, because no renewal outlasts its CA.
 func caFirst(f Facts, node string) string {
 	for _, c := range f.Status.Conditions {
-		if c.Type == "authority-expires" && c.Severity == health.Error &&
+		if c.Type == health.AuthorityExpires.Type && c.Severity == health.Error &&
 			resource.Segment(c.Resource, "tenants") == resource.Segment(node, "tenants") {
 			return "   # if the cluster uses the CA " + resource.Segment(c.Resource, "authorities") + ", follow that CA's finding instead"
 		}
@@ -61,27 +64,37 @@ func expiringLeaves(f Facts, l Limits) (out []Finding) {
 			if !expiresWithin(l.Warning, f.Now, s) {
 				continue
 			}
-			x := Finding{Severity: Warning, Code: "leaf-expires", Check: CheckExpiry, Resource: n.Name, Subject: node,
-				Next: "csm node renew " + node + " --wait" + caFirst(f, n.Name), Runbook: Runbook("certificate-expired")}
-			if left <= l.Critical {
-				x.Severity = Critical
-			}
-			if s.State == "foreign" { // CSM renews only the stores that it has taken over
-				x.Next = "csm cluster adopt " + resource.Segment(n.Name, "clusters")
-			}
-			if !n.Agent.Connected {
-				x.Next = "csm-agent doctor   # on " + node
-			}
+
 			when := "expires " + cli.Ago(f.Now, s.NotAfter)
 			if left <= 0 {
 				when = "expired " + cli.Ago(f.Now, s.NotAfter) + ": do NOT restart this node"
 			}
-			x.Message = fmt.Sprintf("the certificate of store %s %s; why it was not renewed: %s", resource.Last(s.Name), when, n.Why)
-			out = append(out, x)
+			c := health.LeafExpires.On(n.Name, "the certificate of store %s %s; why it was not renewed: %s",
+				resource.Last(s.Name), when, n.Why).WorstIf(left <= l.Critical)
+			out = append(out, findingOf(withRenewalRemedy(c, f, n, s), node))
 		}
 	}
 	return out
 }
+
+// withRenewalRemedy prefers the remedy of the root cause. Ahead of the default limits, the node has no condition that names one.
+func withRenewalRemedy(c health.Condition, f Facts, n api.Node, s api.Store) health.Condition {
+	for _, own := range n.Conditions {
+		if own.Type == c.Type && own.CausedBy != "" {
+			c.CausedBy, c.Remedy, c.Command = own.CausedBy, own.Remedy+caFirst(f, n.Name), (*health.RemedyCommand)(own.Command)
+			return c
+		}
+	}
+
+	if !n.Agent.Connected {
+		return c.Run("csm-agent doctor   # on " + resource.Short(n.Name))
+	}
+	return c.Run(nodehealth.RenewCommand(n.Name, s.State == "foreign") + caFirst(f, n.Name))
+}
+
+var frozen = health.Define(health.Kind{Type: "frozen", Scope: health.Anywhere, Severity: health.Info,
+	Worst: health.Error, Check: health.CheckFreeze, Runbook: "frozen-too-long",
+	Doc: "A freeze is in force. It is a warning after a day, and an error over certificates that expire soon."})
 
 // freezes reports each freeze, because a forgotten one lets certificates expire.
 func freezes(f Facts, l Limits) (out []Finding) {
@@ -101,16 +114,15 @@ func freezes(f Facts, l Limits) (out []Finding) {
 		}
 	}
 	for _, scope := range slices.Sorted(maps.Keys(byScope)) {
-		out = append(out, fromCondition(JudgeFreeze(byScope[scope], expiring, f.Now), scope, CheckFreeze))
+		out = append(out, findingOf(JudgeFreeze(byScope[scope], expiring, f.Now), scope))
 	}
 	return out
 }
 
 // JudgeFreeze returns the condition of a freeze, given the nodes of any scope whose certificates expire soon.
-func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) api.Condition {
-	c := api.Condition{Type: "frozen", Severity: health.Info, Resource: z.Scope,
-		Message: fmt.Sprintf("frozen since %s by %s (%s)", cli.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason),
-		Remedy:  "csm " + unfreezeCommand(z.Scope) + " --reason WHY"}
+func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) health.Condition {
+	c := frozen.On(z.Scope, "frozen since %s by %s (%s)", cli.Ago(now, z.Since), resource.ActorName(z.Actor), z.Reason).
+		Run(nodehealth.UnfreezeCommand(z.Scope))
 	due := slices.DeleteFunc(slices.Clone(expiring), func(node string) bool {
 		return z.Scope != "system" && !strings.HasPrefix(node+"/", z.Scope+"/")
 	})
@@ -120,18 +132,6 @@ func JudgeFreeze(z api.Freeze, expiring []string, now time.Time) api.Condition {
 		c.Severity, c.Message = health.Warning, c.Message+", longer than a day"
 	}
 	return c
-}
-
-func unfreezeCommand(scope string) string {
-	switch {
-	case scope == "system":
-		return "system unfreeze"
-	case resource.Segment(scope, "nodes") != "":
-		return "node unfreeze " + resource.Short(scope)
-	case resource.Segment(scope, "clusters") != "":
-		return "cluster unfreeze " + resource.Last(scope)
-	}
-	return "tenant unfreeze " + resource.Last(scope)
 }
 
 // listNodes names the first five nodes, and counts the rest.

@@ -51,7 +51,7 @@ func (d Deps) Observe(ctx context.Context) (o health.Observation, err error) {
 func (d Deps) freezeConditions(ctx context.Context, ofNodes []health.Condition) (out []health.Condition, err error) {
 	expiring := map[string]bool{}
 	for _, c := range ofNodes {
-		if c.Type == health.LeafExpires {
+		if c.Is(health.LeafExpires) {
 			expiring[c.Resource] = true
 		}
 	}
@@ -59,7 +59,7 @@ func (d Deps) freezeConditions(ctx context.Context, ofNodes []health.Condition) 
 	freezes, err := d.Fleet.ListFreezes(ctx)
 	for _, z := range freezes {
 		if c := doctor.JudgeFreeze(freezeFacts(z), nodes, d.Env.Clock.Now()); c.Severity != health.Info {
-			out = append(out, health.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy})
+			out = append(out, c)
 		}
 	}
 	return out, err
@@ -79,19 +79,20 @@ func (d Deps) MissingVoters(ctx context.Context) (missing []string, leaderless b
 	return missing, true
 }
 
+var controllerMoved = health.Define(health.Kind{Type: "controller-moved", Scope: health.Controller,
+	Severity: health.Warning, Check: health.CheckControllers, Runbook: "controller-moved", Observer: health.Peers,
+	Doc: "A controller advertises another address than the recorded one."})
+
 // movedConditions report controllers that advertise another address than the one recorded for them.
 func movedConditions(members []consensus.MemberStatus) (out []health.Condition) {
 	for _, m := range members {
 		if m.RecordedAddress == "" {
 			continue
 		}
-		out = append(out, health.Condition{Type: "controller-moved", Severity: health.Warning,
-			Resource: resource.Controller(m.Name),
-			Message: fmt.Sprintf("%s has advertise %s, but the controllers have recorded it at %s",
-				m.Name, m.Address, m.RecordedAddress),
-			Remedy: fmt.Sprintf("if this lasts a minute, check that the other controllers reach %s and that nothing "+
-				"answers at %s",
-				m.Address, m.RecordedAddress)})
+		out = append(out, controllerMoved.On(resource.Controller(m.Name),
+			"%s has advertise %s, but the controllers have recorded it at %s", m.Name, m.Address, m.RecordedAddress).
+			Do(fmt.Sprintf("if this lasts a minute, check that the other controllers reach %s and that nothing answers at %s",
+				m.Address, m.RecordedAddress)))
 	}
 	return out
 }

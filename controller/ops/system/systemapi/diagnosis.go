@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -46,7 +47,7 @@ func (in *diagnosisRequest) asksFor(c health.Condition) bool {
 	case in.Tenant != "-" && tenant != in.Tenant:
 		return false
 	}
-	return cmp.Or(in.Cluster, "-") == "-" || cluster == in.Cluster || cluster == "" && !strings.HasSuffix(c.Type, "certificate-expires")
+	return cmp.Or(in.Cluster, "-") == "-" || cluster == in.Cluster || cluster == "" && c.Kind().Alerting != health.ByThreshold
 }
 
 // parseLimit also accepts zero, with which only expired certificates count.
@@ -87,12 +88,9 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
-	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: conditionFacts(diagnosed)}
-	for _, c := range status.control.Conditions {
-		if c.Severity == health.Error {
-			facts.Errors = append(facts.Errors, c.Message)
-		}
-	}
+	visible, now := status.within(reach), s.Clock.Now()
+	facts := doctor.Facts{Now: now, Status: statusFacts(visible), Problems: visible.typedProblems(now), Nodes: nodes,
+		Diagnosed: conditionFacts(diagnosed)}
 	d := doctor.Diagnose(facts, limits)
 	if in.Brief {
 		d = d.Brief()
@@ -148,7 +146,8 @@ func nodeFacts(n fleet.Outline, why string) wire.Node {
 
 func conditionFacts(all []health.Condition) (out []wire.Condition) {
 	for _, c := range all {
-		out = append(out, wire.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy})
+		out = append(out, wire.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy,
+			Command: (*wire.RemedyCommand)(c.Command), CausedBy: c.CausedBy})
 	}
 	return out
 }
@@ -170,4 +169,15 @@ func statusFacts(s Status) wire.Status {
 		out.Grace = &wire.Given{Until: s.Grace.Until, Reason: s.Grace.Reason}
 	}
 	return out
+}
+
+// typedProblems returns the conditions behind the sentences in Problems.
+func (s Status) typedProblems(now time.Time) []health.Condition {
+	all := slices.Clone(s.control.Conditions)
+	for _, z := range s.Freezes {
+		if z.Alarm != "" {
+			all = append(all, nodehealth.JudgeFrozenExpiry(z.Scope, z.Scope, z.Alarm, z.FirstExpiry.Sub(now)))
+		}
+	}
+	return all
 }

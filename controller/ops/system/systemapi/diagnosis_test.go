@@ -17,7 +17,7 @@ func TestTheDoctorAdvisesAdoptionForAForeignStoreThatExpires(t *testing.T) {
 		Stores: []fleet.StoreOutline{{Name: "node", State: "foreign", Leaf: health.Leaf{NotAfter: now.AddDate(0, 0, 10)}}}}
 	facts := doctor.Facts{Now: now, Status: wire.Status{Quorum: true}, Nodes: []wire.Node{nodeFacts(node, "it is not taken over")}}
 	found := doctor.Diagnose(facts, doctor.DefaultLimits).Findings
-	if len(found) != 1 || found[0].Next != "csm cluster adopt prod" || !strings.HasSuffix(found[0].Message, "it is not taken over") {
+	if len(found) != 1 || found[0].Next != "csm cluster adopt prod -T default" || !strings.HasSuffix(found[0].Message, "it is not taken over") {
 		t.Errorf("findings: %+v", found)
 	}
 }

@@ -31,8 +31,7 @@ func (s conditionService) ListOwnConditions(ctx context.Context, _ *clusterv1.Li
 	*clusterv1.ListOwnConditionsResponse, error,
 ) {
 	own := slices.DeleteFunc(s.d.Health.Conditions(ctx), func(c health.Condition) bool {
-		// Only the controller that refuses an agent notices a rolled-back state.
-		return c.Resource != resource.Controller(s.d.Env.Controller) && c.Type != "state-rolled-back"
+		return c.Resource != resource.Controller(s.d.Env.Controller) && c.Kind().Observer != health.Witness
 	})
 	encoded, err := json.Marshal(own)
 	return &clusterv1.ListOwnConditionsResponse{Conditions: encoded}, err

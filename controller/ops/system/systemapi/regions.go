@@ -64,6 +64,19 @@ func (d Deps) regions(ctx context.Context, members []consensus.MemberStatus) ([]
 	return out, nil
 }
 
+var (
+	regionUnreachable = health.Define(health.Kind{Type: "region-unreachable", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "No controller of a region answers. Only the list of regions shows it; alerts name each controller."})
+	regionReadOnly = health.Define(health.Kind{Type: "region-read-only", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers, Doc: "The controllers of a region reach no leader."})
+	regionWriting = health.Define(health.Kind{Type: "region-writing", Scope: health.System, Severity: health.Warning,
+		Check: health.CheckControllers, Doc: "A region reaches no key of an issuing CA."})
+	votersCritical = health.Define(health.Kind{Type: "voters-critical", Scope: health.System, Severity: health.Info,
+		Worst: health.Warning, Check: health.CheckControllers,
+		Doc: "The loss of one region would stop writes. It is a warning with three regions or more."})
+)
+
 // addRegionConditions adds a condition to each region that can do less than another one.
 func addRegionConditions(all []Region) {
 	best := region.None
@@ -76,20 +89,20 @@ func addRegionConditions(all []Region) {
 		r := &all[k]
 		r.Conditions = []health.Condition{}
 		if a := region.Ability(r.State); a.Less(best) {
-			c := health.Condition{Type: "region-" + r.State, Severity: "warning", Resource: r.Name, Since: r.Since}
+			var c health.Condition
 			name := resource.Last(r.Name)
 			switch a {
 			case region.None:
-				c.Message, c.Remedy = "no controller of region "+name+" answers",
-					"start csm-controller there, or repair the network on port 9642"
+				c = regionUnreachable.On(r.Name, "no controller of region %s answers", name).
+					Do("start csm-controller there, or repair the network on port 9642")
 			case region.Read:
-				c.Message, c.Remedy = "region "+name+" takes no writes: its controllers reach no leader",
-					"repair the network on port 9642 between "+name+" and the other regions"
+				c = regionReadOnly.On(r.Name, "region %s takes no writes: its controllers reach no leader", name).
+					Do("repair the network on port 9642 between " + name + " and the other regions")
 			case region.Write:
-				c.Message, c.Remedy = "region "+name+" cannot sign certificates: it reaches no key of an issuing CA",
-					"`csm key hsm list` shows the HSMs, `csm key kek list` the sealed controllers"
+				c = regionWriting.On(r.Name, "region %s cannot sign certificates: it reaches no key of an issuing CA", name).
+					Fix("{} shows the HSMs, `csm key kek list` the sealed controllers", "csm key hsm list")
 			}
-			r.Conditions = append(r.Conditions, c)
+			r.Conditions = append(r.Conditions, c.From(r.Since))
 		}
 	}
 }
@@ -116,18 +129,15 @@ func regionConditions(all []Region, members []consensus.MemberStatus) (out []hea
 	if len(all) < 2 || len(critical) == 0 {
 		return out
 	}
-	c := health.Condition{Type: "voters-critical", Severity: "info", Resource: "system",
-		Message: fmt.Sprintf("the loss of region %s would stop writes: too many of the %d voters are there",
-			strings.Join(critical, " or "), len(voters)),
-		Remedy: "add a controller in a third region: csm system join-command"}
+	c := votersCritical.On("system", "the loss of region %s would stop writes: too many of the %d voters are there",
+		strings.Join(critical, " or "), len(voters)).Fix("add a controller in a third region: {}", "csm system join-command")
 	if n := answering(voters); n < len(voters) {
 		c.Message = fmt.Sprintf("the loss of region %s would stop writes: only %d of the %d voters answer",
 			strings.Join(critical, " or "), n, len(voters))
 	}
 	if len(voterRegions) > 2 {
-		c.Severity, c.Remedy = "warning",
-			"restart the unreachable controllers; votes move automatically once controllers of three regions have been "+
-				"healthy for a while"
+		c = c.As(health.Warning).Do("restart the unreachable controllers; votes move automatically once controllers of " +
+			"three regions have been healthy for a while")
 	}
 	return append(out, c)
 }

@@ -124,20 +124,13 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	return out, nil
 }
 
-// advice holds the warnings about things that work. Scripts read the exit code of `csm status`, so these leave it alone.
-var advice = []string{"no-backup", "auth-replication-weak", "leaver-credentials", "login-source-no-refresh", "bundle-old-version-in-use"}
-
-// degrades reports whether a condition makes the system degraded.
-func degrades(c health.Condition) bool {
-	return c.Severity == health.Error || c.Severity == health.Warning && !slices.Contains(advice, c.Type)
-}
-
 // stateOf summarises a status in one word.
 func stateOf(s Status) string {
 	switch {
 	case !s.Quorum:
 		return "no-quorum"
-	case len(s.Problems)+len(s.Nodes) > 0, slices.ContainsFunc(s.Conditions, degrades):
+	case len(s.Problems) > 0, slices.ContainsFunc(s.Conditions, health.Condition.Degrades),
+		slices.ContainsFunc(s.Nodes, func(t fleet.Trouble) bool { return t.First.Degrades() }):
 		return "degraded"
 	}
 	for _, f := range s.Freezes {

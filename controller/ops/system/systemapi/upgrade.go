@@ -22,10 +22,20 @@ import (
 // longUpgrade is the age at which an unfinished upgrade is a warning. Until then, being able to roll back is worth more.
 const longUpgrade = 7 * 24 * time.Hour
 
+var (
+	upgradeRolling = health.Define(health.Kind{Type: "upgrade-rolling", Scope: health.System, Severity: health.Info,
+		Worst: health.Warning, Check: health.CheckControllers,
+		Doc: "Some controllers still run the old release. It is a warning if that lasts."})
+	upgradeWaiting = health.Define(health.Kind{Type: "upgrade-waiting", Scope: health.System, Severity: health.Info,
+		Worst: health.Warning, Check: health.CheckControllers, WaitsFor: "system:finalizeUpgrade",
+		Doc: "An upgrade waits to be finalized. It is a warning if that lasts."})
+	upgradeFinalizing = health.Define(health.Kind{Type: "upgrade-finalizing", Scope: health.System,
+		Severity: health.Info, Worst: health.Warning, Check: health.CheckControllers,
+		Doc: "The schema of the state is changing. It is a warning if that lasts."})
+)
+
 // upgradeConditions report the progress of an upgrade.
 func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
-	c := health.Condition{Type: "upgrade-" + u.Phase, Severity: "info", Resource: upgrade.Name, Since: u.Since,
-		Remedy: "csm system plan-upgrade"}
 	began := ""
 	if !u.Since.IsZero() {
 		began = ", since " + cli.Span(max(now.Sub(u.Since), 0))
@@ -37,22 +47,21 @@ func upgradeConditions(u consensus.Upgrade, now time.Time) []health.Condition {
 	if len(u.Silent) > 0 {
 		missing += "; " + strings.Join(u.Silent, ", ") + " do not answer"
 	}
+
+	var c health.Condition
 	switch u.Phase {
 	case consensus.UpgradeRolling:
-		c.Message = "an upgrade is under way" + began + missing
+		c = upgradeRolling.On(upgrade.Name, "an upgrade is under way%s%s", began, missing).Run("csm system plan-upgrade")
 	case consensus.UpgradeWaiting:
-		c.Message, c.Remedy = "the upgrade waits to be finalized"+began+": until then the old release can be installed "+
-			"again, and new features are not available",
-			"csm system finalize-upgrade --reason REASON --dry-run"
+		c = upgradeWaiting.On(upgrade.Name, "the upgrade waits to be finalized%s: until then the old release can be installed "+
+			"again, and new features are not available", began).Run("csm system finalize-upgrade --reason REASON --dry-run")
 	case consensus.UpgradeFinalizing:
-		c.Message = "the upgrade is being finalized: the schema of the state changes" + missing
+		c = upgradeFinalizing.On(upgrade.Name, "the upgrade is being finalized: the schema of the state changes%s", missing).
+			Run("csm system plan-upgrade")
 	default:
 		return nil
 	}
-	if !u.Since.IsZero() && now.Sub(u.Since) >= longUpgrade {
-		c.Severity = "warning"
-	}
-	return []health.Condition{c}
+	return []health.Condition{c.From(u.Since).WorstIf(!u.Since.IsZero() && now.Sub(u.Since) >= longUpgrade)}
 }
 
 func (s *api) upgradeRoutes() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -21,13 +22,11 @@ const (
 
 var nagiosNames = []string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 
-var checkNames = []string{"quorum", "controllers", "expiry", "agents", "freeze", "addresses", "rules"}
-
 // Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
 	l := doctor.DefaultLimits
 	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze|addresses|rules ...]",
-		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: checkNames,
+		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: health.Checks,
 		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
 			"arguments, or no permission). Without arguments it checks everything; -c limits the check to the nodes of\n" +
 			"one cluster. If no controller answers, the result is CRITICAL.",
@@ -42,8 +41,8 @@ func Check(a *cli.App) *cobra.Command {
 	c.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return unknown(ui.Of(cmd), err) })
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		for _, x := range args {
-			if !slices.Contains(checkNames, x) {
-				return unknown(ui.Of(cmd), fmt.Errorf("there is no check %.40q: use %s", x, strings.Join(checkNames, ", ")))
+			if !slices.Contains(health.Checks, x) {
+				return unknown(ui.Of(cmd), fmt.Errorf("there is no check %.40q: use %s", x, strings.Join(health.Checks, ", ")))
 			}
 		}
 		s, err := a.Open(cmd)
@@ -51,7 +50,7 @@ func Check(a *cli.App) *cobra.Command {
 			return unknown(ui.Of(cmd), err)
 		}
 		if len(args) == 0 {
-			args = checkNames
+			args = health.Checks
 		}
 		e, err := examine(s, l)
 		if err != nil {

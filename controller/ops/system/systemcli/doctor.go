@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -30,7 +31,7 @@ func Doctor(a *cli.App) *cobra.Command {
 		for _, err := range e.missing {
 			cause := fault.From(err)
 			findings = append(findings, doctor.Finding{Severity: doctor.Warning, Code: "not-asked",
-				Check: doctor.CheckControllers, Message: cause.Message, Next: cause.Remedy})
+				Check: health.CheckControllers, Message: cause.Message, Next: cause.Remedy})
 		}
 		if err := printFindings(s, findings); err != nil {
 			return err

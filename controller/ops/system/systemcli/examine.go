@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -83,7 +84,7 @@ func (e *examination) diagnoseLocally(s *cli.Session, cluster string, l doctor.L
 		return
 	}
 	e.diagnosis.Findings = append(e.diagnosis.Findings, doctor.Finding{
-		Severity: doctor.Info, Code: "older-controller", Check: doctor.CheckControllers, Subject: "system",
+		Severity: doctor.Info, Code: "older-controller", Check: health.CheckControllers, Subject: "system",
 		Message: e.status.Controller + " runs an older release, so HSMs, Vault, issuers, policies and templates were " +
 			"not checked",
 		Next: "csm key hsm list; csm key vault status; csm ca list   # or finish the upgrade: csm system plan-upgrade"})
@@ -100,7 +101,7 @@ func (e examination) noAnswer() []doctor.Finding {
 	if e.err == nil {
 		return nil
 	}
-	f := doctor.Finding{Severity: doctor.Critical, Code: "not-asked", Check: doctor.CheckQuorum,
+	f := doctor.Finding{Severity: doctor.Critical, Code: "not-asked", Check: health.CheckQuorum,
 		Message: e.err.Error(), Next: fault.From(e.err).Remedy}
 	if fault.Is(e.err, fault.Unavailable) {
 		f.Code, f.Runbook = "no-controller", doctor.Runbook("all-controllers-lost")
@@ -125,7 +126,7 @@ func (e examination) serverFindings() (out []doctor.Finding) {
 			continue
 		}
 		cause := fault.From(s.err)
-		f := doctor.Finding{Severity: doctor.Warning, Code: "unreachable", Check: doctor.CheckControllers, Subject: s.host,
+		f := doctor.Finding{Severity: doctor.Warning, Code: "unreachable", Check: health.CheckControllers, Subject: s.host,
 			Message: cause.Message, Next: "systemctl status csm-controller   # there",
 			Runbook: doctor.Runbook("controller-lost")}
 		switch {
@@ -145,13 +146,13 @@ func (e examination) serverFindings() (out []doctor.Finding) {
 
 func (e examination) credentialFindings() (out []doctor.Finding) {
 	if !e.ownExpiry.IsZero() && e.ownExpiry.Sub(e.now) <= 7*24*time.Hour {
-		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "own-certificate", Check: doctor.CheckExpiry,
+		out = append(out, doctor.Finding{Severity: doctor.Warning, Code: "own-certificate", Check: health.CheckExpiry,
 			Message: "your own client certificate expires " + ui.Ago(e.now, e.ownExpiry),
 			Next:    "csm-controller admin add NAME   # on a controller's host"})
 	}
 	// The connection succeeded, so the pinned root vouches for the one that signs now.
 	if e.status != nil && e.status.CAPin != "" && e.pin != "" && !strings.EqualFold(e.pin, e.status.CAPin) {
-		out = append(out, doctor.Finding{Severity: doctor.Info, Code: "old-pin", Check: doctor.CheckExpiry,
+		out = append(out, doctor.Finding{Severity: doctor.Info, Code: "old-pin", Check: health.CheckExpiry,
 			Message: "the pin names a previous root of the system CA; csm updates it in a context, but not in a flag or variable",
 			Next:    "export CSM_CA_PIN=" + e.status.CAPin})
 	}

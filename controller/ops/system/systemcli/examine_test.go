@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -63,9 +64,9 @@ func TestNagiosGetsItsStatesAndFigures(t *testing.T) {
 	}{
 		"ok": {func(*examination) {}, 0, "CSM OK - all is well | voters=3;3:;2:;0;3 lag=0;;;0 clock_offset=0.000s;;600;0 " +
 			"disk_free=50%;;5:;0;100 first_expiry=5184000s;1814400:;604800: agents=1;;;0;1 freezes=0;;;0"},
-		"warning":   {finds(doctor.Warning, doctor.CheckAgents), 1, "CSM WARNING - prod/n1: broken"},
-		"critical":  {finds(doctor.Critical, doctor.CheckQuorum), 2, "CSM CRITICAL - prod/n1: broken"},
-		"rules":     {finds(doctor.Warning, doctor.CheckRules), 1, "CSM WARNING"},
+		"warning":   {finds(doctor.Warning, health.CheckAgents), 1, "CSM WARNING - prod/n1: broken"},
+		"critical":  {finds(doctor.Critical, health.CheckQuorum), 2, "CSM CRITICAL - prod/n1: broken"},
+		"rules":     {finds(doctor.Warning, health.CheckRules), 1, "CSM WARNING"},
 		"unknown":   {func(e *examination) { e.missing = []error{errors.New("a | b")} }, 3, "CSM UNKNOWN - a / b |"},
 		"no answer": {failsWith(fault.Unavailable), 2, "CSM CRITICAL - no controller answers"},
 		"no login":  {failsWith(fault.Unauthenticated), 3, "CSM UNKNOWN - failed"},

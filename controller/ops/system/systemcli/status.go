@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -53,7 +54,7 @@ func addressWarnings(s *cli.Session, st api.Status) []doctor.Finding {
 		return nil
 	}
 	d, _, _ := cli.Get(s, op.As[doctor.Diagnosis](op.GetDiagnosis(s.TenantName(), op.GetDiagnosisQuery{SkipNodes: true})))
-	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != doctor.CheckAddresses })
+	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != health.CheckAddresses })
 }
 
 func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []doctor.Finding) error {

@@ -31,14 +31,23 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		unblockedKeyConditions(keys)), err
 }
 
+var (
+	authorityRevoked = health.Define(health.Kind{Type: "authority-revoked", Scope: health.Anywhere,
+		Severity: health.Error, Check: health.CheckControllers, Runbook: "ca-compromised",
+		Doc: "The certificate of a CA is revoked."})
+	oneAddress = health.Define(health.Kind{Type: "one-address", Scope: health.Tenant, Severity: health.Warning,
+		Check: health.CheckAddresses,
+		Doc:   "The certificates of an issuer name only one controller for revocation lists."})
+)
+
 func revokedConditions(revoked []authority.RevokedCA) (out []health.Condition) {
 	for _, r := range revoked {
 		effect := "no certificates are signed by it or below it"
 		if r.InUse != "" {
 			effect = "clients that check revocation refuse the remaining certificates of " + authority.ShortName(r.InUse)
 		}
-		out = append(out, health.Condition{Type: "authority-revoked", Severity: health.Error, Resource: r.Issuer.Name, Remedy: r.Remedy,
-			Message: fmt.Sprintf("the %s CA %s is revoked: %s", r.Issuer.Kind, authority.ShortName(r.Issuer.Name), effect)})
+		out = append(out, authorityRevoked.On(r.Issuer.Name, "the %s CA %s is revoked: %s",
+			r.Issuer.Kind, authority.ShortName(r.Issuer.Name), effect).Run(r.Remedy))
 	}
 	return out
 }
@@ -65,11 +74,9 @@ func addressConditions(issuers []authority.Issuer, controllerHosts []string) (ou
 		if i.Authority == authority.SystemName || !slices.Contains(controllerHosts, host) {
 			continue
 		}
-		out = append(out, health.Condition{Type: "one-address", Severity: health.Warning, Resource: i.Authority,
-			Message: fmt.Sprintf("certificates of issuer %s name only the controller %s for revocation lists",
-				resource.Last(i.Name), host),
-			Remedy: fmt.Sprintf("csm ca create-issuer %s --region %s   # read docs/guides/roots.md first",
-				resource.Last(i.Authority), i.Region)})
+		out = append(out, oneAddress.On(i.Authority, "certificates of issuer %s name only the controller %s for revocation lists",
+			resource.Last(i.Name), host).
+			Run(fmt.Sprintf("csm ca create-issuer %s --region %s   # read docs/guides/roots.md first", resource.Last(i.Authority), i.Region)))
 	}
 	return out
 }

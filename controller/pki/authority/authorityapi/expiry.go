@@ -75,8 +75,13 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 		if e.Kind != authority.Root && hasRoot && (!rootAfter(e.NotAfter.Add(time.Minute)) || !rootAfter(now)) {
 			continue
 		}
-		out = append(out, health.Condition{Type: "authority-expires", Severity: severity, Resource: e.Issuer,
-			Message: expiryMessage(e, uses[e.Authority], now), Remedy: expiryRemedy(e, hasRoot)})
+
+		c := health.AuthorityExpires.On(e.Issuer, "%s", expiryMessage(e, uses[e.Authority], now)).As(severity)
+		if e.Authority != authority.SystemName && (e.Kind == authority.Root || !hasRoot) {
+			out = append(out, c.Do(authority.ReplacementRemedy(e.Authority)))
+		} else {
+			out = append(out, c.Run(renewalCommand(e)))
+		}
 	}
 	return out
 }
@@ -94,13 +99,11 @@ func expiryMessage(e revocation.End, uses []AuthorityUse, now time.Time) string 
 	return text
 }
 
-func expiryRemedy(e revocation.End, hasRoot bool) string {
+func renewalCommand(e revocation.End) string {
 	ca, issuer, tenant := resource.Last(e.Authority), resource.Last(e.Issuer), resource.Segment(e.Authority, "tenants")
 	switch {
 	case e.Authority == authority.SystemName:
 		return "csm rotation plan --system   # CSM starts it by itself, unless ca_renewal is false or an upgrade is not finalized"
-	case e.Kind == authority.Root || !hasRoot:
-		return authority.ReplacementRemedy(e.Authority)
 	case e.VaultParent != "":
 		return fmt.Sprintf("csm ca renew %s/%s --reason expires --dry-run -T %s   # %s signs it, for at most the engine's max-lease-ttl",
 			ca, issuer, tenant, e.VaultParent)

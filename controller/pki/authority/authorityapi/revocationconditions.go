@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Revocation lists and OCSP signers are renewed at half of their lifetime. With less than this left, signing has failed
@@ -20,36 +21,46 @@ const (
 	expiresSoon = 24 * time.Hour
 )
 
+var (
+	crlLate = health.Define(health.Kind{Type: "crl-late", Scope: health.Anywhere, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckControllers, Runbook: "revocation-late",
+		Doc: "A revocation list was not renewed in time. It is an error shortly before it expires."})
+	ocspLate = health.Define(health.Kind{Type: "ocsp-late", Scope: health.Anywhere, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "revocation-late", Doc: "An OCSP signer was not renewed in time."})
+	keysNotBlocked = health.Define(health.Kind{Type: "keys-not-blocked", Scope: health.System,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "Compromised keys can get new certificates until the upgrade is finalized."})
+)
+
 // revocationConditions report, at most once for each issuer, that this controller cannot publish revocations.
 func revocationConditions(ends []revocation.End, now time.Time) (out []health.Condition) {
 	for _, e := range ends {
 		late := func(d revocation.Due, limit time.Duration) bool {
 			return d.Unsigned || !d.At.IsZero() && d.At.Sub(now) < limit
 		}
-		c := health.Condition{Type: "crl-late", Severity: health.Warning, Resource: e.Issuer}
-		what, due := "revocation list", e.Lists
+		kind, what, due := crlLate, "revocation list", e.Lists
 		switch {
 		case late(e.Lists, lateWeekly):
-			if late(e.Lists, expiresSoon) {
-				c.Severity = health.Error
-			}
 		case late(e.Deltas, lateDaily):
 			what, due = "delta revocation list", e.Deltas
 		case late(e.Signer, lateWeekly):
-			c.Type, what, due = "ocsp-late", "OCSP signer", e.Signer
+			kind, what, due = ocspLate, "OCSP signer", e.Signer
 		default:
 			continue
 		}
-		c.Message = fmt.Sprintf("this controller has no valid %s of %s: clients that check revocation refuse its "+
-			"certificates", what, e.Issuer)
+
+		c := kind.On(e.Issuer, "this controller has no valid %s of %s: clients that check revocation refuse its certificates",
+			what, e.Issuer).WorstIf(late(e.Lists, expiresSoon))
 		if now.Before(due.At) {
 			c.Message = fmt.Sprintf("the %s of %s could not be renewed by this controller and ends in %s", what, e.Issuer,
 				cli.Span(due.At.Sub(now)))
 		}
-		c.Remedy = "make the issuer's key reachable (`csm key hsm list`), then run `csm ca crl CA/ISSUER`"
+		c = c.Fix("make the issuer's key reachable (`csm key hsm list`), then run {}",
+			"csm ca crl "+resource.Last(e.Authority)+"/"+resource.Last(e.Issuer))
 		if e.Refusal != nil {
 			cause := fault.From(e.Refusal)
-			c.Message, c.Remedy = c.Message+" ("+cause.Message+")", cause.Remedy
+			c = c.Do(cause.Remedy)
+			c.Message += " (" + cause.Message + ")"
 		}
 		out = append(out, c)
 	}
@@ -61,8 +72,7 @@ func unblockedKeyConditions(keys int) []health.Condition {
 	if keys == 0 {
 		return nil
 	}
-	return []health.Condition{{Type: "keys-not-blocked", Severity: health.Warning, Resource: "system",
-		Remedy: state.NotFinalized,
-		Message: fmt.Sprintf("keys that were revoked as compromised (%d) can get new certificates until the upgrade is "+
-			"finalized", keys)}}
+	return []health.Condition{keysNotBlocked.On("system",
+		"keys that were revoked as compromised (%d) can get new certificates until the upgrade is finalized", keys).
+		Do(state.NotFinalized)}
 }

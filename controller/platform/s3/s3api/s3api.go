@@ -62,6 +62,14 @@ func (m *monitor) run(ctx context.Context) error {
 	}
 }
 
+var (
+	backupBucketUnusable = health.Define(health.Kind{Type: "backup-bucket-unusable", Scope: health.Controller,
+		Severity: health.Error, Check: health.CheckControllers, Doc: "A controller cannot use the bucket for backups."})
+	archiveBucketUnusable = health.Define(health.Kind{Type: "archive-bucket-unusable", Scope: health.Controller,
+		Severity: health.Error, Check: health.CheckControllers, OfRecords: true,
+		Doc: "A controller cannot use the bucket for the archive."})
+)
+
 func (m *monitor) check(life context.Context) {
 	ctx, cancel := context.WithTimeout(life, checkTimeout)
 	defer cancel()
@@ -73,10 +81,13 @@ func (m *monitor) check(life context.Context) {
 		m.problem.Store(nil)
 		return
 	}
-	f := fault.From(err)
-	c := &health.Condition{Type: m.Section + "-bucket-unusable", Severity: health.Error, Resource: resource.Controller(m.env.Controller),
-		Message: m.env.Controller + " cannot use the " + m.Section + " bucket: " + f.Message, Remedy: f.Remedy,
-		Since: m.env.Clock.Now()}
+
+	f, kind := fault.From(err), backupBucketUnusable
+	if m.Section == "archive" {
+		kind = archiveBucketUnusable
+	}
+	c := new(kind.On(resource.Controller(m.env.Controller), "%s cannot use the %s bucket: %s", m.env.Controller, m.Section, f.Message).
+		From(m.env.Clock.Now()).Do(f.Remedy))
 	if previous := m.problem.Load(); previous != nil {
 		c.Since = previous.Since
 	} else {

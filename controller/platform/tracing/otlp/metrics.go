@@ -31,6 +31,9 @@ func (e *Exporter) collect(_ context.Context, to chan<- prometheus.Metric) error
 	return nil
 }
 
+var tracingFailed = health.Define(health.Kind{Type: "tracing-failed", Scope: health.Controller,
+	Severity: health.Warning, Check: health.CheckControllers, Doc: "A controller cannot export its traces."})
+
 func (e *Exporter) conditions(context.Context) ([]health.Condition, error) {
 	if e == nil {
 		return nil, nil
@@ -39,6 +42,5 @@ func (e *Exporter) conditions(context.Context) ([]health.Condition, error) {
 	if f == nil {
 		return nil, nil
 	}
-	return []health.Condition{{Type: "tracing-failed", Severity: "warning", Resource: resource.Controller(e.controller),
-		Message: f.Message, Remedy: f.Remedy}}, nil
+	return []health.Condition{tracingFailed.On(resource.Controller(e.controller), "%s", f.Message).Do(f.Remedy)}, nil
 }

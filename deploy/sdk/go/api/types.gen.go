@@ -909,12 +909,14 @@ type Concern struct {
 }
 
 type Condition struct {
-	Message  string    `json:"message"`
-	Remedy   string    `json:"remedy,omitzero"`
-	Resource string    `json:"resource"`
-	Severity string    `json:"severity"` // (known values: error, warning, info)
-	Since    time.Time `json:"since,omitzero"`
-	Type     string    `json:"type"` // agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding
+	CausedBy string         `json:"causedBy,omitzero"` // type of the condition that is its root cause
+	Command  *RemedyCommand `json:"command,omitzero"`  // the command of the remedy, if it has one
+	Message  string         `json:"message"`
+	Remedy   string         `json:"remedy,omitzero"`
+	Resource string         `json:"resource"`
+	Severity string         `json:"severity"` // (known values: error, warning, info)
+	Since    time.Time      `json:"since,omitzero"`
+	Type     string         `json:"type"` // stable word; docs/reference/conditions.md lists them
 }
 
 type ConfirmTOTPRequest struct {
@@ -1263,14 +1265,19 @@ type DirectoryUser struct {
 }
 
 type DoctorFinding struct {
-	Check    string `json:"check"` // the part of csm check that it belongs to
-	Code     string `json:"code"`  // stable word for the kind of finding
-	Message  string `json:"message"`
-	Next     string `json:"next,omitzero"`     // what to do next
-	Resource string `json:"resource,omitzero"` // full name
-	Runbook  string `json:"runbook,omitzero"`
-	Severity string `json:"severity"`         // (known values: critical, warning, info)
-	Subject  string `json:"subject,omitzero"` // the resource as csm shows it
+	Advice   bool           `json:"advice,omitzero"`   // it is a warning that does not make the system degraded
+	CausedBy string         `json:"causedBy,omitzero"` // type of its root cause, on the same node or on the cluster's nodes
+	Check    string         `json:"check"`             // the part of csm check that it belongs to
+	Code     string         `json:"code"`              // stable word for the kind of finding
+	Command  *RemedyCommand `json:"command,omitzero"`  // the command of next, if it has one
+	Message  string         `json:"message"`
+	Next     string         `json:"next,omitzero"`     // what to do next
+	Resource string         `json:"resource,omitzero"` // full name
+	Runbook  string         `json:"runbook,omitzero"`
+	Severity string         `json:"severity"`          // (known values: critical, warning, info)
+	Subject  string         `json:"subject,omitzero"`  // the resource as csm shows it
+	Type     string         `json:"type,omitzero"`     // type of the condition; it differs from code only for controllers
+	WaitsFor string         `json:"waitsFor,omitzero"` // work waits for a person with this permission
 }
 
 type DownloadBundleBody struct {
@@ -1708,6 +1715,7 @@ type Instance struct {
 	Datacenter       string    `json:"datacenter,omitzero"`
 	Findings         []Finding `json:"findings,omitzero"`
 	HostID           string    `json:"hostId,omitzero"`
+	InternodeTLS     string    `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
 	ListenAddress    string    `json:"listenAddress,omitzero"`
 	NativePort       int64     `json:"nativePort,omitzero"`
 	Rack             string    `json:"rack,omitzero"`
@@ -2464,7 +2472,8 @@ type Node struct {
 	Incarnation int64             `json:"incarnation"` // counts up each time the node is replaced; 0 before the first join
 	Instance    Instance          `json:"instance"`
 	Labels      map[string]string `json:"labels,omitzero"`
-	Links       *NodeLinks        `json:"links,omitzero"` // internode connections that still use certificates from before the last reload
+	Links       *NodeLinks        `json:"links,omitzero"`    // internode connections that still use certificates from before the last reload
+	Liveness    string            `json:"liveness,omitzero"` // whether Cassandra runs; unreachable: its agent is not connected (known values: running, starting, stopped, unreachable, unknown)
 	Name        string            `json:"name"`
 	Names       Names             `json:"names"`             // what its certificates carry
 	Obstacle    *Obstacle         `json:"obstacle,omitzero"` // the first thing that an operator must do before its certificates can change
@@ -2918,6 +2927,14 @@ type Remediation struct {
 	StartTime time.Time `json:"startTime"`
 	State     string    `json:"state"`  // (known values: running, succeeded, failed)
 	Target    string    `json:"target"` // the store to renew, the cluster to roll out, or the certificate to revoke
+}
+
+type RemedyCommand struct {
+	Cluster string `json:"cluster,omitzero"`
+	Line    string `json:"line"` // works in any context; replace ... and words in capitals
+	Node    string `json:"node,omitzero"`
+	OnHost  bool   `json:"onHost,omitzero"` // it must run on the host of the node or controller
+	Tenant  string `json:"tenant,omitzero"`
 }
 
 type RemoveControllerRequest struct {

@@ -26,6 +26,7 @@ func TestTheGeneratedPagesAreCurrent(t *testing.T) {
 		"csm.md":            commands("csm"),
 		"csm-controller.md": commands("csm-controller"),
 		"csm-agent.md":      commands("csm-agent"),
+		"conditions.md":     reference.Conditions,
 		"metrics.md":        reference.Metrics,
 		"reasons.md":        reference.Reasons,
 		"rest.md": func(string) (string, error) {

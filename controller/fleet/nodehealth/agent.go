@@ -1,0 +1,66 @@
+package nodehealth
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+// AgentSuspended is a consequence of a copied identity, or the decision of an operator.
+var AgentSuspended = health.Define(health.Kind{Type: "agent-suspended", Scope: health.Node, Severity: health.Error,
+	Check: health.CheckAgents, Runbook: "identity-conflict", Causes: []*health.Kind{health.LeafExpires},
+	Doc: "The identity of the agent is suspended."})
+
+var (
+	held = health.Define(health.Kind{Type: "held", Scope: health.Node, Severity: health.Warning, Worst: health.Error,
+		Check: health.CheckFreeze, Runbook: "frozen-too-long", StopsRenewal: true,
+		Causes: []*health.Kind{health.LeafExpires}, Doc: "A HOLD file stops the agent."})
+	notManaged = health.Define(health.Kind{Type: "not-managed", Scope: health.Node, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
+		Doc: "CSM installed the node's certificate, but the agent's mode does not let it renew."})
+)
+
+// membershipProblems returns why the node takes no part at all. There is at most one reason.
+func (n Node) membershipProblems() []problem {
+	switch {
+	case n.Released != nil:
+		return []problem{onlyBlocking("released", n.describe("the cluster was released by %s: %s", n.Released.Actor, n.Released.Reason).
+			Do("to manage the ring again, create a cluster with another name and join its nodes to it"))}
+	case n.State == record.Pending:
+		return []problem{onlyBlocking("not-joined", n.describe("no agent has joined yet").
+			Fix("run the output of {} on the node", "csm cluster join-command "+n.shortName()))}
+	case n.State == record.Suspended:
+		return []problem{blocking(AgentSuspended.On(n.Name, "the agent is suspended: %s", n.StateReason).
+			Fix("run {}", "csm node resume "+n.shortName()+" --reason ..."))}
+	case n.State == record.Revoked:
+		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
+			Fix("to use the node again, run {}", "csm node rejoin "+n.shortName()))}
+	}
+	return nil
+}
+
+// stopProblems returns the freeze, and the HOLD file or mode, with which an operator stopped the node. A freeze with an end
+// time is no problem.
+func (n Node) stopProblems() (out []problem) {
+	if z := n.Frozen; z != nil && z.Until.IsZero() {
+		out = append(out, onlyBlocking("frozen", n.describe("frozen (%s) by %s: %s", z.Scope, z.Actor, z.Reason).
+			Fix("run {}", UnfreezeCommand(z.Scope))))
+	}
+
+	switch {
+	case n.Agent.Hold != "":
+		out = append(out, blocking(held.On(n.Name, "held by a HOLD file on the node: %s", n.Agent.Hold).
+			Fix("run {} on the node", "csm-agent release")))
+
+	case n.Agent.Mode != "" && !n.isManaged():
+		p := onlyBlocking("mode", notManaged.On(n.Name, "the agent is in mode %s and changes nothing", n.Agent.Mode).
+			Fix("run {} on the node", "csm-agent mode manage"))
+		if n.State == record.Active && slices.ContainsFunc(n.Stores, func(s Store) bool { return s.Installed > 0 && s.Issued }) {
+			p.expected = false
+			p.Message += ", so it does not renew the certificate that CSM installed"
+		}
+		out = append(out, p)
+	}
+	return out
+}

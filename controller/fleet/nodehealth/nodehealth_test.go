@@ -1,0 +1,143 @@
+package nodehealth
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+var judged = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
+
+// wellNode returns a node without problems.
+func wellNode() Node {
+	return Node{Name: "tenants/default/clusters/prod/nodes/n1", State: record.Active, Running: true, PortsKnown: true,
+		Agent: Agent{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},
+		Stores: []Store{{ID: "node", State: "proven", Installed: 7, Issued: true, Proved: true, Readable: true,
+			Leaf: health.Leaf{NotAfter: judged.AddDate(0, 0, 60)}}}}
+}
+
+func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
+	t.Parallel()
+	away := func(d time.Duration) func(*Node) {
+		return func(n *Node) { n.Agent.Connected, n.Agent.Transition = false, judged.Add(-d) }
+	}
+	ends := func(d time.Duration) func(*Node) { return func(n *Node) { n.Stores[0].NotAfter = judged.Add(d) } }
+	store := func(state string) func(*Node) { return func(n *Node) { n.Stores[0].State = state } }
+	for name, c := range map[string]struct {
+		change func(*Node)
+		want   string
+	}{
+		"well":                        {func(*Node) {}, ""},
+		"agent restarts":              {away(10 * time.Second), ""},
+		"agent away":                  {away(time.Minute), "warning agent-away"},
+		"agent never came":            {func(n *Node) { n.Agent = Agent{Joined: judged.Add(-time.Hour)} }, "warning agent-away"},
+		"agent moves a store":         {func(n *Node) { away(time.Minute)(n); n.Claim = &Claim{} }, ""},
+		"suspended":                   {func(n *Node) { n.State = record.Suspended }, "error agent-suspended"},
+		"removed":                     {func(n *Node) { n.State = record.Revoked; away(time.Hour)(n); store("failed")(n) }, ""},
+		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: record.Pending} }, ""},
+		"held":                        {func(n *Node) { n.Agent.Hold = "switch swap" }, "warning held"},
+		"managed before":              {func(n *Node) { n.Agent.Mode = "observe" }, "warning not-managed"},
+		"observed from the first day": {func(n *Node) { n.Agent.Mode, n.Stores[0].Installed = "observe", 0 }, ""},
+		"failed":                      {store("failed"), "error store-failed"},
+		"contested":                   {store("contested"), "error store-contested"},
+		"rolled back":                 {store("rolled-back"), "warning store-rolled-back"},
+		"revoked leaf":                {func(n *Node) { n.Stores[0].Revoked = true }, "error leaf-revoked"},
+		"late":                        {ends(20 * 24 * time.Hour), "warning leaf-expires"},
+		"urgent":                      {ends(time.Hour), "error leaf-expires"},
+		"expired":                     {ends(-time.Hour), "error leaf-expires"},
+		"short-lived":                 {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged }, ""},
+		"short-lived and overdue": {func(n *Node) { ends(time.Hour)(n); n.Stores[0].RenewAt = judged.Add(-time.Hour) },
+			"error leaf-expires"},
+		"agent away and renewal overdue": {func(n *Node) { away(time.Hour)(n); n.Stores[0].RenewAt = judged.AddDate(0, 0, -12) },
+			"error agent-away"},
+		"finding": {func(n *Node) {
+			n.Findings = []Finding{{Code: "wrong-password", Severity: "error", Remedy: "correct it"}}
+		}, "warning wrong-password"},
+		"remark": {func(n *Node) { n.Findings = []Finding{{Code: "default-place", Severity: "info"}} }, ""},
+	} {
+		n := wellNode()
+		c.change(&n)
+		var got []string
+		for _, x := range n.Conditions(judged) {
+			got = append(got, x.Severity+" "+x.Type)
+			if x.Remedy == "" || x.Resource != n.Name {
+				t.Errorf("%s: %+v", name, x)
+			}
+		}
+		if strings.Join(got, ", ") != c.want {
+			t.Errorf("%s: %v, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAFailingRestartIsTheFirstFinding(t *testing.T) {
+	n := wellNode()
+	n.Findings = []Finding{{Code: "store-disk-full", Severity: "error"}, {Code: "restart-fails", Severity: "error"}}
+	if got := n.Conditions(judged); len(got) != 2 || got[0].Type != "restart-fails" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		liveness, why string
+		change        func(*Node)
+	}{
+		{Running, "as it should be", func(*Node) {}},
+		{Stopped, "Cassandra is stopped", func(n *Node) { n.Running = false }},
+		{Stopped, "Cassandra is stopped; held by", func(n *Node) { n.Running, n.Agent.Hold = false, "new disk" }},
+		{Stopped, "installed; proved when", func(n *Node) { n.Running, n.Stores = false, []Store{{State: "installed-unproven"}} }},
+		{Starting, "Cassandra is starting", func(n *Node) { n.Findings = []Finding{{Code: "cassandra-starting", Severity: "info"}} }},
+		{Unreachable, "no controller hears", func(n *Node) { n.Agent.Connected = false }},
+		{Unknown, "as it should be at the last push", func(n *Node) { n.Agent.Connected, n.Agent.Pushed = false, true }},
+		{Unknown, "the agent is suspended", func(n *Node) { n.State = record.Suspended }},
+		{Unknown, "the agent has reported no", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
+	} {
+		n := wellNode()
+		c.change(&n)
+
+		if got := n.Liveness(); got != c.liveness {
+			t.Errorf("%s: got the liveness %s, want %s", c.why, got, c.liveness)
+		}
+		if got := n.Explain(n.Conditions(judged), Turn{}, judged); !strings.HasPrefix(got, c.why) {
+			t.Errorf("got the explanation %q, want %q", got, c.why)
+		}
+	}
+}
+
+func TestAnExpiryFollowsItsCauseAndHasItsRemedy(t *testing.T) {
+	t.Parallel()
+	for cause, change := range map[string]func(*Node){
+		"held":          func(n *Node) { n.Agent.Hold = "new disk" },
+		"agent-away":    func(n *Node) { n.Agent.Connected = false },
+		"not-managed":   func(n *Node) { n.Agent.Mode = "stage" },
+		"not-onboarded": func(n *Node) { n.Stores[0].Foreign, n.Stores[0].Issued = true, false },
+		"gave-up":       func(n *Node) { n.Stores[0].State, n.Stores[0].Failure.GaveUp = "rolled-back", true },
+		"outside-roots": func(n *Node) { n.Findings = []Finding{{Code: "outside-roots", Blocks: true, Remedy: "add it"}} },
+	} {
+		n := wellNode()
+		n.Stores[0].NotAfter = judged.Add(time.Hour)
+		change(&n)
+
+		all := n.Conditions(judged)
+		got := []string{all[0].Type, all[1].Type, all[1].CausedBy, all[1].Remedy}
+		if want := []string{cause, "leaf-expires", cause, all[0].Remedy}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAnObservedNodeThatExpiresIsToldToAdopt(t *testing.T) {
+	t.Parallel()
+	n := wellNode()
+	n.Agent.Mode, n.Stores = "observe", []Store{{Foreign: true, Readable: true, Leaf: health.Leaf{NotAfter: judged}}}
+
+	if got, want := n.Conditions(judged)[0].Command.Line, "csm cluster adopt prod -T default"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,152 @@
+package nodehealth
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+)
+
+// Obstacle codes that other packages check for.
+const (
+	NotOnboarded  = "not-onboarded"
+	NotTakenOver  = "not-taken-over"
+	NamesRequired = "names-required"
+)
+
+var (
+	storeFailed = health.Define(health.Kind{Type: "store-failed", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckAgents, Runbook: "proof-fails", Causes: []*health.Kind{health.LeafExpires},
+		Doc: "The agent could neither install nor restore a store."})
+	storeContested = health.Define(health.Kind{Type: "store-contested", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckAgents, Runbook: "store-contested", Causes: []*health.Kind{health.LeafExpires},
+		Doc: "Another tool writes a store."})
+	storeRolledBack = health.Define(health.Kind{Type: "store-rolled-back", Scope: health.Node,
+		Severity: health.Warning, Check: health.CheckAgents, Runbook: "proof-fails",
+		Causes: []*health.Kind{health.LeafExpires}, Doc: "The last install of a store was rolled back."})
+	leafRevoked = health.Define(health.Kind{Type: "leaf-revoked", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckAgents, Runbook: "ca-compromised", Doc: "A store holds a revoked certificate."})
+	storeUnread = health.Define(health.Kind{Type: "store-unread", Scope: health.Node, Severity: health.Warning,
+		Check: health.CheckAgents, Doc: "The agent cannot read a certificate from a store that CSM did not write."})
+	storeReplaced = health.Define(health.Kind{Type: "store-replaced", Scope: health.Node, Severity: health.Warning,
+		Check: health.CheckAgents, Runbook: "store-contested", Causes: []*health.Kind{health.LeafExpires},
+		Doc: "Other files have replaced those that CSM wrote."})
+	notOnboarded = health.Define(health.Kind{Type: NotOnboarded, Scope: health.Node, Severity: health.Warning,
+		Check: health.CheckAgents, Causes: []*health.Kind{health.LeafExpires},
+		Doc: "A store has the certificate of another CA, and the cluster is not onboarded."})
+	notTakenOver = health.Define(health.Kind{Type: NotTakenOver, Scope: health.Node, Severity: health.Warning,
+		Check: health.CheckAgents, Causes: []*health.Kind{health.LeafExpires},
+		Doc: "A store trusts the cluster's CA, but still has the certificate of another one."})
+	gaveUp = health.Define(health.Kind{Type: "gave-up", Scope: health.Node, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true,
+		Causes: []*health.Kind{health.LeafExpires, storeRolledBack}, WaitsFor: "node:renew",
+		Doc: "A store failed so often within a day that it is not retried."})
+	moveRefused = health.Define(health.Kind{Type: "move-refused", Scope: health.Node, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
+		Doc: "The agent refused a move for a reason that a retry cannot fix."})
+	namesRequired = health.Define(health.Kind{Type: NamesRequired, Scope: health.Node, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
+		Doc: "The node's names lack an address that its next certificate needs."})
+)
+
+const trustsBoth = "trusts our CA beside its own; its certificate is that of another CA"
+
+// permanentRefusals are the reasons for refusing a move that a retry cannot fix.
+var permanentRefusals = []string{"key-not-allowed", "key-unsupported", "name-not-allowed", "wrong-names", "no-way-back",
+	"store-unreadable", "store-unwritable"}
+
+func (n Node) storeProblems() (out []problem) {
+	for _, s := range n.Stores {
+		found := n.fileProblems(s)
+		for _, c := range slices.Concat(n.foreignConditions(s), n.moveConditions(s)) {
+			p := blocking(c)
+			p.expected = n.State != record.Active || !n.isManaged() // nothing was asked of this agent yet
+			found = append(found, p)
+		}
+
+		for _, p := range found {
+			p.store = s.ID
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+func (n Node) fileProblems(s Store) (out []problem) {
+	if f, blocked := n.blockerOf(s); blocked { // the finding is the condition
+		out = append(out, onlyBlocking("store-blocked", n.describe("the agent does not write store %s: %s", s.ID, f.Message).
+			Fix(f.Remedy+"; check it with {} on the node", "csm-agent inspect")))
+	}
+
+	switch detail, rolledBack := s.rolledBack(); {
+	case s.State == "failed":
+		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s", s.ID, s.Detail).
+			Fix("run `csm-agent doctor` on the node, then {}", "csm node renew "+n.shortName())})
+	case s.State == "contested":
+		out = append(out, blocking(storeContested.On(n.Name, "another tool writes store %s: %s", s.ID, s.Detail).
+			Fix("stop the other tool, then run {} on the node", "csm-agent release")))
+	case rolledBack:
+		out = append(out, problem{Condition: storeRolledBack.On(n.Name, "the last install of store %s was rolled back: %s", s.ID, detail).
+			Fix("{} shows the cause and what follows", "csm why "+n.shortName())})
+	}
+
+	if s.Revoked {
+		out = append(out, problem{Condition: leafRevoked.On(n.Name, "store %s still holds a certificate that was revoked", s.ID).
+			Fix("{} replaces it", "csm node renew "+n.shortName())})
+	}
+	return out
+}
+
+// rolledBack reports whether and why the last install was rolled back. A store with another CA's leaf keeps the state foreign,
+// so its last move decides.
+func (s Store) rolledBack() (detail string, is bool) {
+	if s.Failure.Outcome == "rolled-back" && s.State == "foreign" {
+		return s.Failure.Detail, true
+	}
+	return s.Detail, s.State == "rolled-back"
+}
+
+func (n Node) foreignConditions(s Store) []health.Condition {
+	const foreign = "the files were not written by CSM"
+
+	var c health.Condition
+	switch cluster := n.clusterID(); {
+	case !s.Foreign:
+		return nil
+	case !s.Readable:
+		c = storeUnread.On(n.Name, "%s, and the agent cannot read a certificate from store %s", foreign, s.ID).
+			Fix("correct the keystore or its password in cassandra.yaml; check it with {} on the node", "csm-agent inspect")
+	case s.Issued:
+		c = storeReplaced.On(n.Name, "%s: they have replaced its certificate in store %s, and are not renewed", foreign, s.ID).
+			Do("follow docs/runbooks/store-contested.md: move both files away and restart csm-agent")
+	case !n.Onboarded:
+		c = notOnboarded.On(n.Name, "%s, and the agent leaves them alone until the cluster is onboarded", foreign).
+			Fix("run {}, or its first step, `csm cluster onboard "+cluster+" --reason ...`", "csm cluster adopt "+cluster)
+	case s.Installed > 0 && !s.Rotating:
+		c = notTakenOver.On(n.Name, "%s and is not renewed", trustsBoth).
+			Fix("take it over with {} or `csm rotation plan -c "+cluster+" --to AUTHORITY`", "csm cluster adopt "+cluster)
+	default:
+		return nil
+	}
+	return []health.Condition{c}
+}
+
+func (n Node) moveConditions(s Store) (out []health.Condition) {
+	const again = "correct the cause, then run {}"
+	switch f := s.Failure; {
+	case f.GaveUp:
+		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Count, f.Detail).
+			Fix(again, "csm node renew "+n.shortName()))
+	case f.Outcome == "refused" && slices.Contains(permanentRefusals, f.Reason) && len(s.MissingNames) == 0:
+		out = append(out, moveRefused.On(n.Name, "its agent refused the move of store %s: %s", s.ID, f.Detail).
+			Fix(again, "csm node renew "+n.shortName()))
+	}
+
+	if len(s.MissingNames) > 0 {
+		out = append(out, namesRequired.On(n.Name,
+			"the agent would refuse a new certificate for store %s, because the node's names lack %s",
+			s.ID, strings.Join(s.MissingNames, ", ")).Fix("run {}", "csm cluster keep-names "+n.clusterID()))
+	}
+	return out
+}

@@ -1,0 +1,85 @@
+package consensus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var (
+	controllerPending = health.Define(health.Kind{Type: "controller-pending", Scope: health.Controller,
+		Severity: health.Info, Check: health.CheckControllers, Observer: health.Peers, WaitsFor: "controller:approve",
+		Doc: "A new controller waits for approval."})
+	controllerUnreachable = health.Define(health.Kind{Type: "controller-unreachable", Scope: health.Controller,
+		Severity: health.Warning, Worst: health.Error, Check: health.CheckControllers, Runbook: "controller-lost",
+		Observer: health.Peers, Doc: "A controller does not answer. For a voter, it is an error after 15 minutes."})
+	clocksDiffer = health.Define(health.Kind{Type: "clock-offset", Scope: health.Controller, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "clock-wrong",
+		Doc: "The clock of a controller differs from that of the one that answers."})
+	ownClockWrong = health.Define(health.Kind{Type: "clock-wrong", Scope: health.Controller, Severity: health.Warning,
+		Check: health.CheckControllers, Runbook: "clock-wrong", Doc: "A controller does not trust its own clock."})
+	stateClockAhead = health.Define(health.Kind{Type: "state-clock-ahead", Scope: health.Controller,
+		Severity: health.Warning, Check: health.CheckControllers, Runbook: "clock-wrong",
+		Doc: "An earlier leader dated writes in the future."})
+	diskLow = health.Define(health.Kind{Type: "disk-low", Scope: health.Controller, Severity: health.Error,
+		Check: health.CheckControllers, Runbook: "disk-full",
+		Doc: "A controller has too little disk space to take writes as a leader."})
+	schemaChangeWaits = health.Define(health.Kind{Type: "schema-change-waits", Scope: health.Controller,
+		Severity: health.Warning, Check: health.CheckControllers,
+		Doc: "The leader cannot change the schema of the state."})
+)
+
+// longAbsence is longer than a restart takes. If a voter is away that long, the next failure may lose the quorum.
+const longAbsence = 15 * time.Minute
+
+// problems describes the conditions that need an administrator's attention.
+func (n *Node) problems(ctx context.Context, s Status) (out []health.Condition) {
+	self := resource.Controller(s.Name)
+	if !s.Quorum {
+		out = append(out, health.NoQuorum.On(self, "%v", n.noQuorum()))
+	}
+	for _, m := range s.Members {
+		out = append(out, n.memberProblems(m)...)
+	}
+
+	if ahead := n.store.Now().Sub(n.cfg.Clock.Now()); ahead > MaxClockOffset {
+		out = append(out, stateClockAhead.On(self,
+			"the clock of the state is %s ahead of the clock of %s: an earlier leader dated writes in the future",
+			ahead.Round(time.Second), s.Name).Do("check the clocks of all controllers"))
+	}
+	if f := n.clockWrong(); f != nil {
+		out = append(out, ownClockWrong.On(self, "%s", f.Message).Do(f.Remedy))
+	}
+	if waits := n.schemaProblem(ctx); waits != "" {
+		out = append(out, schemaChangeWaits.On(self, "%s", waits).Fix("see {}", "csm system plan-upgrade"))
+	}
+	return out
+}
+
+func (n *Node) memberProblems(m MemberStatus) (out []health.Condition) {
+	name := resource.Controller(m.Name)
+	switch {
+	case m.State == string(members.Pending):
+		return []health.Condition{controllerPending.On(name, "%s waits for approval", m.Name).
+			Fix("compare its key "+m.KeyFingerprint+", then {}", "csm system approve "+m.Name+" --fingerprint ...")}
+	case !m.Reachable && n.excluded.Load() != nil: // the lost quorum explains it
+	case !m.Reachable:
+		away := time.Since(cmp.Or(n.contacts.get(m.ID).at, n.began))
+		out = append(out, controllerUnreachable.On(name, "%s (%s) does not answer %s", m.Name, m.Address, n.cfg.Name).
+			WorstIf(m.Voter && away >= longAbsence).Do("start csm-controller there, or mend the network on port 9642"))
+	case m.ClockOffset.Abs() > MaxClockOffset:
+		out = append(out, clocksDiffer.On(name, "the clock of %s is off by %s against %s",
+			m.Name, m.ClockOffset.Round(time.Second), n.cfg.Name).Do("set it (chrony, systemd-timesyncd)"))
+	}
+
+	if m.Reachable && m.DiskFree < n.cfg.MinDiskFree {
+		out = append(out, diskLow.On(name, "the disk of %s has %.1f %% free", m.Name, m.DiskFree*100).
+			Do(fmt.Sprintf("below %.1f %% it takes no writes as a leader; free or add disk space there", n.cfg.MinDiskFree*100)))
+	}
+	return out
+}
