@@ -15,6 +15,8 @@ type Outline struct {
 	Name, Liveness     string
 	Connected, Running bool
 	Conditions         []Condition
+	// Removed is true once the agent is revoked.
+	Removed bool
 	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
 	Stores []StoreOutline
 	Frozen *freeze.Freeze
@@ -32,6 +34,7 @@ func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State 
 func outlineOf(n Node) Outline {
 	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
 	if !n.expectsAgent() {
+		o.Removed = n.State == record.Revoked
 		return o
 	}
 	for _, s := range n.Stores {

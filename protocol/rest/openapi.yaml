@@ -4023,6 +4023,102 @@ components:
           type: string
           x-csm-zero-differs: true
       type: object
+    ClusterSummary:
+      additionalProperties: false
+      properties:
+        cluster:
+          type: string
+        findings:
+          description: of the cluster and its CA; only if the request names the cluster
+          items:
+            $ref: '#/components/schemas/DoctorFinding'
+          type:
+            - array
+            - "null"
+        nextExpiry:
+          description: of the certificates in the nodes' stores
+          format: date-time
+          type: string
+        nextExpiryNode:
+          type: string
+        nodes:
+          description: without removed nodes
+          format: int64
+          type: integer
+        notRunning:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: the other nodes, by their liveness
+          type: object
+        problems:
+          description: root causes of warnings and critical findings; each counts once for all nodes
+          format: int64
+          type: integer
+        protections:
+          description: only if the request names the cluster
+          items:
+            $ref: '#/components/schemas/Protection'
+          type:
+            - array
+            - "null"
+        running:
+          description: nodes whose Cassandra is known to run
+          format: int64
+          type: integer
+        status:
+          description: the first that applies
+          enum:
+            - critical
+            - released
+            - frozen
+            - warning
+            - waiting
+            - changing
+            - empty
+            - unknown
+            - ok
+          type: string
+        verified:
+          description: running nodes whose certificates from CSM were all verified by a handshake
+          format: int64
+          type: integer
+        work:
+          items:
+            $ref: '#/components/schemas/ClusterWork'
+          type:
+            - array
+            - "null"
+      required:
+        - cluster
+        - status
+        - nodes
+        - running
+        - verified
+        - problems
+      type: object
+    ClusterWork:
+      additionalProperties: false
+      properties:
+        createTime:
+          format: date-time
+          type: string
+        name:
+          type: string
+        state:
+          examples:
+            - waiting
+          type: string
+        title:
+          examples:
+            - take-over
+          type: string
+      required:
+        - name
+        - title
+        - state
+        - createTime
+      type: object
     ComplianceChoices:
       additionalProperties: false
       properties:
@@ -5466,6 +5562,12 @@ components:
     Diagnosis:
       additionalProperties: false
       properties:
+        clusters:
+          items:
+            $ref: '#/components/schemas/ClusterSummary'
+          type:
+            - array
+            - "null"
         connectedNodes:
           description: nodes whose agent is connected
           examples:
@@ -5493,6 +5595,13 @@ components:
           description: 'only in a brief diagnosis: one entry for each finding'
           items:
             $ref: '#/components/schemas/OmittedFindings'
+          type:
+            - array
+            - "null"
+        waits:
+          description: the findings that wait for a person, one for each kind and cluster or other resource
+          items:
+            $ref: '#/components/schemas/DoctorFinding'
           type:
             - array
             - "null"
@@ -12629,7 +12738,7 @@ components:
         detail:
           type: string
         name:
-          description: as --except takes it
+          description: as --except takes it; unseen and more stand for an unknown number of clients
           type: string
         named:
           description: a person accepted that it may break
@@ -13064,6 +13173,39 @@ components:
         - action
         - target
       type: object
+    Protection:
+      additionalProperties: false
+      properties:
+        name:
+          examples:
+            - logins
+          type: string
+        nodes:
+          description: nodes that run with it
+          format: int64
+          type: integer
+        state:
+          description: by the settings that Cassandra runs with; on and off need a report of every node
+          enum:
+            - "on"
+            - partly
+            - "off"
+            - unknown
+          type: string
+        testTime:
+          description: when every node last refused an attempt without it
+          format: date-time
+          type: string
+        title:
+          examples:
+            - logins
+          type: string
+      required:
+        - name
+        - title
+        - state
+        - nodes
+      type: object
     ProviderCheck:
       additionalProperties: false
       properties:
@@ -13480,6 +13622,9 @@ components:
       additionalProperties: false
       properties:
         code:
+          type: string
+        except:
+          description: the exception that ends this wait; unseen stands for an unknown number of clients
           type: string
         message:
           type: string
@@ -30653,7 +30798,7 @@ paths:
   /v1/tenants/{tenant}/certificates:
     get:
       description: |-
-        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
+        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
 
         With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listCertificates
@@ -37738,6 +37883,12 @@ paths:
           explode: false
           in: query
           name: brief
+          schema:
+            type: boolean
+        - description: add the status of each cluster, and the work that waits for a person
+          explode: false
+          in: query
+          name: summary
           schema:
             type: boolean
         - description: a node's certificate that expires within this time is a warning

@@ -25,7 +25,7 @@ func clusterHealth(a *cli.App) *cobra.Command {
 		Example: "  csm cluster health prod-eu\n  csm cluster health prod-eu --ask\n  csm cluster health prod-eu -o json | jq '.held'"}
 	c.Flags().BoolVar(&ask, "ask", false, "let every agent check now, and wait")
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
-		v, raw, err := health(s, name, ask)
+		v, raw, err := readHealth(s, name, ask)
 		if err != nil {
 			return err
 		}
@@ -40,8 +40,8 @@ func clusterHealth(a *cli.App) *cobra.Command {
 	})
 }
 
-// health reads how the ring is; with ask it waits until every enrolled member has answered, or says what is there by then.
-func health(s *cli.Session, name string, ask bool) (v api.RingHealth, raw json.RawMessage, err error) {
+// readHealth reads how the ring is; with ask it waits until every enrolled member has answered, or says what is there by then.
+func readHealth(s *cli.Session, name string, ask bool) (v api.RingHealth, raw json.RawMessage, err error) {
 	var asked api.Asked
 	if ask && !s.DryRun {
 		if asked, _, err = cli.Send(s, op.AskClusterHealth(name)); err != nil {

@@ -872,6 +872,28 @@ type ClusterChange struct {
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
 }
 
+type ClusterSummary struct {
+	Cluster        string          `json:"cluster"`
+	Findings       []DoctorFinding `json:"findings,omitzero"`   // of the cluster and its CA; only if the request names the cluster
+	NextExpiry     time.Time       `json:"nextExpiry,omitzero"` // of the certificates in the nodes' stores
+	NextExpiryNode string          `json:"nextExpiryNode,omitzero"`
+	Nodes          int             `json:"nodes"`                // without removed nodes
+	NotRunning     map[string]int  `json:"notRunning,omitzero"`  // the other nodes, by their liveness
+	Problems       int             `json:"problems"`             // root causes of warnings and critical findings; each counts once for all nodes
+	Protections    []Protection    `json:"protections,omitzero"` // only if the request names the cluster
+	Running        int             `json:"running"`              // nodes whose Cassandra is known to run
+	Status         string          `json:"status"`               // the first that applies (known values: critical, released, frozen, warning, waiting, changing, empty, unknown, ok)
+	Verified       int             `json:"verified"`             // running nodes whose certificates from CSM were all verified by a handshake
+	Work           []ClusterWork   `json:"work,omitzero"`
+}
+
+type ClusterWork struct {
+	CreateTime time.Time `json:"createTime"`
+	Name       string    `json:"name"`
+	State      string    `json:"state"`
+	Title      string    `json:"title"`
+}
+
 type ComplianceChoices struct {
 	Automatic []string `json:"automatic"` // actions that run unasked: renew, rollout, revoke
 	Budget    int      `json:"budget"`    // automatic remediations in 24 hours
@@ -1248,11 +1270,13 @@ type DeviceLogin struct {
 }
 
 type Diagnosis struct {
+	Clusters       []ClusterSummary  `json:"clusters,omitzero"`
 	ConnectedNodes int               `json:"connectedNodes"`       // nodes whose agent is connected
 	Findings       []DoctorFinding   `json:"findings"`             // worst first
 	FirstExpiry    time.Time         `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
 	Nodes          int               `json:"nodes"`                // nodes that were examined
 	Omitted        []OmittedFindings `json:"omitted,omitzero"`     // only in a brief diagnosis: one entry for each finding
+	Waits          []DoctorFinding   `json:"waits,omitzero"`       // the findings that wait for a person, one for each kind and cluster or other resource
 }
 
 type DirectoryUser struct {
@@ -2617,7 +2641,7 @@ type Plan struct {
 
 type PlanClient struct {
 	Detail string `json:"detail"`
-	Name   string `json:"name"`           // as --except takes it
+	Name   string `json:"name"`           // as --except takes it; unseen and more stand for an unknown number of clients
 	Named  bool   `json:"named,omitzero"` // a person accepted that it may break
 	Seen   bool   `json:"seen,omitzero"`  // not registered: it was seen, or cannot be seen
 }
@@ -2732,6 +2756,14 @@ type ProposedStep struct {
 	Target string `json:"target"` // the store to renew, the cluster to roll out, or the certificate to revoke
 }
 
+type Protection struct {
+	Name     string    `json:"name"`
+	Nodes    int       `json:"nodes"`             // nodes that run with it
+	State    string    `json:"state"`             // by the settings that Cassandra runs with; on and off need a report of every node (known values: on, partly, off, unknown)
+	TestTime time.Time `json:"testTime,omitzero"` // when every node last refused an attempt without it
+	Title    string    `json:"title"`
+}
+
 type ProviderCheck struct {
 	Problem string    `json:"problem,omitzero"`
 	Reason  string    `json:"reason,omitzero"` // stable word for the problem
@@ -2843,6 +2875,7 @@ type Readiness struct {
 
 type Reason struct {
 	Code     string    `json:"code"`
+	Except   string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
 	Message  string    `json:"message"`
 	Node     string    `json:"node,omitzero"`
 	Obstacle string    `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle

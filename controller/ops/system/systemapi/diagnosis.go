@@ -27,6 +27,7 @@ type diagnosisRequest struct {
 	Cluster   string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"examine only the nodes of this cluster"`
 	SkipNodes bool   `query:"skipNodes" doc:"examine no nodes, which is quicker in a large fleet"`
 	Brief     bool   `query:"brief" doc:"list only the first finding of each code and severity, and count the others"`
+	Summary   bool   `query:"summary" doc:"add the status of each cluster, and the work that waits for a person"`
 	Warning   string `query:"warning" maxLength:"32" example:"21d" doc:"a node's certificate that expires within this time is a warning"`
 	Critical  string `query:"critical" maxLength:"32" example:"7d" doc:"a node's certificate that expires within this time is critical"`
 }
@@ -66,7 +67,7 @@ func (s *api) diagnosisRoute() {
 			"the controllers."}), "diagnosis:get", s.diagnose)
 }
 
-func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[doctor.Diagnosis], error) {
+func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Diagnosis], error) {
 	reach, err := rest.ReachOf(ctx, "diagnosis:get")
 	if err != nil {
 		return nil, err
@@ -87,15 +88,22 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 		return nil, err
 	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
+	current := status.Quorum && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
 	visible, now := status.within(reach), s.Clock.Now()
 	facts := doctor.Facts{Now: now, Status: statusFacts(visible), Problems: visible.typedProblems(now), Nodes: nodes,
 		Diagnosed: conditionFacts(diagnosed)}
-	d := doctor.Diagnose(facts, limits)
-	if in.Brief {
-		d = d.Brief()
+
+	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits)}
+	if in.Summary {
+		if err := s.summarise(ctx, in, reach, &d, current); err != nil {
+			return nil, err
+		}
 	}
-	return &rest.Body[doctor.Diagnosis]{Body: d}, nil
+	if in.Brief {
+		d.Diagnosis = d.Brief()
+	}
+	return &rest.Body[Diagnosis]{Body: d}, nil
 }
 
 func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach, limits doctor.Limits) ([]wire.Node, error) {

@@ -25,7 +25,7 @@ type Diagnosis struct {
 }
 
 // summarise takes the whole diagnosis, before it is made brief.
-func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Reach, d *Diagnosis, quorum bool) error {
+func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Reach, d *Diagnosis, current bool) error {
 	d.Waits = distinctWaits(d.Findings)
 
 	clusters, err := s.selectedClusters(ctx, in)
@@ -44,16 +44,15 @@ func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Re
 	nodes, running := map[string][]fleet.Outline{}, map[string]bool{}
 	for _, n := range outlines {
 		cluster := resource.Parent(n.Name)
-		nodes[cluster], running[n.Name] = append(nodes[cluster], n), quorum && n.Liveness == nodehealth.Running
+		nodes[cluster], running[n.Name] = append(nodes[cluster], n), current && n.Liveness == nodehealth.Running
 	}
-	incomplete := in.SkipNodes || slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Type == health.CheckFailed.Type })
 
 	for _, c := range clusters {
 		if !reach.Covers(c.Name) {
 			continue
 		}
 
-		sum := summary.Of(summary.Facts{Cluster: c, Nodes: nodes[c.Name], Work: work[c.Name], Findings: d.Findings, Current: quorum && !incomplete})
+		sum := summary.Of(summary.Facts{Cluster: c, Nodes: nodes[c.Name], Work: work[c.Name], Findings: d.Findings, Current: current})
 		if resource.Last(c.Name) != in.Cluster {
 			sum.Findings = nil
 		} else if sum.Protections, err = s.Migrations.Protections(ctx, c.Name, func(node string) bool { return running[node] }); err != nil {
@@ -62,6 +61,10 @@ func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Re
 		d.Clusters = append(d.Clusters, sum)
 	}
 	return nil
+}
+
+func anyCheckFailed(conditions []health.Condition) bool {
+	return slices.ContainsFunc(conditions, func(c health.Condition) bool { return c.Type == health.CheckFailed })
 }
 
 func distinctWaits(findings []doctor.Finding) (out []doctor.Finding) {

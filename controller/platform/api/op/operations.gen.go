@@ -1924,6 +1924,7 @@ type GetDiagnosisQuery struct {
 	Cluster   string `query:"cluster"`
 	SkipNodes bool   `query:"skipNodes"`
 	Brief     bool   `query:"brief"`
+	Summary   bool   `query:"summary"`
 	Warning   string `query:"warning"`
 	Critical  string `query:"critical"`
 }

@@ -1839,7 +1839,7 @@ func (m Methods) ListDailyFigures(ctx context.Context, tenant string, opts ...op
 	return callJSON[DailyFiguresList](ctx, m, "GET", fillPath("/v1/tenants/%s/dailyFigures", tenant), nil, opts)
 }
 
-// GetDiagnosis: List problems, most serious first, each with the next command. For option.Query: cluster, skipNodes, brief, warning, critical.
+// GetDiagnosis: List problems, most serious first, each with the next command. For option.Query: cluster, skipNodes, brief, summary, warning, critical.
 func (m Methods) GetDiagnosis(ctx context.Context, tenant string, opts ...option.Option) (*Diagnosis, error) {
 	return callJSON[Diagnosis](ctx, m, "GET", fillPath("/v1/tenants/%s/diagnosis", tenant), nil, opts)
 }
