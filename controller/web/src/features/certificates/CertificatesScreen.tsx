@@ -33,7 +33,12 @@ export default function CertificatesScreen() {
     query ? api.searchCertificates : api.listCertificates,
     tenant,
     {
-      query: { query, filter: [filter, hidesInternal && 'internal=false'].filter(Boolean).join(' AND '), orderBy: filters.order, pageSize: 25 },
+      query: {
+        query,
+        filter: [filter, hidesInternal && 'internal=false'].filter(Boolean).join(' AND '),
+        orderBy: filters.order,
+        pageSize: 25,
+      },
     },
   )
   const applicationOf = useApplicationOf(tenant)
@@ -127,7 +132,11 @@ function FilterRow({ tenant, authority }: { tenant: string; authority?: string }
           choices={{ '': 'Any authority', [authority]: `Signed by ${authority}` }}
         />
       )}
-      <ChoiceFilter param="internal" label="Probes and logins of CSM" choices={{ '': 'Without CSM’s own', shown: 'With CSM’s own' }} />
+      <ChoiceFilter
+        param="internal"
+        label="Probes and logins of CSM"
+        choices={{ '': 'Without CSM’s own', shown: 'With CSM’s own' }}
+      />
       <ChoiceFilter param="order" label="Order" choices={{ '': 'Newest first', notAfter: 'Next to expire' }} />
     </Group>
   )

@@ -66,22 +66,27 @@ function Choice({ clients, authority, value, onChange }: ChoiceProps & { clients
     <div>
       <Input.Label labelElement="div">{label}</Input.Label>
       <Note>
-        The rotation waits for each client that you do not tick.{known.length > 0 && ` ${known.filter(isChosen).length} of ${known.length} ticked.`}
+        The rotation waits for each client that you do not tick.
+        {known.length > 0 && ` ${known.filter(isChosen).length} of ${known.length} ticked.`}
       </Note>
       <Stack gap={6} mt="xs" p="xs" mah={360} bd="1px solid var(--line)" bdrs="md" style={{ overflowY: 'auto' }}>
-{clients.map((client) => {
-const waiver = waivers[client.name]
-return waiver && (
-<Group key={client.name} align="baseline" gap="sm" wrap="nowrap">
-<Tick label={waiver.title} of={[isChosen(client)]} onChange={(on) => choose([client], on)} />
-<div>
-<Text>{waiver.title}</Text>
-<Note><Prose text={client.detail} /></Note>
-<Note>{waiver.risk}</Note>
-</div>
-</Group>
-)
-})}
+        {clients.map((client) => {
+          const waiver = waivers[client.name]
+          return (
+            waiver && (
+              <Group key={client.name} align="baseline" gap="sm" wrap="nowrap">
+                <Tick label={waiver.title} of={[isChosen(client)]} onChange={(on) => choose([client], on)} />
+                <div>
+                  <Text>{waiver.title}</Text>
+                  <Note>
+                    <Prose text={client.detail} />
+                  </Note>
+                  <Note>{waiver.risk}</Note>
+                </div>
+              </Group>
+            )
+          )
+        })}
         {groups.map(([owner, members]) => (
           <Group key={owner} align="baseline" gap="sm" wrap="nowrap">
             <Tick label={`All of ${owner}`} of={members.map(isChosen)} onChange={(on) => choose(members, on)} />
@@ -119,15 +124,23 @@ export function ClientsAtRisk({
   if (loading) return <Skeletons />
   const chosen = new Set(splitList(except))
   const unknown = clients?.map(({ name, named, detail }) => {
-const waiver = waivers[name]
-const waived = named || chosen.has(name)
-return waiver && (
-<Notice key={name} tone={waived ? 'bad' : 'warn'} title={`${waiver.title} ${waived ? 'may lose access' : 'block the rotation'}`}>
-<Text><Prose text={detail} /></Text>
-<Note>{waiver.risk}</Note>
-</Notice>
-)
-})
+    const waiver = waivers[name]
+    const waived = named || chosen.has(name)
+    return (
+      waiver && (
+        <Notice
+          key={name}
+          tone={waived ? 'bad' : 'warn'}
+          title={`${waiver.title} ${waived ? 'may lose access' : 'block the rotation'}`}
+        >
+          <Text>
+            <Prose text={detail} />
+          </Text>
+          <Note>{waiver.risk}</Note>
+        </Notice>
+      )
+    )
+  })
   const known = [false, true].map((excepted) => {
     const counted = groups
       .map(([owner, members]) => ({
@@ -156,5 +169,10 @@ return waiver && (
       </Notice>
     )
   })
-return <>{unknown}{known}</>
+  return (
+    <>
+      {unknown}
+      {known}
+    </>
+  )
 }

@@ -18,8 +18,8 @@ import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { Gateways } from '../gateways/Gateways'
-import { clusterBadge } from './ClusterTable'
 import { ClusterSummary } from './ClusterSummary'
+import { clusterBadge } from './ClusterTable'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { Nodes } from './Nodes'
@@ -55,9 +55,7 @@ export default function ClusterScreen() {
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
   const summary = useSummaries(tenant, name).summaryOf(name)
-  const problems = (summary?.findings ?? []).filter(
-    ({ severity, check }) => severity !== 'info' && check !== 'freeze',
-  )
+  const problems = (summary?.findings ?? []).filter(({ severity, check }) => severity !== 'info' && check !== 'freeze')
   const nextSteps = problems.length > 0 && <NextSteps findings={problems} />
   const problemsLead = idle && !guided // otherwise the guide or the running change says what comes next
   const navigate = useNavigate()

@@ -31,8 +31,8 @@ export function splitReasons(reasons: Reasons) {
   const clients = new Map<string, Client>()
   const others: Schemas['Reason'][] = []
   for (const given of reasons ?? []) {
-// A gate's message continues the name of its member or client.
-const reason = { ...given, message: `${given.node ?? ''} ${given.message}`.trim() }
+    // A gate's message continues the name of its member or client.
+    const reason = { ...given, message: `${given.node ?? ''} ${given.message}`.trim() }
     const name = reason.except
     if (name) clients.set(name, { name, detail: reason.message })
     if (!name || (reason.code !== 'clients' && name !== 'unseen')) others.push(reason)
@@ -64,6 +64,9 @@ export function useClientGroups(clients: Client[], authority: string) {
   }
   return {
     loading: certificates.fetching && !certificates.data,
-    groups: groupBy(clients.filter(({ name }) => !waivers[name]), ownerOf).sort(([a], [b]) => naturalOrder(a, b)),
+    groups: groupBy(
+      clients.filter(({ name }) => !waivers[name]),
+      ownerOf,
+    ).sort(([a], [b]) => naturalOrder(a, b)),
   }
 }

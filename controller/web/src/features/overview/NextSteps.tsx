@@ -25,14 +25,23 @@ export function NextSteps({ findings, omitted }: Pick<Diagnosis, 'findings' | 'o
     causedBy && severity !== 'critical' && !omitted ? byIdentity.get(`${resource} ${causedBy}`) : undefined
   return (
     <Section title="What to do next" description="The most urgent comes first.">
-      <Some items={groupBy(all.filter((finding) => !causeOf(finding)), kindOf)}>
+      <Some
+        items={groupBy(
+          all.filter((finding) => !causeOf(finding)),
+          kindOf,
+        )}
+      >
         {([kind, [first, ...others]]) => {
           const unread = omitted?.find((entry) => kindOf(entry) === kind)?.count
           return (
             <Step key={kind} finding={first}>
-{all.filter((finding) => causeOf(finding) === first).map(({ message }) => (
-<Text key={message} c="dimmed"><Prose text={`As a result, ${message}`} /></Text>
-))}
+              {all
+                .filter((finding) => causeOf(finding) === first)
+                .map(({ message }) => (
+                  <Text key={message} c="dimmed">
+                    <Prose text={`As a result, ${message}`} />
+                  </Text>
+                ))}
               <Folded count={unread ?? others.length}>
                 {unread ? <Omitted kind={kind} /> : <Steps findings={others} />}
               </Folded>

@@ -1,7 +1,7 @@
+import { useQuery } from '@tanstack/react-query'
 import { api, type Schemas } from '@/api'
 import type { QueryOf } from '@/api/operation'
 import { readOptions } from '@/api/queries'
-import { useQuery } from '@tanstack/react-query'
 import { useHolds } from '@/session/permissions'
 import { lastId } from '@/text/names'
 

@@ -5,9 +5,9 @@ import { can, hasPermission, useHolds } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { useTenants } from '@/session/tenants'
 import { count, label } from '@/text/format'
+import { actorName, ancestor, isWithin, lastId, shortName } from '@/text/names'
 import { remedyOf } from '@/ui/remedy/remedies'
 import { useSummaries } from './diagnosis'
-import { actorName, ancestor, isWithin, lastId, shortName } from '@/text/names'
 
 export interface Task {
   /** The resource whose screen has the button. Its menu entry gets the badge. */
@@ -23,7 +23,7 @@ const listedInDetail = ['approval-pending', 'approval-unused', 'join-pending', '
 
 function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['DoctorFinding'], tenant: string): Task {
   const cluster = ancestor(resource, 'clusters')
-  const [noun] = waitsFor.split(':')
+  const [noun = ''] = waitsFor.split(':')
   const process = label(noun)
   return {
     screen: cluster || (remedyOf(command ?? '', resource, tenant)?.screen ?? tenant),
@@ -115,7 +115,6 @@ export function useWaiting(): { tasks: Task[]; error?: Error | null } {
   return {
     // After a change of tenant, a list keeps its previous rows until it has new ones.
     tasks: tasks.filter(({ screen }) => isWithin(screen, tenant) || screen.startsWith('system/')),
-    error: [pending, approved, diagnosis, bundles, joins, reviews].find(({ error }) => error)
-      ?.error,
+    error: [pending, approved, diagnosis, bundles, joins, reviews].find(({ error }) => error)?.error,
   }
 }

@@ -9,7 +9,15 @@ import { type Advice, remedyOf } from './remedies'
 import { requestDialog } from './request'
 
 /** Does in the browser what the csm command in a problem's text does. It opens a dialog, and never confirms one. */
-export function RemedyButton({ command, text = '', resource = '' }: { command?: Advice; text?: string; resource?: string }) {
+export function RemedyButton({
+  command,
+  text = '',
+  resource = '',
+}: {
+  command?: Advice
+  text?: string
+  resource?: string
+}) {
   const user = useUser()
   const navigate = useNavigate()
   const here = useScreenName()

@@ -71,7 +71,7 @@ export function remedyOf(advice: Advice, resource: string, currentTenant: string
     const clusterId =
       / -c ([a-z0-9-]+)/.exec(args)?.[1] ??
       clusterOfNode ??
-given.cluster ??
+      given.cluster ??
       lastId(ancestor(resource, 'clusters') || ancestor(resource, 'trustDomains'))
     const cluster = clusterId && `${tenant}/clusters/${clusterId}`
     const name = {
