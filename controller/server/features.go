@@ -167,6 +167,7 @@ func Modules() []state.Module {
 // features builds all features in the order of the list.
 func (s Services) features() (out []feature.Feature) {
 	s.health = &health.Sources{}
+	s.health.Add(s.ExtraConditions, nil)
 	for _, f := range features {
 		if f.serve != nil {
 			built := f.serve(s)

@@ -100,6 +100,9 @@ type Services struct {
 	Database      *database.Service
 	Expiries      *expiry.Catalog
 
+	// ExtraConditions lets a test report conditions that are hard to cause. It is nil in a controller.
+	ExtraConditions health.Source
+
 	apiPort  *apitls.Port
 	pushPort *push.Port
 	drain    *ports.Drain

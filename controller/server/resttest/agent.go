@@ -71,7 +71,8 @@ func (a *Agent) Install() {
 	w.must(err)
 	claim, _, err := w.Fleet.Claim(ctx, a.UID,
 		&agentv1.ClaimMoveRequest{Node: a.Node, Incarnation: a.Incarnation, Store: "node", Generation: n.Stores[0].Generation,
-			Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: rand.Text()})
+			Kind: agentv1.MoveKind_MOVE_KIND_FIRST, RequestId: rand.Text(),
+			KeystoreSha256: a.Store.KeystoreSha256, TruststoreSha256: a.Store.TruststoreSha256})
 	w.must(err)
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	w.must(err)
