@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
@@ -60,6 +61,12 @@ func (s Sources) buildReport(ctx context.Context, cluster, authority string, now
 	nodes, err := s.readNodes(ctx, cluster, authority)
 	if err != nil {
 		return readiness.Report{}, err
+	}
+
+	for _, n := range nodes {
+		for _, f := range n.Instance.GetFindings() {
+			f.Severity = nodehealth.FindingSeverity(f.Code, f.Severity)
+		}
 	}
 	return readiness.Judge(nodes, now), nil
 }

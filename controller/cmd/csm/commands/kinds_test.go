@@ -197,7 +197,10 @@ func (v kindViews) wantNodeViews(c health.Condition) {
 	n, err := v.w.Fleet.GetNode(v.t.Context(), c.Resource)
 	v.must(err)
 
-	got := []string{n.Conditions[0].Severity, n.Instance.Findings[0].Severity}
+	report := v.getBody(v.admin, resource.Parent(c.Resource)+":checkReadiness")
+	inReadiness := v.find(`"severity":"(\w+)","code":"`+c.Type+`","message":"sample`, report)
+
+	got := []string{inReadiness, n.Conditions[0].Severity, n.Instance.Findings[0].Severity}
 	if want := slices.Repeat([]string{c.Severity}, len(got)); !slices.Equal(got, want) {
 		v.t.Errorf("severities in the views of the node: got %v, want %v", got, want)
 	}
