@@ -45,6 +45,7 @@ prod/n2  running
 func TestProseWrapsExceptWhatIsCopied(t *testing.T) {
 	for text, want := range map[string]string{
 		"  do:  start the agent on that node":           "  do:  start the agent on that\n       node",
+		"set `cql` there, or run `csm why n1 -c p`":     "set `cql` there, or run\n`csm why n1 -c p`",
 		"next: csm node renew prod/n1 --wait":           "",
 		"keytool -importcert -file root.pem -alias csm": "",
 		"ssh-ed25519 " + strings.Repeat("A", 68):        "",

@@ -16,7 +16,7 @@ import (
 type Protection struct {
 	Name  string `json:"name" example:"logins"`
 	Title string `json:"title" example:"logins"`
-	State string `json:"state" enum:"on,partly,off,unknown" doc:"by the settings that Cassandra runs with; on and off need a report of every node"`
+	State string `json:"state" enum:"on,partly,off,unknown" doc:"by the settings that Cassandra runs with; on needs a report of every node"`
 	Nodes int    `json:"nodes" doc:"nodes that run with it"`
 	// TestTime is that of the attempt at the end of securing.
 	TestTime time.Time `json:"testTime,omitzero" doc:"when every node last refused an attempt without it"`
@@ -78,10 +78,10 @@ func judgeProtections(nodes []*tlschange.Settings, proofs []SecureProof) (out []
 		switch {
 		case p.Nodes > 0 && without > 0:
 			p.State = "partly"
-		case len(nodes) == 0 || p.Nodes+without < len(nodes):
-			p.State = "unknown"
 		case without > 0:
 			p.State = "off"
+		case len(nodes) == 0 || p.Nodes < len(nodes):
+			p.State = "unknown"
 		default:
 			p.State = "on"
 		}

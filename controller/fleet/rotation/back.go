@@ -94,12 +94,13 @@ const minRestoreLifetime = 7 * 24 * time.Hour
 
 // restoreNotes returns the plan's notes on what the rollback of a take-over needs.
 func restoreNotes(nodes []move.Standing) []string {
-	out := []string{fmt.Sprintf("the way back: each agent keeps certificate and key of before in its state folder until the retire, and puts them back by a rollback, up to %d days before the certificate's end",
+	out := []string{fmt.Sprintf("the way back: each agent saves the previous certificate and key until the retire. "+
+		"A rollback restores them, up to %d days before the certificate expires",
 		int(minRestoreLifetime.Hours()/24))}
 	for _, n := range nodes {
 		for _, s := range n.Stores {
 			if s.Theirs && !s.NotAfter.IsZero() {
-				out = append(out, fmt.Sprintf("%s: the certificate of store %s ends on %s", shortName(n.Node), s.Store,
+				out = append(out, fmt.Sprintf("%s: the certificate of store %s expires on %s", shortName(n.Node), s.Store,
 					s.NotAfter.UTC().Format(time.DateOnly)))
 			}
 		}

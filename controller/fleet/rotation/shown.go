@@ -50,7 +50,10 @@ func (m Member) word(r *Reason) {
 		}
 	case "up":
 		r.Shown.Code = wording.Down
-		r.Remedy = "start it, or continue without it: `csm rotation set-aside " + m.Name + " --reason ...`"
+		r.Remedy = "if it is stopped, start it, or continue without it: `csm rotation set-aside " + m.Name + " --reason ...`"
+		if m.State == "unknown" {
+			r.Shown.Code = wording.NotSeenUp
+		}
 	case "started":
 		r.Shown.Code = wording.NeverStarted
 	case "kept":
@@ -135,6 +138,9 @@ func waiveCommand(phase phases.Phase, client string) string {
 
 // whyUnknown explains a node's incomplete list of clients.
 func whyUnknown(l ring.Look) wording.Message {
+	if l.Time.IsZero() {
+		return wording.Message{Code: wording.ClientsUnknown, Detail: "no report has arrived yet"}
+	}
 	if l.Unseen == "" && !l.Truncated {
 		return wording.Message{Code: wording.ConnectTimesUnknown, Detail: l.FreshUnseen}
 	}

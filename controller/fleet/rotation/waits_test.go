@@ -38,7 +38,7 @@ func TestWhichRotationsWaitForAPerson(t *testing.T) {
 func TestUnknownClientsAreWordedForReadersOnly(t *testing.T) {
 	const cluster = "tenants/a/clusters/prod"
 	const node = cluster + "/nodes/n2"
-	unknown := unseenClients([]ring.Look{{Node: node, Unseen: "CQL is off"}}, map[string]bool{node: true})
+	unknown := unseenClients([]ring.Look{{Node: node, Time: time.Unix(1, 0), Unseen: "CQL is off"}}, map[string]bool{node: true})
 	v := View{Phase: phases.Reissued, Seen: []Seen{*unknown}}
 
 	stored := Gates{{"seen", []Step{StepRetire}, seenGate}}.Ask(StepRetire, v, "")

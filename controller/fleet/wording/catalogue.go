@@ -32,6 +32,7 @@ const (
 	NoAgent
 	AgentPassive
 	Down
+	NotSeenUp
 	NeverStarted
 	StoreBehind
 	StoreChanging
@@ -86,6 +87,7 @@ var catalogue = [endOfCodes]string{
 	NoAgent:          "is in the ring but has no agent, so CSM cannot check which CAs it trusts",
 	AgentPassive:     "has an agent that is suspended, revoked or not in mode manage",
 	Down:             "is down, so CSM cannot check which CAs it trusts",
+	NotSeenUp:        "is down or unconfirmed: no other node reports it",
 	NeverStarted:     "has never started Cassandra, and could start with outdated stores",
 	StoreBehind:      "has not installed this phase's files in store {store} yet",
 	StoreChanging:    "has an unfinished change of store {store}",

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -199,11 +200,7 @@ func describePlan(p api.RotationPlan) string {
 			fmt.Fprintf(&b, "  who:     %s\n", w)
 		}
 	}
-	for _, m := range p.Members {
-		for _, u := range m.Unprovable {
-			fmt.Fprintf(&b, "cannot be proved: %s: %s\n", m.Name, u)
-		}
-	}
+	b.WriteString(unprovableLines(p.Members))
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "note:    %s\n", n)
 	}
@@ -214,6 +211,26 @@ func describePlan(p api.RotationPlan) string {
 	b.WriteString(reasonLines("holds", p.Holds))
 	b.WriteString(reasonLines("refused", p.Blockers))
 	return b.String()
+}
+
+// unprovableLines has one line for each reason. It names the first port, and counts the others.
+func unprovableLines(members []api.PlanMember) (text string) {
+	ports := map[string][]string{}
+	for _, m := range members {
+		for _, entry := range m.Unprovable {
+			port, reason, _ := strings.Cut(entry, ": ")
+			ports[reason] = append(ports[reason], m.Name+": "+port)
+		}
+	}
+
+	for _, reason := range slices.Sorted(maps.Keys(ports)) {
+		where := ports[reason][0]
+		if more := len(ports[reason]) - 1; more > 0 {
+			where += fmt.Sprintf(" (and %d more)", more)
+		}
+		text += fmt.Sprintf("cannot be proved: %s: %s\n", where, reason)
+	}
+	return text
 }
 
 func reasonLines(what string, reasons []api.Reason) string {

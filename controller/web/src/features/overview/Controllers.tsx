@@ -1,14 +1,14 @@
 import { Group, Stack, Text } from '@mantine/core'
 import { api, type Schemas, useRead } from '@/api'
 import { count } from '@/text/format'
-import { ancestor, lastId } from '@/text/names'
+import { isWithin, lastId } from '@/text/names'
 import { Loaded } from '@/ui/Loaded'
 import { Note, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 
-/** The system is also degraded by problems of tenants and nodes, which have their own places. */
+/** The system is also degraded by problems of tenants, nodes and backups, which have their own places. */
 function stateOfControllers({ state, problems, conditions }: Schemas['Status']) {
-  const own = conditions?.some(({ severity, resource }) => severity !== 'info' && !ancestor(resource, 'tenants'))
+  const own = conditions?.some(({ severity, resource }) => severity === 'error' ? isWithin(resource, 'system') : severity === 'warning' && isWithin(resource, 'system/controllers'))
   return state === 'degraded' && !problems?.length && !own ? 'healthy' : state
 }
 

@@ -1,1 +1,0 @@
-import{ct as e,pc as t,st as r}from"./index-NTZJwZcy.js";import{n}from"./BundleTable-BoN83YT0.js";var i=t();function a(){return i.jsx(r,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(e,{children:i.jsx(n,{})})})}export{a as default};

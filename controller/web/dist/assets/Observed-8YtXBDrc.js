@@ -1,1 +1,0 @@
-import{f as e,ot as t,pc as n}from"./index-NTZJwZcy.js";var r={cells:`_cells_1j0ta_1`,cell:`_cell_1j0ta_1`,bars:`_bars_1j0ta_25`,bar:`_bar_1j0ta_25`},i=n();function a({source:n,observeTime:r}){return n?i.jsxs(t,{children:[`Source: `,n,r&&i.jsxs(i.Fragment,{children:[`, `,i.jsx(e,{value:r})]})]}):null}export{r as n,a as t};
