@@ -134,7 +134,7 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 			t.Errorf("%s uses other words:\n%s", name, out)
 		}
 	}
-	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  start it, or set it aside",
+	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  if it is stopped, start it",
 		"back:  csm rotation rollback "} {
 		if !strings.Contains(status.out, want) {
 			t.Errorf("%q is not in the picture:\n%s", want, status.out)

@@ -24,7 +24,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	u.exits(4, u.run("rollout", "plan", "-c", "nowhere"))
 	u.exits(4, u.run("rollout", "status", "-c", "prod"))
 	plan := u.ok(u.run("rollout", "plan", "-c", "prod", "--bake", "10m", "--failure-budget", "1"))
-	for _, want := range []string{"renew of 3 nodes of prod in 2 waves", "canary", "prod/n2", "it would wait: no connected node tells"} {
+	for _, want := range []string{"renew of 3 nodes of prod in 2 waves", "canary", "prod/n2", "it would wait: no connected node reports"} {
 		if !strings.Contains(plan.out, want) {
 			t.Errorf("%q is not in the plan:\n%s", want, plan.out)
 		}

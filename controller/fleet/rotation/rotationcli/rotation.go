@@ -89,7 +89,8 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 		return r, nil, err
 	}
 	if len(all) == 0 {
-		return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(list.Path))).
+		return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation",
+			cmp.Or(resource.Segment(list.Path, "trustDomains"), "system")).
 			Do("make one: `csm rotation plan%s`", systemFlag(s))
 	}
 	newest := slices.MaxFunc(all, func(a, b api.Rotation) int { return a.CreateTime.Compare(b.CreateTime) })

@@ -26,18 +26,21 @@ export const waivers: Record<string, { title: string; risk: string } | undefined
   },
 }
 
+/** A gate's message continues the name of its member or client. Equal messages become one. */
+function sentence([first, ...rest]: [Schemas['Reason'], ...Schemas['Reason'][]]): string {
+  return [first.node, rest.length > 0 && `(like ${rest.length} more)`, first.message].filter(Boolean).join(' ')
+}
+
 /** Separates the reasons that an exception can lift from all others. */
 export function splitReasons(reasons: Reasons) {
   const clients = new Map<string, Client>()
   const others: Schemas['Reason'][] = []
-  for (const given of reasons ?? []) {
-    // A gate's message continues the name of its member or client.
-    const reason = { ...given, message: `${given.node ?? ''} ${given.message}`.trim() }
+  for (const reason of reasons ?? []) {
     const name = reason.except
-    if (name) clients.set(name, { name, detail: reason.message })
+    if (name) clients.set(name, { name, detail: sentence([reason]) })
     if (!name || (reason.code !== 'clients' && name !== 'unseen')) others.push(reason)
   }
-  return { clients: [...clients.values()], others }
+  return { clients: [...clients.values()], others: groupBy(others, ({ message }) => message).map(([, same]) => ({ ...same[0], message: sentence(same) })) }
 }
 
 /** Groups the known clients by application. `authority` is the one that the cluster leaves. */
