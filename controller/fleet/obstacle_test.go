@@ -27,7 +27,7 @@ func TestEachStepOfAnAdoptionNamesTheNextCommand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	one, two := w.foreign("n1"), w.foreign("n2")
-	if n := one.wantObstacle(t, "not-onboarded", "`csm cluster onboard prod --reason ...`"); condition(n.Conditions, "not-onboarded") == "" {
+	if n := one.wantObstacle(t, "not-onboarded", "`csm cluster onboard prod --reason ... -T default`"); condition(n.Conditions, "not-onboarded") == "" {
 		t.Errorf("conditions: %+v", n.Conditions)
 	}
 	one.must(w.Onboard(ctx, cluster, "trust first", ann))
@@ -46,7 +46,7 @@ func TestARingThatIsOnlyObservedHasNoCondition(t *testing.T) {
 	m := newWorld(t).foreign("n1")
 	m.agent.Mode = agentv1.Mode_MODE_OBSERVE
 	m.must(m.say())
-	if n := m.wantObstacle(t, "not-onboarded", "`csm cluster adopt prod`"); len(n.Conditions) > 0 {
+	if n := m.wantObstacle(t, "not-onboarded", "`csm cluster adopt prod -T default`"); len(n.Conditions) > 0 {
 		t.Errorf("conditions: %+v", n.Conditions)
 	}
 }
@@ -67,7 +67,7 @@ func TestAFailedReloadOfAForeignStoreIsShownUntilTheControllerGivesUp(t *testing
 			t.Fatalf("why %q, conditions %+v", n.Why, n.Conditions)
 		}
 	}
-	m.wantObstacle(t, "gave-up", "`csm node renew prod/n1`")
+	m.wantObstacle(t, "gave-up", "`csm node renew prod/n1 -T default`")
 	_, err := w.RequestRenewal(ctx, m.name, "", "nodetool works again", ann)
 	m.must(err)
 	m.wantObstacle(t, "", "")
@@ -83,7 +83,7 @@ func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
 			m.instance.Findings = []*agentv1.Finding{{Code: "outside-roots", Severity: "error", Message: "m",
 				Remedy: "add its folder", Blocks: true}}
 		}},
-		{"names-required", "`csm cluster keep-names prod`", "names-required", func(_ *world, m *member) {
+		{"names-required", "`csm cluster keep-names prod -T default`", "names-required", func(_ *world, m *member) {
 			m.store.Required = &agentv1.Names{Ips: []string{"192.0.2.1"}}
 		}},
 		{"store-replaced", "move both files away", "store-replaced", func(_ *world, m *member) {
@@ -94,7 +94,7 @@ func TestWhatStopsARenewalIsNamedWithItsCommand(t *testing.T) {
 		}},
 		{"mode", "`csm-agent mode manage`", "not-managed", func(_ *world, m *member) { m.agent.Mode = agentv1.Mode_MODE_STAGE }},
 		{"held", "`csm-agent release`", "held", func(_ *world, m *member) { m.agent.Hold = "new disk" }},
-		{"frozen", "`csm cluster unfreeze prod`", "", func(w *world, m *member) {
+		{"frozen", "`csm cluster unfreeze prod --reason WHY -T default`", "", func(w *world, m *member) {
 			m.must(w.Freeze(ctx, cluster, "audit", time.Time{}, ann))
 		}},
 		{"", "", "", func(w *world, m *member) {

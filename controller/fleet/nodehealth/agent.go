@@ -3,7 +3,6 @@ package nodehealth
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
@@ -27,13 +26,13 @@ func (n Node) membershipProblems() []problem {
 	case n.Released != nil:
 		return []problem{onlyBlocking("released", n.describe("the cluster was released by %s: %s", n.Released.Actor, n.Released.Reason).
 			Do("to manage the ring again, create a cluster with another name and join its nodes to it"))}
-	case n.State == record.Pending:
+	case n.State == pending:
 		return []problem{onlyBlocking("not-joined", n.describe("no agent has joined yet").
 			Fix("run the output of {} on the node", "csm cluster join-command "+n.shortName()))}
-	case n.State == record.Suspended:
+	case n.State == suspended:
 		return []problem{blocking(AgentSuspended.On(n.Name, "the agent is suspended: %s", n.StateReason).
 			Fix("run {}", "csm node resume "+n.shortName()+" --reason ..."))}
-	case n.State == record.Revoked:
+	case n.State == revoked:
 		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
 			Fix("to use the node again, run {}", "csm node rejoin "+n.shortName()))}
 	}
@@ -56,7 +55,7 @@ func (n Node) stopProblems() (out []problem) {
 	case n.Agent.Mode != "" && !n.isManaged():
 		p := onlyBlocking("mode", notManaged.On(n.Name, "the agent is in mode %s and changes nothing", n.Agent.Mode).
 			Fix("run {} on the node", "csm-agent mode manage"))
-		if n.State == record.Active && slices.ContainsFunc(n.Stores, func(s Store) bool { return s.Installed > 0 && s.Issued }) {
+		if n.State == active && slices.ContainsFunc(n.Stores, func(s Store) bool { return s.Installed > 0 && s.Issued }) {
 			p.expected = false
 			p.Message += ", so it does not renew the certificate that CSM installed"
 		}

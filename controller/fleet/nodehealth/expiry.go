@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -22,15 +21,15 @@ func JudgeFrozenExpiry(name, scope, message string, left time.Duration) health.C
 
 // UnfreezeCommand returns the command that lifts the freeze of a scope.
 func UnfreezeCommand(scope string) string {
-	switch record.ScopeKind(scope) {
-	case record.System:
-		return "csm system unfreeze --reason WHY"
-	case "tenant":
-		return "csm tenant unfreeze " + resource.Last(scope) + " --reason WHY"
-	case "cluster":
+	switch {
+	case resource.Segment(scope, "nodes") != "":
+		return "csm node unfreeze " + resource.Short(scope) + " --reason WHY"
+	case resource.Segment(scope, "clusters") != "":
 		return "csm cluster unfreeze " + resource.Last(scope) + " --reason WHY"
+	case resource.Segment(scope, "tenants") != "":
+		return "csm tenant unfreeze " + resource.Last(scope) + " --reason WHY"
 	}
-	return "csm node unfreeze " + resource.Short(scope) + " --reason WHY"
+	return "csm system unfreeze --reason WHY"
 }
 
 // RenewCommand returns the command that gets a node a new certificate. CSM renews only the stores that it has taken over.

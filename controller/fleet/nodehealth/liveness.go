@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
@@ -45,7 +44,7 @@ var RemovalProposed = health.Define(health.Kind{Type: "removal-proposed", Scope:
 // Liveness says whether Cassandra runs on the node.
 func (n Node) Liveness() string {
 	switch {
-	case n.State != record.Active || n.Released != nil || n.Agent.Pushed && !n.Agent.Connected:
+	case n.State != active || n.Released != nil || n.Agent.Pushed && !n.Agent.Connected:
 		return Unknown
 	case !n.Agent.Connected:
 		return Unreachable

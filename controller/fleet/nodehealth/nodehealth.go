@@ -9,14 +9,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
+// The values of Node.State, as in the REST API. csm links this package, so it cannot import them from the state machine.
+const pending, active, suspended, revoked = "pending", "active", "suspended", "revoked"
+
 // Node holds all that a judgement reads.
 type Node struct {
-	// Name is the full name. State is that of the agent's identity, such as record.Active.
+	// Name is the full name. State is that of the agent's identity.
 	Name, State, StateReason string
 	Agent                    Agent
 	// Running is the agent's last report of Cassandra.
@@ -122,7 +124,7 @@ func (p problem) sentence() string { return p.Message + "; " + p.Remedy }
 // purpose has only the recorded ones.
 func (n Node) Conditions(now time.Time) []health.Condition {
 	all := slices.Clone(n.Recorded)
-	if n.State == record.Revoked || n.Released != nil {
+	if n.State == revoked || n.Released != nil {
 		return health.Fold(all)
 	}
 

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
@@ -14,7 +13,7 @@ var judged = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // wellNode returns a node without problems.
 func wellNode() Node {
-	return Node{Name: "tenants/default/clusters/prod/nodes/n1", State: record.Active, Running: true, PortsKnown: true,
+	return Node{Name: "tenants/default/clusters/prod/nodes/n1", State: active, Running: true, PortsKnown: true,
 		Agent: Agent{Mode: "manage", Connected: true, Transition: judged.Add(-time.Hour)},
 		Stores: []Store{{ID: "node", State: "proven", Installed: 7, Issued: true, Proved: true, Readable: true,
 			Leaf: health.Leaf{NotAfter: judged.AddDate(0, 0, 60)}}}}
@@ -36,9 +35,9 @@ func TestEachProblemOfANodeHasOneConditionWithANextStep(t *testing.T) {
 		"agent away":                  {away(time.Minute), "warning agent-away"},
 		"agent never came":            {func(n *Node) { n.Agent = Agent{Joined: judged.Add(-time.Hour)} }, "warning agent-away"},
 		"agent moves a store":         {func(n *Node) { away(time.Minute)(n); n.Claim = &Claim{} }, ""},
-		"suspended":                   {func(n *Node) { n.State = record.Suspended }, "error agent-suspended"},
-		"removed":                     {func(n *Node) { n.State = record.Revoked; away(time.Hour)(n); store("failed")(n) }, ""},
-		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: record.Pending} }, ""},
+		"suspended":                   {func(n *Node) { n.State = suspended }, "error agent-suspended"},
+		"removed":                     {func(n *Node) { n.State = revoked; away(time.Hour)(n); store("failed")(n) }, ""},
+		"never joined":                {func(n *Node) { *n = Node{Name: n.Name, State: pending} }, ""},
 		"held":                        {func(n *Node) { n.Agent.Hold = "switch swap" }, "warning held"},
 		"managed before":              {func(n *Node) { n.Agent.Mode = "observe" }, "warning not-managed"},
 		"observed from the first day": {func(n *Node) { n.Agent.Mode, n.Stores[0].Installed = "observe", 0 }, ""},
@@ -95,7 +94,7 @@ func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
 		{Starting, "Cassandra is starting", func(n *Node) { n.Findings = []Finding{{Code: "cassandra-starting", Severity: "info"}} }},
 		{Unreachable, "no controller hears", func(n *Node) { n.Agent.Connected = false }},
 		{Unknown, "as it should be at the last push", func(n *Node) { n.Agent.Connected, n.Agent.Pushed = false, true }},
-		{Unknown, "the agent is suspended", func(n *Node) { n.State = record.Suspended }},
+		{Unknown, "the agent is suspended", func(n *Node) { n.State = suspended }},
 		{Unknown, "the agent has reported no", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
 	} {
 		n := wellNode()

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
@@ -61,7 +60,7 @@ func (n Node) storeProblems() (out []problem) {
 		found := n.fileProblems(s)
 		for _, c := range slices.Concat(n.foreignConditions(s), n.moveConditions(s)) {
 			p := blocking(c)
-			p.expected = n.State != record.Active || !n.isManaged() // nothing was asked of this agent yet
+			p.expected = n.State != active || !n.isManaged() // nothing was asked of this agent yet
 			found = append(found, p)
 		}
 

@@ -73,7 +73,7 @@ func TestNagiosGetsItsStatesAndFigures(t *testing.T) {
 	} {
 		e := healthy()
 		c.change(&e)
-		code, line := nagios(e, doctor.DefaultLimits, checkNames)
+		code, line := nagios(e, doctor.DefaultLimits, health.Checks)
 		if code != c.code || !strings.HasPrefix(line, c.text) || strings.Contains(line, "\n") {
 			t.Errorf("%s: %d %s", name, code, line)
 		}
