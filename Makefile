@@ -2,18 +2,21 @@
 SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 MAKEFLAGS   += --no-print-directory
-# vet, staticcheck and tests share one build cache with the programs
-export GOFLAGS := -trimpath
+# vet, staticcheck and tests share one build cache with the programs. The linker drops DWARF, so the compiler need not write it.
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false
+# The compiler and tests in process have memory to spare. Real programs run without this setting.
+LESS_GC = GOGC=400
 
 RELEASE := $(shell cat packaging/VERSION)
 # A build between releases is named by its commit: as a semantic version, v1.0.0-5-gabc would be older than v1.0.0.
-VERSION ?= $(shell git describe --tags --exact-match --dirty 2>/dev/null || git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
+VERSION ?= $(shell git describe --tags --exact-match --dirty 2>/dev/null || git describe --always --abbrev=8 --dirty --exclude '*' 2>/dev/null || echo dev)
 CLI     := github.com/cassandra-security-manager/csm/shared/cli
 LDFLAGS  = -s -w -X $(CLI).Version=$(VERSION)
 # One set of flags for programs and tests, so that nothing is compiled twice.
 export CGO_ENABLED := 0
 GO      := go
-BUILD   := $(GO) build -ldflags "$(LDFLAGS)"
+BUILD   := $(LESS_GC) $(GO) build -ldflags "$(LDFLAGS)"
+COMPILE := $(LESS_GC) GO_LDFLAGS="$(LDFLAGS)" test/compile.sh
 BIN     := build/bin
 PROGRAMS = ./controller/cmd/csm-controller ./controller/cmd/csm ./agent/cmd/csm-agent
 # The newest Go Cryptographic Module that has a FIPS 140-3 certificate, as the toolchain knows it (docs/guides/fips.md).
@@ -36,8 +39,7 @@ setup: ## install what any test needs, or name the command that does
 build: programs cross ## the three programs into build/bin, and the agent for linux/arm64 and windows/amd64 (FIPS=1: in FIPS 140-3 mode)
 
 programs: pkcs11
-	@mkdir -p $(BIN)
-	$(LESS_GC) $(BUILD) -o $(BIN)/ $(PROGRAMS)
+	@$(COMPILE) $(BIN) $(PROGRAMS)
 
 # The one program that needs a C compiler: it loads the PKCS#11 library of an HSM.
 pkcs11:
@@ -97,11 +99,12 @@ images: ## container images, with SBOMs and a vulnerability report in build/imag
 test-images: setup ## build the images on local bases, and run them and deploy/compose under podman (root)
 	CSM_TEST_FULL=1 $(TEST) -timeout 60m -count=1 ./test/interop/images
 
-run: ## three regions and a real Cassandra ring: issue, install, hot-reload, prove, rotate, break
-	@test/setup.sh run
-	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
-	@exec $(BIN)/demo -bin $(BIN)
+# On a terminal the demonstration stays up until Ctrl-C. STAY=1 and STAY=0 decide that themselves.
+DEMO = $(BIN)/demo -bin $(BIN) $(if $(STAY),-stay=$(STAY))
+
+run: ## three regions and a real Cassandra ring: issue, install, hot-reload, prove, rotate, break (STAY=1 keeps them up)
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
+	@exec $(DEMO)
 
 # Lint vets, so tests do not. A fixed seed keeps random walks from failing an unrelated change; test-full draws new ones.
 TEST  = $(GO) test -vet=off
@@ -112,8 +115,6 @@ TIMES = build/test-times.log
 TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
 QUICK = $$($(GO) list ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... \
 	./packaging/... ./test/faults ./test/model/placement ./test/model/mutants ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
-# The compiler and tests in process have memory to spare. Real programs run without this setting.
-LESS_GC = GOGC=400
 # Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages,
 # tracing and years first build large programs of their own.
 E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|drills|fips|packages|tracing|years)$$')
@@ -130,7 +131,7 @@ test-e2e: ## real timers, programs and components, one scenario for each feature
 	@$(GO) run ./test/harness/ring/prepare
 	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 	$(TEST) -count=1 -timeout 15m -p 1 $(E2E) | tee -a $(TIMES)
-	CI=true $(MAKE) run
+	$(MAKE) run STAY=0
 
 slowest: ## the ten packages that took longest in the last make test and make test-e2e
 	@awk '$$3 ~ /^[0-9.]+s$$/ { printf "%6.0f s  %s\n", $$3, $$2 }' $(TIMES) | sort -rn | sed -n '1,10s#github.com/[^/]*/csm/##p'
@@ -276,33 +277,31 @@ bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals
 	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only large-fleet,storm
 
 drill-rotation: ## replace the root of a real ring of two data centres under load while things break (5 to 17 minutes)
-	@test/setup.sh run
-	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
-	@exec $(BIN)/demo -bin $(BIN) -story rotation -dir build/drill
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
+	@exec $(DEMO) -story rotation -dir build/drill
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure
 drill-secure: ## secure a stock ring of three under load, past a fallback link and a client without a password
-	@test/setup.sh run
-	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/securedrill
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/securedrill
 	@exec $(BIN)/securedrill -bin $(BIN)
 
-drill-hsm: setup pkcs11 ## lose, hang, slow down and empty the HSMs of a CA while certificates are issued (2 minutes)
-	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./test/cmd/hsmdrill
+drill-hsm: ## lose, hang, slow down and empty the HSMs of a CA while certificates are issued (2 minutes)
+	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/cmd/hsmdrill
+	@test/setup.sh test
+	@$(MAKE) pkcs11
 	@exec $(BIN)/hsmdrill -bin $(BIN)
 
 SEED  ?= 1
 SEEDS ?= 1
 AT_ONCE ?= 1
 faults: ## real controllers under generated faults: SEEDS=20 runs that many, SEED=17 repeats one (root; a minute each)
-	@mkdir -p $(BIN)
-	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./test/faults
+	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/faults
 	@exec $(BIN)/faults -bin $(BIN) -seed $(SEED) -seeds $(SEEDS) -at-once $(AT_ONCE)
 
-drill-region: setup ## lose the region of the leader, then another one, while certificates are issued (4 minutes)
-	@$(BUILD) -o $(BIN)/ ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/harness/fleetsim/cmd/fleetsim ./test/cmd/regiondrill
+drill-region: ## lose the region of the leader, then another one, while certificates are issued (4 minutes)
+	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./agent/cmd/csm-agent ./test/harness/fleetsim/cmd/fleetsim ./test/cmd/regiondrill
+	@test/setup.sh e2e
 	@exec $(BIN)/regiondrill -bin $(BIN)
 
 contract: ## record what a release promises (COMMIT=v1.2.0)

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tag=$(git describe --tags --abbrev=0 --match 'v[0-9]*' 2>/dev/null || true)
-commit=$(git rev-parse --short=10 HEAD)
+commit=$(git rev-parse --short=8 HEAD)
 if [ -z "$tag" ]; then
   echo "$(cat packaging/VERSION)~$(git rev-list --count HEAD).g$commit"
   exit

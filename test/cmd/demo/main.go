@@ -23,7 +23,8 @@ func main() {
 	cache := flag.String("cache", "build/cassandra", "folder where Cassandra's jars are kept")
 	name := flag.String("story", "renewal", "what is told: renewal or rotation")
 	only := flag.String("only", "", "run only the scenarios whose names contain this (for work on the demonstration itself)")
-	stay := flag.Bool("stay", os.Getenv("CI") != "true", "stay up at the end until Ctrl-C (default unless CI=true)")
+	attended := term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("CI") != "true"
+	stay := flag.Bool("stay", attended, "stay up at the end until Ctrl-C (default: on a terminal, unless CI=true)")
 	flag.Parse()
 	told, known := stories[*name]
 	if !known {
