@@ -3,6 +3,7 @@ SHELL       := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 MAKEFLAGS   += --no-print-directory
 # vet, staticcheck and tests share one build cache with the programs. The linker drops DWARF, so the compiler need not write it.
+# test/harness/gobuild repeats these flags.
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false
 # The compiler and tests in process have memory to spare. Real programs run without this setting.
 LESS_GC = GOGC=400

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 )
 
 const (
@@ -32,7 +34,7 @@ func Describe(tool, dir string) (map[string]string, error) {
 	run := exec.Command("go", "run", "-tags", "contract", "-overlay", overlay, "./"+controller, scratch, dir,
 		filepath.Join(tool, folder, "examples"))
 	run.Dir, run.Stdout, run.Stderr = dir, &said, &said
-	run.Env = append(os.Environ(), "GOFLAGS=-trimpath", "CGO_ENABLED=0") // as the Makefile builds, to reuse its cache
+	run.Env = gobuild.Env()
 	if err := run.Run(); err != nil {
 		return nil, fmt.Errorf("%s: %w\n%s", strings.Join(run.Args[:6], " "), err, said.String())
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 )
@@ -160,7 +161,7 @@ func (e *deployment) without(file, old, other string) string {
 	e.must(err)
 	e.must(os.WriteFile(overlay, list, 0o600))
 	build := exec.Command("go", "build", "-overlay", overlay, "-o", bin+"/", "./controller/cmd/csm-controller")
-	build.Dir, build.Env = "../../..", append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	build.Dir, build.Env = "../../..", gobuild.Env()
 	if out, err := build.CombinedOutput(); err != nil {
 		e.t.Fatalf("%v: %s", err, out)
 	}

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 )
 
 //go:embed shift.go.txt
@@ -47,9 +49,9 @@ func Build(dir string, packages ...string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	args := []string{"build", "-trimpath", "-overlay", overlay, "-o", dir + string(filepath.Separator)}
+	args := []string{"build", "-ldflags=-s -w", "-overlay", overlay, "-o", dir + string(filepath.Separator)}
 	cmd := exec.Command("go", append(args, packages...)...)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Env = gobuild.Env()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build with a shifted clock: %w: %s", err, out)
 	}

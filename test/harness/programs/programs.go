@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 )
 
 // Packages are the programs, relative to the root of the repository.
@@ -79,7 +81,7 @@ var shared = sync.OnceValues(func() (string, error) {
 func Build(ctx context.Context, source, dir string) error {
 	args := append([]string{"build", "-buildvcs=false", "-ldflags=-s -w", "-o", dir + "/"}, Packages...)
 	build := exec.CommandContext(ctx, "go", args...)
-	build.Dir, build.Env = source, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	build.Dir, build.Env = source, gobuild.Env()
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("building the programs: %w\n%s", err, out)
 	}
