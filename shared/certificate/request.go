@@ -117,9 +117,6 @@ func DecodeRequest(der []byte) (*x509.CertificateRequest, error) {
 
 // ProveRequest checks that a request is signed by its own key. It must pass before a certificate is issued.
 func ProveRequest(r *x509.CertificateRequest) error {
-	if provesP384(r) {
-		return nil
-	}
 	err := CheckSignature(r.Raw, r.SignatureAlgorithm, r.PublicKey)
 	if fault.HasReason(err, "cannot-sign") || fault.HasReason(err, "not-fips") {
 		return err
