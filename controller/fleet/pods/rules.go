@@ -48,6 +48,7 @@ type PodRule struct {
 	RuleSpec
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
+	Warnings   []string  `json:"warnings,omitempty" doc:"other rules that cover the same pods, and give them other names"`
 }
 
 // Rules declares pod rules. Their table belongs to the fleet's schema, because forgetting a cluster deletes them.

@@ -19,3 +19,20 @@ func TestOnlyASystemAdministratorLetsAPodRuleFetchKeys(t *testing.T) {
 	ada.prints(0, set, "fetched")
 	tom.prints(0, set+" --pod-prefix dc1- --service cql", "dc1-*", "cql")
 }
+
+func TestOverlappingPodRulesAreNamed(t *testing.T) {
+	t.Parallel()
+	ada, issuer := newUser(t), idtokentest.New(t)
+	ada.w.Cluster("pods")
+	set := "pod-rule set -c pods --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer " + issuer.URL +
+		" --keys " + ada.file("keys.json", issuer.JWKS)
+	const warning = "dc1 and dc2 cover the same pods"
+
+	ada.prints(0, set+" dc1 --domain dc1.db.svc")
+	ada.prints(0, set+" dc2 --domain dc2.db.svc --dry-run", warning)
+	ada.prints(0, set+" dc2 --domain dc2.db.svc", warning)
+	ada.prints(0, "pod-rule list -c pods", warning)
+
+	ada.prints(0, set+" dc2 --domain dc2.db.svc --pod-prefix dc2-")
+	ada.omits("pod-rule list -c pods -o json", warning)
+}

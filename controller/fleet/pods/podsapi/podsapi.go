@@ -2,6 +2,7 @@
 package podsapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Feature returns the routes of pod rules.
@@ -42,8 +44,14 @@ type setRequest struct {
 }
 
 func routes(a *rest.API, p pods.Pods) {
+	withWarnings := func(ctx context.Context, r pods.PodRule) (pods.PodRule, error) {
+		all, err := pods.Rules.Select(ctx, p.Store, `cluster = ?`, resource.Parent(r.Name))
+		r.Warnings = r.Overlaps(all)
+		return r, err
+	}
+
 	c := &storedapi.Collection[pods.PodRule, pods.PodRule]{API: a, Store: p.Store, Kind: pods.Rules, Parent: storedapi.Cluster,
-		Singular: "podRule", Param: "rule", Example: "dc1", Tag: "clusters"}
+		Singular: "podRule", Param: "rule", Example: "dc1", Tag: "clusters", View: withWarnings}
 	c.Serve("List the rules by which Kubernetes pods join a cluster", "Get a pod rule")
 	op := huma.Operation{OperationID: "setPodRule", Method: http.MethodPost, Path: storedapi.Cluster + "/podRules", Tags: []string{c.Tag},
 		Summary: "Create or replace a pod rule"}
@@ -53,7 +61,8 @@ func routes(a *rest.API, p pods.Pods) {
 			return nil, err
 		}
 		if err := p.SetRule(ctx, in.Name(), in.Body.ID, in.Body.RuleSpec, rest.Actor(ctx)); err != nil { // a dry run shows the rule too
-			return &rest.One[pods.PodRule]{Body: pods.PodRule{Name: name, RuleSpec: in.Body.RuleSpec}}, rest.Effect(err)
+			rule, readErr := withWarnings(ctx, pods.PodRule{Name: name, RuleSpec: in.Body.RuleSpec})
+			return &rest.One[pods.PodRule]{Body: rule}, cmp.Or(rest.Effect(err), readErr)
 		}
 		return c.Answer(ctx, name)
 	})

@@ -2,6 +2,7 @@
 package podscli
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,7 +24,9 @@ func rulesView(s *cli.Session, rules []api.PodRule) ui.View {
 	t := &ui.Table{Columns: []ui.Column{{Name: "RULE"}, {Name: "NAMESPACE"}, {Name: "SERVICE ACCOUNT"}, {Name: "NETWORKS"},
 		{Name: "PODS"}, {Name: "SERVICES", Wide: true}, {Name: "KEYS", Wide: true},
 		{Name: "DOMAIN", Wide: true}, {Name: "ISSUER", Wide: true}, {Name: "UPDATED"}}}
+	var warnings []string
 	for _, r := range rules {
+		warnings = append(warnings, r.Warnings...)
 		keys := "stored"
 		if r.Keys == "" {
 			keys = "fetched"
@@ -31,6 +34,9 @@ func rulesView(s *cli.Session, rules []api.PodRule) ui.View {
 		t.Add(resource.Last(r.Name), r.Namespace, r.ServiceAccount, strings.Join(r.Networks, ","), r.PodPrefix+"*",
 			strings.Join(r.Services, ","), keys, r.Domain, r.Issuer, s.Ago(r.UpdateTime))
 	}
+
+	slices.Sort(warnings)
+	s.Warn(slices.Compact(warnings)) // both rules of a pair have the warning
 	return ui.View{Table: t}
 }
 
