@@ -8,6 +8,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -174,6 +175,10 @@ func TestAnIssuedCertificateIsReplacedOnlyWhenDue(t *testing.T) {
 			Actor: "csm1",
 			Path:  path, Issue: issuer.Issue, Issuer: cas.Issuer, Clock: log.Clock,
 			Record: func(ctx context.Context, name string) (*ledger.Certificate, error) {
+				if !ledger.BodiesAreOptional(ctx) {
+					return nil, errors.New("the ledger's ring is down")
+				}
+
 				c, err := records.Get(ctx, name)
 				if err == nil && string(c.DER) == revoked {
 					c.State = ledger.Revoked

@@ -81,7 +81,7 @@ func (s *Issued) isDue(ctx context.Context, names certificate.Names) (bool, erro
 		return true, nil
 	}
 	id := certificate.Hex(certificate.Fingerprint(s.current.Leaf.Raw))
-	record, err := s.Record(ctx, resource.Certificate(s.tenant(), id))
+	record, err := s.Record(ledger.OptionalBodies(ctx), resource.Certificate(s.tenant(), id))
 	if err != nil {
 		if fault.Is(err, fault.NotFound) { // another tenant is configured, or a backup was restored
 			return true, nil

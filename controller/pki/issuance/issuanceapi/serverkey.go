@@ -139,8 +139,8 @@ func (s *api) certificateKey(ctx context.Context, tenant, id string) (*rest.Body
 }
 
 func (s *api) nameCertificate(ctx context.Context, k *CertificateKey) error {
-	cs, _, err := s.Ledger.List(ctx, ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)},
-		ledger.Page{Size: 1})
+	cs, _, err := s.Ledger.List(ledger.OptionalBodies(ctx),
+		ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)}, ledger.Page{Size: 1})
 	if err == nil && len(cs) > 0 {
 		k.Certificate = cs[0].Name
 	}
