@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -173,7 +174,10 @@ func (s *api) setApplication(ctx context.Context, name string, revision uint64,
 		return nil, err
 	}
 	b.Owners = canonicalAll(b.Owners)
-	if err := s.checkSubjects(ctx, b.Owners...); err != nil {
+	added := slices.DeleteFunc(slices.Clone(b.Owners), func(owner string) bool {
+		return slices.Contains(rights.Policy.RightsOf(&rest.Principal{Subject: owner}).Applications, name)
+	})
+	if err := cmp.Or(checkForeignRules(ctx, name, added...), s.checkSubjects(ctx, b.Owners...)); err != nil {
 		return nil, err
 	}
 	if b.Authority, err = s.authorityOf(ctx, resource.Segment(name, "tenants"), b.Authority); err != nil {

@@ -1,6 +1,7 @@
 package accessapi
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -137,7 +138,7 @@ func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBindi
 	if err := s.checkScope(ctx, b.Scope); err != nil {
 		return nil, err
 	}
-	if err := s.checkSubjects(ctx, b.Subject); err != nil {
+	if err := cmp.Or(checkForeignRules(ctx, b.Scope, b.Subject), s.checkSubjects(ctx, b.Subject)); err != nil {
 		return nil, err
 	}
 	ttl, err := s.setExpiry(ctx, &b, in.Body.TTL)

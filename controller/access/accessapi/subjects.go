@@ -56,6 +56,31 @@ func (s *api) checkSubjects(ctx context.Context, subjects ...string) error {
 	return nil
 }
 
+// checkForeignRules refuses to give another tenant's trust rule a right in scope, unless the caller may change that rule.
+// Changing a rule needs all its rights, so the grant would lock out the rule's own tenant. No other kind of subject belongs
+// to a tenant.
+func checkForeignRules(ctx context.Context, scope string, subjects ...string) error {
+	for _, text := range subjects {
+		subject, err := rbac.ParseSubject(text)
+		if err != nil {
+			return err
+		}
+
+		owner := resource.Tenant(subject.Source)
+		if subject.Kind != rbac.TrustRule || scope == rest.SystemScope || rest.Contains(owner, scope) {
+			continue
+		}
+
+		if err := rest.Authorize(ctx, "trustRule:update", owner); fault.Is(err, fault.Refused) {
+			return fault.New(fault.Refused, "not-allowed", "%s belongs to another tenant, whose trust rules you cannot change", text).
+				Do("create a rule in your tenant with `csm access trust-rule create`, or ask an administrator of both tenants")
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (s *api) checkLocalSubject(ctx context.Context, subject rbac.Subject) (err error) {
 	var remedy string
 	switch subject.Kind {

@@ -89,6 +89,21 @@ func (s Spec) checkNarrow() error {
 	return fault.New(fault.Invalid, "rule-too-wide", "the rule would accept every token of the issuer").Do("add a claim, such as sub")
 }
 
+// Narrows reports whether s accepts only tokens that old accepts too, and gives them no longer access.
+func (s Spec) Narrows(old Spec) bool {
+	for name, patterns := range old.Claims {
+		// A star in the new value can only match a star in the old pattern, so matching also compares two patterns.
+		isNew := func(value string) bool {
+			return !slices.ContainsFunc(patterns, func(pattern string) bool { return matches(pattern, value) })
+		}
+		if len(s.Claims[name]) == 0 || slices.ContainsFunc(s.Claims[name], isNew) {
+			return false
+		}
+	}
+
+	return s.source() == old.source() && s.Audience == old.Audience && s.TTL <= old.TTL
+}
+
 func matchesAll(pattern string) bool { return strings.Trim(pattern, "*") == "" }
 
 // leavesOwnerOpen is true for "acme*", which also matches "acme-evil/x", and false for "acme/*".

@@ -92,7 +92,12 @@ func (s *api) create(ctx context.Context, name string, b NewTrustRule) error {
 	if err := s.addRole(ctx, c, resource.Segment(name, "tenants"), b); err != nil {
 		return err
 	}
-	return s.set(ctx, c, trustrule.Spec{}, b.TrustRuleBody)
+
+	spec, err := s.specOf(ctx, b.TrustRuleBody)
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, c, trustrule.Spec{}, spec)
 }
 
 // addRole puts the requested role into the command, if the caller could also grant it by a role binding.
@@ -126,10 +131,19 @@ func (s *api) addRole(ctx context.Context, c *clusterv1.SetTrustRule, tenant str
 }
 
 func (s *api) update(ctx context.Context, old trustrule.Rule, b TrustRuleBody) error {
-	if err := s.checkHoldsRightsOf(ctx, old.Name); err != nil {
+	spec, err := s.specOf(ctx, b)
+	if err != nil {
 		return err
 	}
-	return s.set(ctx, &clusterv1.SetTrustRule{Name: old.Name, Revision: old.Revision}, old.Spec, b)
+
+	// A narrower rule admits no one new, so its roles elsewhere do not stand in the way. Its expiry then stays.
+	if err := s.checkHoldsRightsOf(ctx, old.Name); fault.Is(err, fault.Refused) && spec.Narrows(old.Spec) {
+		spec.Expires = old.Expires
+	} else if err != nil {
+		return err
+	}
+
+	return s.set(ctx, &clusterv1.SetTrustRule{Name: old.Name, Revision: old.Revision}, old.Spec, spec)
 }
 
 // checkHoldsRightsOf keeps a caller from gaining a rule's rights by pointing it at an issuer of their own.
@@ -141,13 +155,15 @@ func (s *api) checkHoldsRightsOf(ctx context.Context, name string) error {
 	return own.MayActAs(&rest.Principal{Subject: trustrule.Subject(name)})
 }
 
-func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.Spec, b TrustRuleBody) error {
+// specOf returns the rule that a request describes, and checks it.
+func (s *api) specOf(ctx context.Context, b TrustRuleBody) (trustrule.Spec, error) {
 	ttl, err := rest.Span("ttl", b.TTL)
 	spec := trustrule.Spec{Issuer: b.Issuer, Audience: b.Audience, Claims: b.Claims, TTL: cmp.Or(ttl, trustrule.DefaultTTL),
-		JWKS: b.JWKS, CA: b.CA}
-	if err := cmp.Or(rest.RefuseLimited(ctx), err, spec.Check()); err != nil {
-		return err
-	}
+		JWKS: b.JWKS, CA: b.CA, Expires: s.logins.CapExpiry(ctx, time.Time{})}
+	return spec, cmp.Or(rest.RefuseLimited(ctx), err, spec.Check())
+}
+
+func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old, spec trustrule.Spec) (err error) {
 	if to := spec.ConnectsTo(); to.URL != "" && to != old.ConnectsTo() {
 		if err := rest.Authorize(ctx, discover, rest.SystemScope); fault.Is(err, fault.Refused) {
 			return fault.New(fault.Refused, "not-allowed", "only an administrator of the system can make controllers connect to %s",
@@ -156,7 +172,7 @@ func (s *api) set(ctx context.Context, c *clusterv1.SetTrustRule, old trustrule.
 			return err
 		}
 	}
-	spec.Expires = s.logins.CapExpiry(ctx, time.Time{})
+
 	if c.Spec, err = json.Marshal(spec); err != nil {
 		return err
 	}

@@ -134,3 +134,30 @@ func TestEachRunOfAPipelineGetsItsOwnBundle(t *testing.T) {
 	job.env["CSM_API_KEY"] = strings.TrimSpace(job.prints(0, "trust-rule login deploy --id-token-file "+job.file("token", job.env["CSM_ID_TOKEN"])))
 	job.prints(3, "api POST /v1/account/apiKeys --data {\"label\":\"mine\"}")
 }
+
+func TestOneTenantCannotLockTheTrustRuleOfAnother(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	tina, gina := ada.holderWithoutRole("tina"), ada.holderWithoutRole("gina")
+	ada.prints(0, "tenant create globex")
+	ada.prints(0, "access grant administrator certificate:tina -T default --yes")
+	ada.prints(0, "access grant administrator certificate:gina -T globex --yes")
+	gina.prints(0, "trust-rule create deploy -T globex --issuer github --claim repository=globex/shop")
+	const update = "trust-rule update deploy -T globex "
+
+	tina.prints(3, "access grant viewer trustrule:globex/deploy --yes", "another tenant")
+	tina.prints(3, "access grant viewer trustrule:globex/missing --yes", "another tenant")
+	tina.prints(3, "app register orders --owner trustrule:globex/deploy", "another tenant")
+	tina.prints(0, "access grant viewer certificate:gina --yes")
+	gina.prints(0, update+"--claim repository=globex/*")
+
+	// Through a group, the rule does get rights that its tenant lacks.
+	ada.prints(0, "group add pipelines trustrule:globex/deploy")
+	tina.prints(0, "access grant operator group:pipelines --yes")
+	gina.prints(0, update+"--claim repository=globex/shop* --claim ref=main --ttl 5m")
+	for _, wider := range []string{"--ttl 6m", "--audience other", "--claim repository=globex/shop*",
+		"--claim repository=globex/* --claim ref=main"} {
+		gina.prints(3, update+wider, "cannot pass on")
+	}
+	gina.prints(0, "trust-rule delete deploy -T globex --yes")
+}
