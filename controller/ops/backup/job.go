@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -26,6 +27,29 @@ func (b *Backups) JobKinds() []jobs.Kind {
 		{Name: createJob, Permission: "backup:create", Run: b.runCreate, CanRun: b.canCreate},
 		{Name: verifyJob, Permission: "backup:verify", Run: b.runVerify, CanRun: b.canVerify},
 	}
+}
+
+// FailedJobs returns the names of the jobs that were to write or verify a backup, and failed or were cancelled.
+func (b *Backups) FailedJobs(ctx context.Context, id string) (names []string, err error) {
+	all, err := b.Jobs.List(ctx, "")
+	if err != nil {
+		return nil, fmt.Errorf("list the jobs of backup %s: %w", id, err)
+	}
+
+	for _, job := range all {
+		if job.Kind != createJob && job.Kind != verifyJob || !job.State.Finished() || job.State == jobs.Succeeded {
+			continue
+		}
+
+		var params jobParams
+		if err := job.Params(&params); err != nil {
+			return nil, err
+		}
+		if params.Backup == id {
+			names = append(names, job.Name)
+		}
+	}
+	return names, nil
 }
 
 func (b *Backups) tryAcquire() bool {

@@ -49,4 +49,9 @@ func TestWaitingForABackupEndsWithItsJobOrTheTimeout(t *testing.T) {
 	close(stalled)
 	u.w.WaitForJobs()
 	u.prints(1, "backup create --wait --timeout 1m", "csm job retry backup-")
+
+	cron := u.holderWithoutRole("cron")
+	u.prints(0, "role create backups --system --allow backup:create,backup:get")
+	u.prints(0, "access grant backups certificate:cron --system --yes")
+	cron.prints(1, "backup create --wait --timeout 1m", "needs the permission job:get")
 }

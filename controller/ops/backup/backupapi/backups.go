@@ -35,6 +35,7 @@ type Backup struct {
 	OldShare   bool        `json:"oldShare,omitempty" doc:"the recovery share was replaced after it, so a restore needs an earlier one"`
 	Notes      []string    `json:"notes,omitempty" doc:"which key a restore needs, and what the backup does not hold"`
 	Job        string      `json:"job,omitempty" doc:"in the answer to create and verify: the job that does the work" example:"system/jobs/backup-1842"`
+	FailedJobs []string    `json:"failedJobs,omitempty" doc:"in the answer to get: its jobs that failed or were cancelled"`
 }
 
 // BackupLock is an active object lock, as the bucket reported it within the last hour.
@@ -107,7 +108,13 @@ func (s *api) backups() {
 			Path
 			rest.Read
 		}) (*rest.One[Backup], error) {
-			return one(s.Backups.Get(ctx, in.Backup))
+			out, err := one(s.Backups.Get(ctx, in.Backup))
+			if err != nil {
+				return nil, err
+			}
+
+			out.Body.FailedJobs, err = s.Backups.FailedJobs(ctx, in.Backup)
+			return out, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "createBackup", Method: http.MethodPost, Path: base, Tags: tags,
 		DefaultStatus: http.StatusAccepted,

@@ -111,7 +111,7 @@ func verify(a *cli.App) *cobra.Command {
 func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) error {
 	ctx, stop := s.WaitContext()
 	defer stop()
-	was, job := b.Revision, b.Job
+	was, job := b.Revision, jobscli.Watch{Job: b.Job}
 	var jobFailure error
 	for s.Wait && !s.DryRun {
 		if b.VerifyTime.After(since) && b.Problem != "" {
@@ -132,7 +132,7 @@ func follow(s *cli.Session, raw json.RawMessage, b api.Backup, since time.Time) 
 		if err != nil {
 			return err
 		}
-		jobFailure = jobscli.Failed(s, job)
+		jobFailure = job.Failure(s, b.FailedJobs)
 		if b, raw, err = cli.Get(s, op.GetBackup(b.Name)); err != nil {
 			return err
 		}

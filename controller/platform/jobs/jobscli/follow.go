@@ -3,6 +3,7 @@ package jobscli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,17 +56,31 @@ func Await(s *cli.Session, name string) error {
 	return failure(j, name)
 }
 
-// Failed returns an error if the job has ended without success. It is for a command that follows the result of a job
-// and works without the job, so it returns nil if the job has no name or cannot be read.
-func Failed(s *cli.Session, name string) error {
-	if name == "" {
-		return nil
+// Watch tells a command that follows the result of a job when that job has failed.
+type Watch struct {
+	// Job is empty if the controllers record no jobs yet.
+	Job string
+
+	refused bool
+}
+
+// Failure returns an error if the job has ended without success. A caller without job:get learns that only from
+// knownFailed, the failed jobs that the result names. Other errors leave the question to the next call.
+func (w *Watch) Failure(s *cli.Session, knownFailed []string) error {
+	if w.Job != "" && !w.refused {
+		j, raw, err := cli.Get(s, op.GetJob(w.Job))
+		if err == nil && !j.EndTime.IsZero() && j.State != "succeeded" {
+			return failure(job{j, raw}, w.Job)
+		}
+		w.refused = fault.Is(err, fault.Refused)
 	}
-	j, raw, err := cli.Get(s, op.GetJob(name))
-	if err != nil || j.EndTime.IsZero() || j.State == "succeeded" {
-		return nil
+
+	if slices.Contains(knownFailed, w.Job) {
+		id := resource.Last(w.Job)
+		return fault.New(fault.Internal, "job-failed", "job %s failed or was cancelled", id).
+			Do("`csm job get %s` shows why; it needs the permission job:get", id)
 	}
-	return failure(job{j, raw}, name)
+	return nil
 }
 
 func failure(j job, name string) error {
