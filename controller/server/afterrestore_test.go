@@ -2,6 +2,7 @@ package server
 
 import (
 	"log/slog"
+	"maps"
 	"strings"
 	"testing"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 )
@@ -23,12 +25,12 @@ func TestEachFeatureDeclaresWhatItDoesAfterARestore(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	unknown := maps.Clone(afterRestore)
 	for _, f := range features {
 		name := f.state.Name
-		p, declared := afterRestore[name]
-		if !declared || p.held != "" && p.waits == "" {
-			t.Errorf("afterRestore must say what %s does after a restore, and which of its work waits", name)
-		}
+		p := afterRestore[name]
+		delete(unknown, name)
 		for _, id := range strings.Fields(p.refused) {
 			if !strings.Contains(string(document), "operationId: "+id+"\n") {
 				t.Errorf("%s refuses %s, which is no operation", name, id)
@@ -39,12 +41,18 @@ func TestEachFeatureDeclaresWhatItDoesAfterARestore(t *testing.T) {
 		}
 		for _, l := range f.serve(s).Loops {
 			switch {
-			case listsLoop(p.local, l) || listsLoop(p.live, l):
-			case !listsLoop(p.held, l):
-				t.Errorf("afterRestore must list the loop %q of %s as local, live or held", l.Name, name)
+			case l.AfterRestore == 0:
+				t.Errorf("the loop %q of %s must set AfterRestore", l.Name, name)
+			case l.AfterRestore != feature.Held:
+			case p.waits == "":
+				t.Errorf("the loop %q is held, so afterRestore must say which work of %s waits", l.Name, name)
 			case l.Every == 0 && l.Rest == 0:
 				t.Errorf("the loop %q runs only once, so it would not start when the hold ends", l.Name)
 			}
 		}
+	}
+
+	for name := range unknown {
+		t.Errorf("afterRestore lists %s, which is no feature", name)
 	}
 }

@@ -170,7 +170,7 @@ func (s Services) features() (out []feature.Feature) {
 	for _, f := range features {
 		if f.serve != nil {
 			built := f.serve(s)
-			built.Loops = afterRestore[f.state.Name].gate(s.Env, built.Loops)
+			built.Loops = gateLoops(s.Env, built.Loops)
 			s.health.Add(built.Conditions, built.Diagnose)
 			out = append(out, built)
 		}

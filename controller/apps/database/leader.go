@@ -133,7 +133,8 @@ func (s *Service) runTask(ctx context.Context, t task) time.Duration {
 // Loops returns the background work of the service.
 func (s *Service) Loops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "update database roles", Leader: true, ByTenant: true, Every: 2 * time.Second, Wake: []string{workSignal}, Run: s.lead},
-		{Name: "close idle CQL sessions", Run: s.closeIdle},
+		{Name: "update database roles", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: 2 * time.Second,
+			Wake: []string{workSignal}, Run: s.lead},
+		{Name: "close idle CQL sessions", AfterRestore: feature.Local, Run: s.closeIdle},
 	}
 }

@@ -58,10 +58,11 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.proofRoutes()
 		},
 		Loops: []feature.Loop{
-			{Name: "record audit events", Run: env.Events.Run},
-			{Name: "seal the audit log", Leader: true, Every: sealEvery, Run: sealer.Seal},
-			{Name: "sign audit checkpoints", Every: 10 * time.Second, Wake: []string{audit.Checkpoints}, Run: witness.Cosign},
-			{Name: "watch the clock", Every: time.Second, Run: func(ctx context.Context) error {
+			{Name: "record audit events", AfterRestore: feature.Local, Run: env.Events.Run},
+			{Name: "seal the audit log", AfterRestore: feature.Local, Leader: true, Every: sealEvery, Run: sealer.Seal},
+			{Name: "sign audit checkpoints", AfterRestore: feature.Local, Every: 10 * time.Second, Wake: []string{audit.Checkpoints},
+				Run: witness.Cosign},
+			{Name: "watch the clock", AfterRestore: feature.Local, Every: time.Second, Run: func(ctx context.Context) error {
 				clock.Observe(ctx, env.Clock.Now(), time.Now())
 				return nil
 			}},

@@ -13,7 +13,8 @@ import (
 // replaceCompromisedLoop returns the loop that replaces certificates which were revoked for key compromise. After any other
 // revocation an operator decides whether to run `csm node renew`.
 func (d Deps) replaceCompromisedLoop() feature.Loop {
-	return feature.Loop{Name: "replace certificates with compromised keys", Leader: true, Every: 5 * time.Second,
+	return feature.Loop{Name: "replace certificates with compromised keys", AfterRestore: feature.Live, Leader: true,
+		Every: 5 * time.Second,
 		Run: func(ctx context.Context) error {
 			var leaves []fleet.Leaf
 			err := d.Env.Store.View(ctx, func(ctx context.Context, q state.Querier) error {

@@ -40,7 +40,8 @@ func Feature(d Deps) feature.Feature {
 		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
-			{Name: "tell what expires under a freeze", Leader: true, Every: time.Minute, Run: d.Fleet.WatchFreezes}}}
+			{Name: "tell what expires under a freeze", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+				Run: d.Fleet.WatchFreezes}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -195,6 +196,11 @@ func (a *Archive) write(ctx context.Context, records []Record) (written []*clust
 // expired returns the IDs of the segments whose retention period has ended and that no hold covers.
 func (a *Archive) expired(ctx context.Context) ([]string, error) {
 	return state.Read(ctx, a.State, func(ctx context.Context, q state.Querier) (ids []string, err error) {
+		// A restored state may lack a later legal hold or a longer period.
+		if restore, err := restored.Read(ctx, q); err != nil || restore.Held {
+			return nil, err
+		}
+
 		tenants, err := state.Collect(ctx, q, state.Text,
 			`SELECT tenant FROM retention_periods WHERE certificates_ms > 0 OR audit_ms > 0 ORDER BY tenant`)
 		if err != nil {

@@ -47,9 +47,10 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		Routes:      s.routes,
 		Jobs:        []jobs.Kind{{Name: cassandra.JobKind, Permission: permissionMigrate, Run: s.migrator.Run, CanRun: s.canRun}},
 		Loops: []feature.Loop{
-			{Name: "report access to the ledger", Every: 2 * time.Second, Run: s.reportAccess},
-			{Name: "drain the ledger's outbox", Leader: true, Every: time.Second, Run: s.drain},
-			{Name: "delete expired certificates from Cassandra", Leader: true, Every: 6 * time.Hour, Run: s.deleteExpired},
+			{Name: "report access to the ledger", AfterRestore: feature.Live, Every: 2 * time.Second, Run: s.reportAccess},
+			{Name: "drain the ledger's outbox", AfterRestore: feature.Live, Leader: true, Every: time.Second, Run: s.drain},
+			{Name: "delete expired certificates from Cassandra", AfterRestore: feature.Held, Leader: true, Every: 6 * time.Hour,
+				Run: s.deleteExpired},
 		},
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{s.metrics()},

@@ -39,7 +39,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 	return feature.Feature{
 		Permissions: rest.Permissions{permission: rest.Readers},
 		Routes:      func(a *rest.API) { routes(a, d) },
-		Loops:       []feature.Loop{{Name: "connect to the ledger's ring", Run: d.Keyspace.Run}},
+		Loops:       []feature.Loop{{Name: "connect to the ledger's ring", AfterRestore: feature.Live, Run: d.Keyspace.Run}},
 		Conditions: func(context.Context) ([]health.Condition, error) {
 			return conditions(d.Keyspace.Status(), env.Controller), nil
 		},

@@ -58,6 +58,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		},
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{s.metrics()},
-		Loops:      []feature.Loop{{Name: "shred the keys of deleted tenants", Leader: true, Every: 5 * time.Minute, Run: s.shredDeleted}},
+		Loops: []feature.Loop{{Name: "shred the keys of deleted tenants", AfterRestore: feature.Held, Leader: true,
+			Every: 5 * time.Minute, Run: s.shredDeleted}},
 	}
 }

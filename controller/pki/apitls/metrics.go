@@ -22,7 +22,7 @@ const expiryWarning = 21 * 24 * time.Hour
 func (p *Port) Feature(controller string) feature.Feature {
 	f := feature.Feature{Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{notAfter}, Collect: p.collect}}}
 	if p.Source != nil {
-		f.Loops = []feature.Loop{{Name: "refresh the API certificate", Run: p.Run}}
+		f.Loops = []feature.Loop{{Name: "refresh the API certificate", AfterRestore: feature.Local, Run: p.Run}}
 		f.Conditions = func(context.Context) ([]health.Condition, error) { return p.conditions(controller), nil }
 	}
 	return f

@@ -5,10 +5,24 @@ import (
 	"time"
 )
 
+// RestoreMode says whether a loop runs on a restored state, which may be older than the nodes.
+type RestoreMode int
+
+const (
+	// Held loops wait for `csm backup resume`, because they could harm a node or lose data. They need Every or Rest.
+	Held RestoreMode = iota + 1
+	// Live loops run at once. A rehearsal omits them, because they have effects outside the controller.
+	Live
+	// Local loops run at once, and also in a rehearsal.
+	Local
+)
+
 // Loop is a recurring background task.
 type Loop struct {
 	// Name identifies the loop in error logs.
 	Name string
+	// AfterRestore is required. A loop without it is held.
+	AfterRestore RestoreMode
 	// Leader restricts a loop with Every or Rest to the leader. A run is cancelled when leadership is lost.
 	Leader bool
 	// ByTenant is for a leader's loop that needs the keys of tenants. The part of a tenant that is bound to regions then

@@ -42,7 +42,7 @@ func Feature(env feature.Env, logins *login.Service, directories []ldap.Config, 
 		Conditions: a.conditions}
 	if len(a.sources) > 0 {
 		logins.AddSources(a.loginSources)
-		f.Loops = []feature.Loop{{Name: "probe the login sources", Run: a.probe}}
+		f.Loops = []feature.Loop{{Name: "probe the login sources", AfterRestore: feature.Live, Run: a.probe}}
 	}
 	return f
 }

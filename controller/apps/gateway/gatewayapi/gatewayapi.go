@@ -52,7 +52,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			Clock: env.Clock, Logger: env.Logger})
 		key, stop := fmt.Sprintf("gateways[%d].", i), func(context.Context) { p.Close() }
 		s.proxies = append(s.proxies, p)
-		f.Loops = append(f.Loops, feature.Loop{Name: "follow the ring of gateway " + c.Name, Run: p.Follow})
+		f.Loops = append(f.Loops, feature.Loop{Name: "follow the ring of gateway " + c.Name, AfterRestore: feature.Live, Run: p.Follow})
 		f.Listeners = append(f.Listeners,
 			feature.Listener{Key: key + "listen_metadata", Address: c.ListenMetadata, Serve: p.ServeMetadata, Stop: stop},
 			feature.Listener{Key: key + "listen_cql", Address: c.ListenCQL, Serve: p.ServeCQL, Stop: stop})

@@ -265,3 +265,34 @@ func TestAnIncidentOfTheLostPeriodIsResolved(t *testing.T) {
 	u.wantText(<-received, key+`-2"`, `"event_action":"resolve"`)
 	u.wantText(<-received, key+`"`, `"event_action":"resolve"`)
 }
+
+func TestAHoldKeepsTheExitCodeOfStatus(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "status")
+
+	u.beginEra(restored.FromBackup)
+	u.prints(0, "status -o json", "restore-held", "csm backup resume")
+}
+
+func TestAHeldSystemArchivesButDeletesNothing(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.prints(0, "certificate issue --ca internal --ttl 24h --csr "+u.csrFile("app.example"))
+	u.confirms("retention set -T default --keep-certificates 365d --reason policy")
+	u.w.Pass(400 * day)
+	u = u.holding("olga", "administrator", "system") // the first login has expired
+	runRetention := func() {
+		u.prints(0, "retention run --older-than 7d")
+		u.must(u.w.Env.Jobs.Claim(t.Context()))
+		u.w.WaitForJobs()
+	}
+
+	u.beginEra(restored.FromBackup)
+	runRetention()
+	id := u.onlyID("retention segments -T default --kind certificates")
+
+	u.confirms("backup resume")
+	runRetention()
+	u.omits("retention segments -T default --kind certificates", id)
+}

@@ -31,7 +31,8 @@ func Feature(env feature.Env, writeRoles migration.RoleWriter) feature.Feature {
 		Routes:     func(a *rest.API) { api{a, m, writeRoles}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
 		Metrics:    []feature.Metrics{metrics(m)},
-		Loops: []feature.Loop{{Name: "carry on migrations", Leader: true, Every: time.Second, Rest: 50 * time.Millisecond, Sparing: true,
+		Loops: []feature.Loop{{Name: "carry on migrations", AfterRestore: feature.Held, Leader: true, Every: time.Second,
+			Rest: 50 * time.Millisecond, Sparing: true,
 			Wake: []string{ring.HealthSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
 }
 

@@ -36,7 +36,8 @@ func Feature(p *push.Pusher) feature.Feature {
 			api{a, p}.settingsRoutes()
 			api{a, p}.targetRoutes()
 		},
-		Loops:      []feature.Loop{{Name: "push over SSH", Leader: true, ByTenant: true, Every: time.Second, Run: p.Lead}},
+		Loops: []feature.Loop{{Name: "push over SSH", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Second,
+			Run: p.Lead}},
 		Conditions: p.Conditions,
 		Metrics:    []feature.Metrics{metrics(p)},
 	}

@@ -31,8 +31,9 @@ const pause = 100 * time.Millisecond
 // Feature returns the routes, the metrics and the leader's loop of rollouts.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "carry on rollouts", Leader: true, Every: time.Second, Rest: pause, Sparing: true,
-			Wake: []string{ring.HealthSignal}, Run: d.Rollouts.Watch}}}
+		Loops: []feature.Loop{{Name: "carry on rollouts", AfterRestore: feature.Held, Leader: true, Every: time.Second, Rest: pause,
+			Sparing: true,
+			Wake:    []string{ring.HealthSignal}, Run: d.Rollouts.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -24,7 +24,8 @@ type api struct {
 // Feature returns the routes, the metrics and the leader's loop of rotations.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "carry on rotations", Leader: true, Every: time.Second, Sparing: true, Run: d.Rotations.Watch}}}
+		Loops: []feature.Loop{{Name: "carry on rotations", AfterRestore: feature.Held, Leader: true, Every: time.Second, Sparing: true,
+			Run: d.Rotations.Watch}}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -25,7 +25,8 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	scheduler := &systemca.Scheduler{Rotations: d.SystemCA, OnlyExpired: !d.Automatic}
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.SystemCA.Conditions,
-		Loops: []feature.Loop{{Name: "rotate the system CA in time", Leader: true, Every: 10 * time.Second, Run: scheduler.Run}}}
+		Loops: []feature.Loop{{Name: "rotate the system CA in time", AfterRestore: feature.Live, Leader: true, Every: 10 * time.Second,
+			Run: scheduler.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

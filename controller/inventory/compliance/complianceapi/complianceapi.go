@@ -102,9 +102,10 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.remediationRoutes(a)
 		},
 		Loops: []feature.Loop{
-			{Name: "assess compliance", Leader: true, ByTenant: true, Every: time.Minute, Run: s.assessDue},
-			{Name: "follow remediations", Leader: true, ByTenant: true, Every: 2 * time.Second, Run: s.remedies.Follow},
-			{Name: "start remediations", Leader: true, Every: time.Minute, Run: s.remedies.Automate},
+			{Name: "assess compliance", AfterRestore: feature.Local, Leader: true, ByTenant: true, Every: time.Minute, Run: s.assessDue},
+			{Name: "follow remediations", AfterRestore: feature.Held, Leader: true, ByTenant: true, Every: 2 * time.Second,
+				Run: s.remedies.Follow},
+			{Name: "start remediations", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: s.remedies.Automate},
 		},
 		Jobs: []jobs.Kind{{Name: assessJob, Permission: "assessment:run", Run: func(ctx context.Context, run *jobs.Run) (any, error) {
 			return nil, s.assessor.Assess(ctx, resource.Segment(run.Target, "tenants"))

@@ -34,8 +34,9 @@ func Feature(env feature.Env) feature.Feature {
 			api{a, scanner}.rangeRoutes()
 			api{a, scanner}.scanRoutes()
 		},
-		Jobs:    []jobs.Kind{scanner.Kind()},
-		Loops:   []feature.Loop{{Name: "start scheduled scans", Leader: true, Every: time.Minute, Run: scanner.StartDue}},
+		Jobs: []jobs.Kind{scanner.Kind()},
+		Loops: []feature.Loop{{Name: "start scheduled scans", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
+			Run: scanner.StartDue}},
 		Metrics: []feature.Metrics{metrics(env.Store)},
 	}
 }

@@ -32,8 +32,8 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Diagnose: d.diagnose,
 		Permissions: permissions, Routes: d.routes, Peers: d.servePeers, Metrics: []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "keep the HSM tokens open", Run: d.Tokens.Run},
-			{Name: "record the operations of HSMs and Vault", Run: d.Recorder.Run}}}
+		Loops: []feature.Loop{{Name: "keep the HSM tokens open", AfterRestore: feature.Local, Run: d.Tokens.Run},
+			{Name: "record the operations of HSMs and Vault", AfterRestore: feature.Local, Run: d.Recorder.Run}}}
 }
 
 func (d Deps) routes(a *rest.API) {

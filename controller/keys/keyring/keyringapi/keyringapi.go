@@ -46,9 +46,10 @@ func Feature(d Deps) feature.Feature {
 		}}
 	f.Jobs = []jobs.Kind{d.rotationJob()}
 	f.Events = []events.Type{keyring.EventBind}
-	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", Every: 10 * time.Second, Rest: 50 * time.Millisecond,
+	f.Loops = []feature.Loop{{Name: "settle the keys of bound tenants", AfterRestore: feature.Local, Every: 10 * time.Second,
+		Rest: 50 * time.Millisecond,
 		Wake: []string{keyring.BindingsChanged, keyring.DEKs, keyring.KEKs, resource.Controller("")}, Run: d.Keyring.SettleBindings},
-		{Name: "look after the key encryption key", Run: d.Keeper.Run}}
+		{Name: "look after the key encryption key", AfterRestore: feature.Local, Run: d.Keeper.Run}}
 	return f
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 )
 
 var permissions = rest.Permissions{
@@ -68,8 +69,8 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		},
 		Jobs: []jobs.Kind{s.mover.JobKind()},
 		Loops: []feature.Loop{
-			{Name: "archive old records", Leader: true, Every: 30 * time.Minute, Run: s.maintain},
-			{Name: "check the archive", Every: 10 * time.Second, Sparing: true, Run: checker.Check},
+			{Name: "archive old records", AfterRestore: feature.Live, Leader: true, Every: 30 * time.Minute, Run: s.maintain},
+			{Name: "check the archive", AfterRestore: feature.Local, Every: 10 * time.Second, Sparing: true, Run: checker.Check},
 		},
 		Conditions: s.conditions,
 		Metrics:    []feature.Metrics{s.metrics()},
@@ -78,8 +79,10 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 		copier := archivebucket.Copier{Archive: d.Archive, Store: d.Bucket}
 		f.Diagnose = copier.Diagnose
 		f.Loops = append(f.Loops,
-			feature.Loop{Name: "copy the archive to its bucket", Leader: true, Every: time.Minute, Run: copier.Copy},
-			feature.Loop{Name: "delete unlocked archive segments", Leader: true, Every: time.Hour, Run: copier.Purge})
+			feature.Loop{Name: "copy the archive to its bucket", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
+				Run: copier.Copy},
+			feature.Loop{Name: "delete unlocked archive segments", AfterRestore: feature.Held, Leader: true, Every: time.Hour,
+				Run: copier.Purge})
 	}
 	return f
 }
@@ -88,10 +91,16 @@ func (s service) maintain(ctx context.Context) error {
 	if !s.env.Store.InForce(archive.Schema) {
 		return nil
 	}
-	if err := s.archive.PruneHistory(ctx); err != nil {
+
+	held, err := restored.IsHeld(ctx, s.env.Store)
+	if err == nil && !held {
+		err = s.archive.PruneHistory(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	_, err := s.mover.StartIfDue(ctx)
+
+	_, err = s.mover.StartIfDue(ctx)
 	return err
 }
 

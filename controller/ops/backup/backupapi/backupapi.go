@@ -27,8 +27,8 @@ func Feature(d Deps) feature.Feature {
 		Routes:      d.routes,
 		Conditions:  d.conditions,
 		Metrics:     []feature.Metrics{d.metrics()},
-		Loops: []feature.Loop{{Name: "make backups", Run: d.Backups.Run},
-			{Name: "check backup files", Every: backup.CheckEvery, Run: d.Backups.CheckFiles}},
+		Loops: []feature.Loop{{Name: "make backups", AfterRestore: feature.Live, Run: d.Backups.Run},
+			{Name: "check backup files", AfterRestore: feature.Live, Every: backup.CheckEvery, Run: d.Backups.CheckFiles}},
 		Jobs: d.Backups.JobKinds(),
 	}
 }

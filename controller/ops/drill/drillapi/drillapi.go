@@ -34,9 +34,9 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions,
 		Permissions: permissions, Routes: d.routes, Peers: d.servePeers, Metrics: []feature.Metrics{d.metrics()}, Loops: []feature.Loop{
-			{Name: "run drills", Run: d.Drills.Coordinate},
-			{Name: "run scheduled drills", Leader: true, Every: time.Minute, Run: d.Drills.RunDue},
-			{Name: "end drills whose controller was lost", Every: 3 * time.Second, Run: d.Drills.Tidy},
+			{Name: "run drills", AfterRestore: feature.Live, Run: d.Drills.Coordinate},
+			{Name: "run scheduled drills", AfterRestore: feature.Live, Leader: true, Every: time.Minute, Run: d.Drills.RunDue},
+			{Name: "end drills whose controller was lost", AfterRestore: feature.Live, Every: 3 * time.Second, Run: d.Drills.Tidy},
 		}}
 }
 

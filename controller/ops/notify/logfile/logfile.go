@@ -50,8 +50,9 @@ func Feature(env feature.Env, config Config, log audit.Log) feature.Feature {
 	f := feature.Feature{Conditions: c.conditions, Events: []events.Type{copyFailed},
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{failingFor}, Collect: c.collect}}}
 	if config.To != "" {
-		f.Loops = []feature.Loop{{Name: "copy the audit log", Every: time.Minute, Rest: time.Second, Wake: []string{events.Name},
-			Run: c.run}}
+		f.Loops = []feature.Loop{{Name: "copy the audit log", AfterRestore: feature.Live, Every: time.Minute, Rest: time.Second,
+			Wake: []string{events.Name},
+			Run:  c.run}}
 	}
 	return f
 }

@@ -81,19 +81,21 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 			s.settingsRoutes()
 		},
 		Loops: []feature.Loop{
-			{Name: "deliver notifications", Leader: true, ByTenant: true, Every: time.Second, Run: n.Dispatch},
+			{Name: "deliver notifications", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Second,
+				Run: n.Dispatch},
 			paced(n, "announce changes of health conditions", 6, func(ctx context.Context, s notify.Settings) error {
 				return n.Judged(conditions.Run(ctx, s.Delays))
 			}),
 			warn,
-			{Name: "announce a lost quorum", Every: time.Second, Run: quorum.Run},
-			{Name: "send digests and delete expired silences", Leader: true, Every: time.Minute, Run: func(ctx context.Context) error {
-				if !env.Store.InForce(alert.SchemaNotices) {
-					return nil
-				}
-				now := env.Clock.Now()
-				return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now), alert.RecordDigests(ctx, env.Store, env.Log, now))
-			}},
+			{Name: "announce a lost quorum", AfterRestore: feature.Live, Every: time.Second, Run: quorum.Run},
+			{Name: "send digests and delete expired silences", AfterRestore: feature.Live, Leader: true, Every: time.Minute,
+				Run: func(ctx context.Context) error {
+					if !env.Store.InForce(alert.SchemaNotices) {
+						return nil
+					}
+					now := env.Clock.Now()
+					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now), alert.RecordDigests(ctx, env.Store, env.Log, now))
+				}},
 		},
 	}
 }
@@ -103,7 +105,7 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 func paced(n *notify.Notifier, name string, times time.Duration, run func(context.Context, notify.Settings) error) feature.Loop {
 	var ended time.Time
 	var took time.Duration
-	return feature.Loop{Name: name, Leader: true, Every: time.Second, Run: func(ctx context.Context) error {
+	return feature.Loop{Name: name, AfterRestore: feature.Live, Leader: true, Every: time.Second, Run: func(ctx context.Context) error {
 		if !n.Store.InForce(alert.Schema) {
 			return nil
 		}

@@ -33,7 +33,8 @@ func Feature(service restore.Service, refused []string) feature.Feature {
 	return feature.Feature{
 		Permissions: rest.Permissions{"restore:get": rest.Readers, "restore:resume": rest.AdministratorOnly},
 		Events:      restore.Events, Routes: s.routes, Conditions: s.conditions,
-		Loops: []feature.Loop{{Name: "settle a restored state", Leader: true, Every: time.Second, Run: s.Settle}},
+		Loops: []feature.Loop{{Name: "settle a restored state", AfterRestore: feature.Local, Leader: true, Every: time.Second,
+			Run: s.Settle}},
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{heldDesc}, Collect: func(ctx context.Context, to chan<- prometheus.Metric) error {
 			held, err := restored.IsHeld(ctx, s.Store)
 			if err == nil {

@@ -26,8 +26,9 @@ func Feature(env feature.Env) feature.Feature {
 	return feature.Feature{
 		Permissions: rest.Permissions{permission: rest.Readers},
 		Routes:      func(a *rest.API) { routes(a, levels) },
-		Loops:       []feature.Loop{{Name: "measure service levels", Leader: true, Every: 5 * time.Second, Run: levels.Measure}},
-		Metrics:     []feature.Metrics{metrics(levels)},
+		Loops: []feature.Loop{{Name: "measure service levels", AfterRestore: feature.Local, Leader: true, Every: 5 * time.Second,
+			Run: levels.Measure}},
+		Metrics: []feature.Metrics{metrics(levels)},
 	}
 }
 

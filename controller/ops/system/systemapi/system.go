@@ -124,8 +124,11 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	return out, nil
 }
 
-// degrades reports whether a condition makes the system degraded. Every new system starts without a backup.
-func degrades(c health.Condition) bool { return c.Type != "no-backup" && c.Severity != health.Info }
+// degrades reports whether a condition makes the system degraded. Every new system starts without a backup, and every restored
+// one with a hold.
+func degrades(c health.Condition) bool {
+	return c.Type != "no-backup" && c.Type != "restore-held" && c.Severity != health.Info
+}
 
 // stateOf summarises a status in one word.
 func stateOf(s Status) string {

@@ -43,9 +43,11 @@ func Feature(d Deps) feature.Feature {
 		Events:      []events.Type{authority.Updated, ledger.CARevoked, ledger.KeyBlocked},
 		Permissions: permissions, Routes: d.routes, Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{
-			{Name: "replace issuing CAs in time", Leader: true, ByTenant: true, Every: 10 * time.Minute, Run: d.Authorities.Upkeep},
-			{Name: "refresh revocation lists", Every: 5 * time.Minute, Run: d.Publisher.RefreshLists},
-			{Name: "renew issuing CAs under Vault in time", Leader: true, ByTenant: true, Every: time.Hour, Run: d.renewDueInVault},
+			{Name: "replace issuing CAs in time", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: 10 * time.Minute,
+				Run: d.Authorities.Upkeep},
+			{Name: "refresh revocation lists", AfterRestore: feature.Local, Every: 5 * time.Minute, Run: d.Publisher.RefreshLists},
+			{Name: "renew issuing CAs under Vault in time", AfterRestore: feature.Live, Leader: true, ByTenant: true, Every: time.Hour,
+				Run: d.renewDueInVault},
 		}}
 }
 

@@ -57,9 +57,9 @@ type TakenKey struct {
 // keyLoops keep keys ready, and delete those whose time is over.
 func (d Deps) keyLoops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "prepare private keys", Every: time.Minute, Wake: []string{serverkeys.Offered},
+		{Name: "prepare private keys", AfterRestore: feature.Local, Every: time.Minute, Wake: []string{serverkeys.Offered},
 			Run: func(ctx context.Context) error { return d.Handout.Prepare(ctx) }},
-		{Name: "delete private keys that were taken or whose time is over", Leader: true, Every: time.Minute,
+		{Name: "delete private keys that were taken or whose time is over", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 			Run: func(ctx context.Context) error { return d.Handout.Expire(ctx) }},
 	}
 }

@@ -30,8 +30,8 @@ func Feature(env feature.Env) feature.Feature {
 			api{a, env.Jobs}.routes()
 		},
 		Loops: []feature.Loop{
-			{Name: "run jobs", Run: env.Jobs.Work},
-			{Name: "prune jobs", Leader: true, Every: 10 * time.Minute, Run: env.Jobs.Sweep},
+			{Name: "run jobs", AfterRestore: feature.Local, Run: env.Jobs.Work},
+			{Name: "prune jobs", AfterRestore: feature.Local, Leader: true, Every: 10 * time.Minute, Run: env.Jobs.Sweep},
 		},
 		Metrics: []feature.Metrics{metrics(env.Jobs)},
 	}

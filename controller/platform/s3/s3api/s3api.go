@@ -43,7 +43,8 @@ func Feature(env feature.Env, uses ...Use) feature.Feature {
 	for _, use := range uses {
 		if use.Bucket != nil {
 			m := &monitor{Use: use, env: env}
-			all, loops = append(all, m), append(loops, feature.Loop{Name: "check the " + use.Section + " bucket", Run: m.run})
+			all, loops = append(all, m), append(loops, feature.Loop{Name: "check the " + use.Section + " bucket",
+				AfterRestore: feature.Live, Run: m.run})
 		}
 	}
 	return feature.Feature{Loops: loops, Conditions: all.conditions,
