@@ -93,8 +93,9 @@ var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroup
 // Module returns the tables and commands.
 func Module() state.Module {
 	return state.Module{
-		Name:       "database",
-		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"}},
+		Name: "database",
+		Migrations: []state.Migration{{Number: Schema, SQL: tables, Opens: "Cassandra roles and grants as code (csm db)"},
+			{Number: schemaFormerRoles, SQL: formerRolesTable, Opens: "reconnecting a cluster under its previous role (csm db connect)"}},
 		Alterations: []state.Alteration{{Number: schemaUpdateRole, Opens: "changing a Cassandra role that belongs to no file"},
 			{Number: schemaExistingRings, Opens: "adopting and handing back Cassandra roles, their limits, and grants on functions and MBeans"}},
 		Commands: func(r *state.Registry) {
@@ -113,6 +114,7 @@ func Module() state.Module {
 		TenantData: []state.TenantData{
 			{Tables: "databases.cluster database_roles.cluster database_uses.cluster",
 				Readable: "Database roles with their holders and grants"},
+			{Tables: "database_former_roles.cluster", Since: schemaFormerRoles, Readable: "Names of CSM's previous database roles"},
 			{Tables: "databases", Protected: "Database passwords"},
 		},
 		DeleteTenant: refuseLiveRoles, DeleteOrder: 8,
@@ -135,6 +137,10 @@ func applyConnect(a *state.Apply, c *clusterv1.ConnectDatabase) (*clusterv1.Empt
 		return nil, fault.New(fault.Conflict, "database-in-use", "CSM owns roles on this cluster under another name").
 			Do("keep the name, or run `csm db disconnect` first")
 	}
+	if err := leaveRole(a, c.Cluster, c.Role); err != nil {
+		return nil, err
+	}
+
 	a.Touch(state.Updated, Name(c.Cluster))
 	a.Record(eventConnect.On(Name(c.Cluster)).With("role", c.Role).With("authority", c.Authority))
 	_, err := a.Exec(`INSERT INTO databases (cluster, role, authority, sealed_password, password_hash, login_revision, groups_revision)
@@ -158,6 +164,10 @@ func applyDisconnect(a *state.Apply, c *clusterv1.DisconnectDatabase) (*clusterv
 		return nil, fault.New(fault.Conflict, "database-in-use", "%s still has access, which could then never end", bundle).
 			Do("revoke the bundles of the cluster first")
 	}
+	if err := leaveRole(a, c.Cluster, ""); err != nil {
+		return nil, err
+	}
+
 	a.Touch(state.Deleted, Name(c.Cluster))
 	a.Record(eventDisconnect.On(Name(c.Cluster)))
 	for _, table := range []string{"databases", "database_roles", "database_uses"} {

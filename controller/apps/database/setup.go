@@ -51,11 +51,16 @@ func (s *Service) describeSetup(ctx context.Context, c Connection, instances []*
 }
 
 // CheckUnseen refuses a role whose printed statements could take over a superuser. c is zero before the first connection.
-func (c Connection) CheckUnseen(role string, newPassword bool) error {
+func (s *Service) CheckUnseen(ctx context.Context, cluster string, c Connection, role string, newPassword bool) error {
+	own, err := s.ownsPassword(ctx, cluster, role)
+	if err != nil {
+		return err
+	}
+
 	switch used := role == c.Role && c.Status.Login != ""; {
 	case role == DefaultSuperuser && (!used || newPassword):
 		return roles.RefuseSuperuser(role)
-	case newPassword && !used && role != DefaultRole:
+	case newPassword && !used && !own:
 		return fault.New(fault.Refused, "role-unchecked", "CSM has never logged in as %.128q, which may be a superuser", role).
 			Do("leave out --new-password, or add --superuser so that CSM can check the role")
 	}
@@ -63,17 +68,23 @@ func (c Connection) CheckUnseen(role string, newPassword bool) error {
 }
 
 // Statements returns the CQL that a superuser runs once. CSM cannot see the ring's roles before that, so a role that exists
-// keeps its password unless replacePassword is set. DefaultRole counts as CSM's own, so that a ring can be connected again.
+// keeps its password unless replacePassword is set or the password is CSM's own.
 func (s *Service) Statements(ctx context.Context, c Connection, replacePassword bool, keyspaces []string) ([]string, error) {
 	instances, err := s.instances(ctx, c.Cluster)
 	if err != nil || allowsAll(instances) {
 		return nil, err
 	}
+
+	own, err := s.ownsPassword(ctx, c.Cluster, c.Role)
+	if err != nil {
+		return nil, err
+	}
+
 	setup, err := s.describeSetup(ctx, c, instances)
 	if !slices.ContainsFunc(instances, takesPasswords) {
 		setup.PasswordHash = ""
 	}
-	setup.ReplacePassword, setup.Keyspaces = replacePassword || c.Role == DefaultRole, keyspaces
+	setup.ReplacePassword, setup.Keyspaces = replacePassword || own, keyspaces
 	return setup.Statements(), err
 }
 

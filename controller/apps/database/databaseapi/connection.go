@@ -130,7 +130,7 @@ func (s api) connect(ctx context.Context, in *connectRequest) (*rest.One[Databas
 		return nil, err
 	}
 	role := cmp.Or(in.Body.Role, present.Role, database.DefaultRole)
-	if err := present.CheckUnseen(role, in.Body.NewPassword); err != nil {
+	if err := s.db.CheckUnseen(ctx, in.Name(), present, role, in.Body.NewPassword); err != nil {
 		return nil, err
 	}
 	if err := s.db.Connect(ctx, in.Name(), role, cmp.Or(authority, present.Authority), in.Body.NewPassword, rest.Actor(ctx)); err != nil {

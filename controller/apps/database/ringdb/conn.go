@@ -74,7 +74,7 @@ func Dial(node Node, login Login) (*Conn, error) {
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "ring-unreachable", "cannot log in to %s as %q", node.Address, login.Role).
 			Do("check that the node runs with TLS for clients, and that a superuser has run the statements of `csm db connect`; " +
-				"a --role from an earlier connection needs --superuser and --new-password")
+				"an existing --role that is new to CSM needs --superuser and --new-password")
 	}
 	return &Conn{Node: node, role: login.Role, session: session}, nil
 }

@@ -44,6 +44,30 @@ func TestPrintedStatementsReconnectTheDefaultRole(t *testing.T) {
 	u.prints(0, "db connect -c prod", "ALTER ROLE 'csm' WITH HASHED PASSWORD", "warning")
 }
 
+func TestPrintedStatementsReconnectOnlyARoleThatCSMHasUsed(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.startCassandra().answer("CREATE ROLE 'mgr' WITH LOGIN = true", 0)
+	u.env["CSM_CLUSTER"] = "prod"
+	logIn := func() {
+		u.run("db", "check") // its findings do not matter here
+		u.find(`"login":\s*"(password)"`, u.prints(0, "api GET /v1/tenants/default/clusters/prod/database"))
+	}
+	u.omits("db connect --role mgr", "ALTER ROLE")
+	logIn()
+
+	for _, flags := range []string{"", " --new-password"} {
+		u.confirms("db disconnect --reason moved")
+		u.prints(0, "db connect --role mgr"+flags, "ALTER ROLE 'mgr' WITH HASHED PASSWORD")
+	}
+
+	logIn()
+	u.omits("db connect --role admin", "ALTER ROLE")
+	u.prints(3, "db connect --role admin --new-password", "never logged in")
+	u.confirms("db disconnect --reason mistake")
+	u.omits("db connect --role admin", "ALTER ROLE")
+}
+
 func TestAShellLeavesNeitherAccessNorFiles(t *testing.T) {
 	t.Parallel()
 	ada, _ := withDatabase(t)

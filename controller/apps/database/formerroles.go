@@ -1,0 +1,49 @@
+package database
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// schemaFormerRoles adds the roles with whose password CSM has logged in on an earlier connection. No person knows such a
+// password, so replacing it locks out no user.
+const schemaFormerRoles = 9860
+
+const formerRolesTable = `
+CREATE TABLE database_former_roles (
+  cluster TEXT NOT NULL,
+  role TEXT NOT NULL,
+  PRIMARY KEY (cluster, role)
+) STRICT, WITHOUT ROWID;`
+
+// leaveRole runs before a connection changes to the role next, which is empty if the connection ends.
+func leaveRole(a *state.Apply, cluster, next string) error {
+	if !a.InForce(schemaFormerRoles) {
+		return nil
+	}
+
+	if _, err := a.Exec(`INSERT OR IGNORE INTO database_former_roles SELECT cluster, role FROM databases
+		WHERE cluster = ? AND role <> ? AND json_extract(status, '$.login') = ?`, cluster, next, LoginPassword); err != nil {
+		return fmt.Errorf("remember the role of %s: %w", cluster, err)
+	}
+
+	// The previous role's login proves nothing about the next one.
+	_, err := a.Exec(`UPDATE databases SET status = json_remove(status, '$.login') WHERE cluster = ? AND role <> ?`, cluster, next)
+	return err
+}
+
+// ownsPassword reports whether a role is CSM's own by its name or from an earlier connection.
+func (s *Service) ownsPassword(ctx context.Context, cluster, role string) (bool, error) {
+	if role == DefaultRole || !s.Store.InForce(schemaFormerRoles) {
+		return role == DefaultRole, nil
+	}
+
+	found, err := state.Select(ctx, s.Store, state.Text,
+		`SELECT role FROM database_former_roles WHERE cluster = ? AND role = ?`, cluster, role)
+	if err != nil {
+		return false, fmt.Errorf("read the former roles of %s: %w", cluster, err)
+	}
+	return len(found) > 0, nil
+}
