@@ -122,7 +122,7 @@ const (
 
 // Make computes the plan from f.
 func Make(f Facts) UpgradePlan {
-	f.Version = ReleaseName(f.Version)
+	f = withReleaseNames(f)
 	version := target(f)
 	var todo, done []Controller
 	for _, c := range f.Controllers {
@@ -271,7 +271,22 @@ func target(f Facts) (version string) {
 	return version
 }
 
-// ReleaseName returns the version as programs report it: packages and archives write v1.2.3 as 1.2.3.
+// withReleaseNames returns a copy of f whose versions can be compared.
+func withReleaseNames(f Facts) Facts {
+	f.Version, f.Controllers = ReleaseName(f.Version), slices.Clone(f.Controllers)
+	for i, c := range f.Controllers {
+		f.Controllers[i].Version = ReleaseName(c.Version)
+	}
+
+	counts := map[string]int{}
+	for version, n := range f.Agents {
+		counts[ReleaseName(version)] += n
+	}
+	f.Agents = counts
+	return f
+}
+
+// ReleaseName returns a version with its v. Packages, archives and some builds write v1.2.3 as 1.2.3.
 func ReleaseName(version string) string {
 	if strings.Contains(version, ".") && semver.IsValid("v"+version) {
 		return "v" + version

@@ -117,6 +117,8 @@ func TestAnUpgradeIsCompleteOnlyWhenEverythingRunsTheRequestedRelease(t *testing
 		"an old agent":         {func(f *Facts) { f.Agents["v1.1.0"] = 1 }, false},
 		"a controller is down": {func(f *Facts) { f.Controllers[2].Reachable = false }, false},
 		"not finalized":        {func(f *Facts) { f.Phase = Waiting }, false},
+		"built without the v":  {func(f *Facts) { f.Version, f.Controllers[0].Version, f.Agents["1.2.0"] = "1.2.0", "1.2.0", 1 }, true},
+		"older, without a v":   {func(f *Facts) { f.Controllers[0].Version = "1.1.0" }, false},
 		"builds without a version": {func(f *Facts) {
 			f.Version, f.Agents, f.Controllers = "dev", nil, []Controller{{Version: "dev", Voter: true, Reachable: true}}
 		}, false},

@@ -85,7 +85,7 @@ type Preview struct {
 	Template string
 	Changes  []Change
 	Warnings []string
-	// Contents lists what the certificate will say, without its key, its issuer and its dates.
+	// Contents lists what the certificate will say, without its key, its issuer and its dates. Approvals are bound to its wording.
 	Contents []string
 	// Key is the algorithm and the SHA-256 of the public key.
 	Key string

@@ -66,6 +66,7 @@ type Plan struct {
 	// Also lists the actions that the request has besides Action. A rule for any of them makes it wait.
 	Also []string `json:"-"`
 	// Version is what the plan depends on, usually the resource's ETag. The hash changes when it does.
+	// Approvals store the hash, so a released plan with an Action must keep the wording of its Verb, Name and Version.
 	Version string `json:"-"`
 }
 

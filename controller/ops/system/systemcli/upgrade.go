@@ -35,7 +35,7 @@ func Upgrade(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, s.Now())}); err != nil {
+		if err := printPlan(s, raw, planText(p, s.Now())); err != nil {
 			return err
 		}
 		if len(p.Findings) > 0 {
