@@ -1,0 +1,10 @@
+// Package everyday runs an operator's scripts from each release against today's programs. Each command must end with the exit
+// code that it had in its release, and print each JSON field that it printed there, with the same type.
+//
+// A script in testdata/RELEASE uses only what that release had. Each line runs in its own shell, in one folder, on a new system
+// with one controller. The test itself performs the lines @stop and @start of that controller, and @join of a simulated ring.
+//
+// The file beside a script holds the results of the release's own programs. To build those and record it, run:
+//
+//	go test -timeout 1h ./test/e2e/everyday -v -run Scripts/RELEASE -record
+package everyday

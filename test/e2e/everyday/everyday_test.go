@@ -1,0 +1,92 @@
+//go:build linux
+
+package everyday
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+var record = flag.Bool("record", false, "run the scripts with the programs of their releases, and save the results")
+
+func TestScriptsOfEachReleaseKeepWorking(t *testing.T) {
+	for _, release := range released.All {
+		scripts, err := filepath.Glob(filepath.Join("testdata", release.Name(), "*.txt"))
+		if err != nil || len(scripts) == 0 {
+			t.Errorf("release %s has no script in testdata (%v)", release.Name(), err)
+		}
+
+		for _, script := range scripts {
+			stem := strings.TrimSuffix(script, ".txt")
+			t.Run(release.Name()+"/"+filepath.Base(stem), func(t *testing.T) {
+				if *record {
+					recordScript(t, release, script, stem+".json")
+					return
+				}
+				t.Parallel()
+				checkScript(t, script, stem+".json")
+			})
+		}
+	}
+}
+
+func checkScript(t *testing.T, script, recording string) {
+	text, err := os.ReadFile(recording)
+	must(t, err)
+	var recorded []result
+	must(t, json.Unmarshal(text, &recorded))
+
+	results := runScript(t, programs.Dir(t), script)
+	if !slices.EqualFunc(results, recorded, func(a, b result) bool { return a.Command == b.Command }) {
+		t.Fatalf("%s has changed since it was recorded; run this test with -record", script)
+	}
+
+	for i, got := range results {
+		if want := recorded[i]; got.Exit != want.Exit {
+			t.Errorf("%s: got exit code %d, want %d\n%s", got.Command, got.Exit, want.Exit, got.output)
+		} else if _, lost := compareFields(got.Fields, want.Fields); len(lost) > 0 {
+			t.Errorf("%s: lacks the fields %v\n%s", got.Command, lost, got.output)
+		}
+	}
+}
+
+// recordScript runs a script twice, and omits the fields that only one run printed.
+func recordScript(t *testing.T, release released.Release, script, recording string) {
+	bin, err := release.Programs(t.Context(), "../../..")
+	must(t, err)
+
+	results := runScript(t, bin, script)
+	for i, again := range runScript(t, bin, script) {
+		r := &results[i]
+		if again.Exit != r.Exit {
+			t.Errorf("%s: got exit code %d, then %d\n%s\n%s", r.Command, r.Exit, again.Exit, r.output, again.output)
+		}
+		if r.Exit != 0 && !strings.HasSuffix(r.Command, "# may fail") { // a mistyped command would test nothing
+			t.Errorf("%s: got exit code %d, want 0 or the comment \"# may fail\"\n%s", r.Command, r.Exit, r.output)
+		}
+		kept, _ := compareFields(again.Fields, r.Fields)
+		r.Fields = strings.Join(kept, " ")
+	}
+	if t.Failed() {
+		return
+	}
+
+	text, err := json.MarshalIndent(results, "", " ")
+	must(t, err)
+	must(t, os.WriteFile(recording, append(text, '\n'), 0o644))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
