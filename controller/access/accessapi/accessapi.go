@@ -53,13 +53,16 @@ var permissions = rest.Permissions{
 // Feature returns this package's routes for a controller to serve.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Routes: d.routes, Permissions: permissions, Events: access.EventTypes,
-		Loops: []feature.Loop{{Name: "remove expired role bindings", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
-			Run: func(ctx context.Context) error {
-				return access.RemoveExpired(ctx, d.Env.Store, d.Env.Log, d.Env.Clock.Now())
-			}}, {Name: "record the use of client certificates", AfterRestore: feature.Local, Every: time.Minute,
-			Run: func(ctx context.Context) error {
-				return d.People.FlushUses(ctx, d.Env.Clock.Now())
-			}}}}
+		Loops: []feature.Loop{
+			{Name: "remove expired role bindings", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
+				Run: func(ctx context.Context) error {
+					return access.RemoveExpired(ctx, d.Env.Store, d.Env.Log, d.Env.Clock.Now())
+				}},
+			{Name: "record the use of client certificates", AfterRestore: feature.Local, Every: time.Minute,
+				Run: func(ctx context.Context) error {
+					return d.People.FlushUses(ctx, d.Env.Clock.Now())
+				}},
+		}}
 }
 
 func (d Deps) routes(a *rest.API) {

@@ -23,13 +23,16 @@ var nagiosNames = []string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 
 var checkNames = []string{"quorum", "controllers", "expiry", "agents", "freeze", "addresses", "rules"}
 
+// defaultChecks omits addresses, whose findings are advice.
+var defaultChecks = slices.DeleteFunc(slices.Clone(checkNames), func(name string) bool { return name == doctor.CheckAddresses })
+
 // Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
 	l := doctor.DefaultLimits
 	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze|addresses|rules ...]",
 		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: checkNames,
 		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
-			"arguments, or no permission). Without arguments it checks everything; -c limits the check to the nodes of\n" +
+			"arguments, or no permission). The default is all checks but addresses; -c limits the check to the nodes of\n" +
 			"one cluster. If no controller answers, the result is CRITICAL.",
 		Example: "  csm check\n" +
 			"  csm check -c prod-eu\n" +
@@ -51,7 +54,7 @@ func Check(a *cli.App) *cobra.Command {
 			return unknown(ui.Of(cmd), err)
 		}
 		if len(args) == 0 {
-			args = checkNames
+			args = defaultChecks
 		}
 		e, err := examine(s, l)
 		if err != nil {

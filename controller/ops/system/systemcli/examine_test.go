@@ -66,13 +66,14 @@ func TestNagiosGetsItsStatesAndFigures(t *testing.T) {
 		"warning":   {finds(doctor.Warning, doctor.CheckAgents), 1, "CSM WARNING - prod/n1: broken"},
 		"critical":  {finds(doctor.Critical, doctor.CheckQuorum), 2, "CSM CRITICAL - prod/n1: broken"},
 		"rules":     {finds(doctor.Warning, doctor.CheckRules), 1, "CSM WARNING"},
+		"advice":    {finds(doctor.Warning, doctor.CheckAddresses), 0, "CSM OK"},
 		"unknown":   {func(e *examination) { e.missing = []error{errors.New("a | b")} }, 3, "CSM UNKNOWN - a / b |"},
 		"no answer": {failsWith(fault.Unavailable), 2, "CSM CRITICAL - no controller answers"},
 		"no login":  {failsWith(fault.Unauthenticated), 3, "CSM UNKNOWN - failed"},
 	} {
 		e := healthy()
 		c.change(&e)
-		code, line := nagios(e, doctor.DefaultLimits, checkNames)
+		code, line := nagios(e, doctor.DefaultLimits, defaultChecks)
 		if code != c.code || !strings.HasPrefix(line, c.text) || strings.Contains(line, "\n") {
 			t.Errorf("%s: %d %s", name, code, line)
 		}
