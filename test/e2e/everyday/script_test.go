@@ -97,5 +97,6 @@ func runLine(ctx context.Context, t *testing.T, s *released.System, line string)
 	if err := c.Run(); c.ProcessState == nil || ctx.Err() != nil {
 		t.Fatalf("%s: %v\n%s", line, err, &stderr)
 	}
-	return result{Command: line, Exit: c.ProcessState.ExitCode(), Fields: fieldsOf(stdout.Bytes()), output: stdout.String() + stderr.String()}
+	return result{Command: line, Exit: c.ProcessState.ExitCode(), Fields: fieldsOf(stdout.Bytes()),
+		output: stdout.String() + stderr.String()}
 }

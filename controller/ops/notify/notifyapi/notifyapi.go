@@ -94,7 +94,8 @@ func Feature(env feature.Env, d Deps) feature.Feature {
 						return nil
 					}
 					now := env.Clock.Now()
-					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now), alert.RecordDigests(ctx, env.Store, env.Log, now))
+					return errors.Join(alert.DeleteExpiredSilences(ctx, env.Store, env.Log, now),
+						alert.RecordDigests(ctx, env.Store, env.Log, now))
 				}},
 		},
 	}
