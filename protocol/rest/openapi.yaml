@@ -2563,6 +2563,13 @@ components:
           type: string
         etag:
           type: string
+        failedJobs:
+          description: 'in the answer to get: its jobs that failed or were cancelled'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         index:
           description: of the newest entry in it
           format: int64
@@ -12748,6 +12755,13 @@ components:
         updateTime:
           format: date-time
           type: string
+        warnings:
+          description: other rules that cover the same pods, and give them other names
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - name
         - updateTime

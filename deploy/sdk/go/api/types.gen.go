@@ -479,10 +479,11 @@ type Backup struct {
 	Controller string      `json:"controller"` // that wrote it
 	CreateTime time.Time   `json:"createTime"`
 	ETag       string      `json:"etag"`
-	Index      int64       `json:"index"`         // of the newest entry in it
-	Job        string      `json:"job,omitzero"`  // in the answer to create and verify: the job that does the work
-	Location   string      `json:"location"`      // file on that controller, or on what it mounts, or s3://BUCKET/KEY
-	Lock       *BackupLock `json:"lock,omitzero"` // object lock that keeps the file from being deleted now
+	FailedJobs []string    `json:"failedJobs,omitzero"` // in the answer to get: its jobs that failed or were cancelled
+	Index      int64       `json:"index"`               // of the newest entry in it
+	Job        string      `json:"job,omitzero"`        // in the answer to create and verify: the job that does the work
+	Location   string      `json:"location"`            // file on that controller, or on what it mounts, or s3://BUCKET/KEY
+	Lock       *BackupLock `json:"lock,omitzero"`       // object lock that keeps the file from being deleted now
 	Name       string      `json:"name"`
 	Notes      []string    `json:"notes,omitzero"`    // which key a restore needs, and what the backup does not hold
 	OldShare   bool        `json:"oldShare,omitzero"` // the recovery share was replaced after it, so a restore needs an earlier one
@@ -2650,6 +2651,7 @@ type PodRule struct {
 	ServiceAccount string    `json:"serviceAccount"`
 	Services       []string  `json:"services,omitzero"` // what clients dial: Services of the namespace, or full DNS names
 	UpdateTime     time.Time `json:"updateTime"`
+	Warnings       []string  `json:"warnings,omitzero"` // other rules that cover the same pods, and give them other names
 }
 
 type PodRuleBody struct {
