@@ -133,7 +133,7 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 }
 
 var restoreHeld = health.Define(health.Kind{Type: "restore-held", Scope: health.Anywhere, Severity: health.Error,
-	Check: health.CheckControllers, Runbook: "all-controllers-lost", WaitsFor: "restore:resume",
+	Check: health.CheckControllers, Runbook: "all-controllers-lost", Advice: true, WaitsFor: "restore:resume",
 	Doc: "After a restore, unfinished work or renewals wait for a review."})
 
 // BlockedRings returns a condition for each ring that renews nothing after the hold, because it has left the backup's CA.

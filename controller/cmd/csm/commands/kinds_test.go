@@ -135,7 +135,7 @@ func TestEveryKindOfProblemIsTheSameInEveryView(t *testing.T) {
 
 func (v kindViews) wantDiagnosis(c health.Condition) {
 	k, want := c.Kind(), severityViews[c.Severity]
-	if k.Advice && c.Severity == health.Warning {
+	if k.Advice {
 		want.state = "healthy"
 	}
 	v.wantText(v.getBody(v.admin, "system"), c.Message, `"state":"`+want.state)

@@ -43,7 +43,7 @@ type DoctorFinding struct {
 	Command  *health.RemedyCommand `json:"command,omitempty" doc:"the command of next, if it has one"`
 	CausedBy string                `json:"causedBy,omitempty" example:"held" doc:"type of its root cause, on the same node or on the cluster's nodes"`
 	WaitsFor string                `json:"waitsFor,omitempty" example:"restore:resume" doc:"work waits for a person with this permission"`
-	Advice   bool                  `json:"advice,omitempty" doc:"it is a warning that does not make the system degraded"`
+	Advice   bool                  `json:"advice,omitempty" doc:"it does not make the system degraded"`
 }
 
 // Finding is the short name of DoctorFinding.

@@ -20,7 +20,7 @@ A problem of the system or of a controller belongs to no tenant. Each view has i
 | warning | warning | WARNING | medium |
 | error | critical | CRITICAL | high, which pages |
 
-Advice is a warning that does not change the exit code of ~csm status~. An error that an agent finds on its node is a warning until
+Advice does not change the exit code of ~csm status~. An error that an agent finds on its node is a warning until
 it blocks an overdue renewal. That includes the types of newer agents, which are not listed here.
 
 | Type | Scope | Severity | Check | Meaning |
