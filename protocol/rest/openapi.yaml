@@ -2563,6 +2563,13 @@ components:
           type: string
         etag:
           type: string
+        failedJobs:
+          description: 'in the answer to get: its jobs that failed or were cancelled'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         index:
           description: of the newest entry in it
           format: int64
@@ -5652,7 +5659,7 @@ components:
       additionalProperties: false
       properties:
         advice:
-          description: it is a warning that does not make the system degraded
+          description: it does not make the system degraded
           type: boolean
         causedBy:
           description: type of its root cause, on the same node or on the cluster's nodes
@@ -12904,6 +12911,13 @@ components:
         updateTime:
           format: date-time
           type: string
+        warnings:
+          description: other rules that cover the same pods, and give them other names
+          items:
+            type: string
+          type:
+            - array
+            - "null"
       required:
         - name
         - updateTime

@@ -60,7 +60,7 @@ func (c Condition) From(since time.Time) Condition {
 
 // Degrades reports whether the condition makes the system degraded.
 func (c Condition) Degrades() bool {
-	return c.Severity == Error || c.Severity == Warning && !c.Kind().Advice
+	return c.Severity != Info && !c.Kind().Advice
 }
 
 // Fold sets CausedBy among the conditions of one resource. It returns each root cause followed by its consequences, and the

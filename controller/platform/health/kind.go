@@ -23,7 +23,7 @@ type Kind struct {
 	// Runbook names a page in docs/runbooks. It is empty if the remedy is enough.
 	Runbook string
 
-	// Advice means that CSM itself works. Such a warning does not change the exit code of `csm status`.
+	// Advice means that CSM itself works. At no severity does it change the exit code of `csm status`.
 	Advice bool
 	// WaitsFor is set if work waits until a person acts. It is the permission that this person needs.
 	WaitsFor string

@@ -16,7 +16,7 @@ func findingOf(c health.Condition, subject string) Finding {
 	k := c.Kind()
 	x := Finding{Severity: c.Severity, Code: c.Type, Type: c.Type, Check: k.Check, Resource: c.Resource, Subject: subject,
 		Message: c.Message, Next: c.Remedy, Command: c.Command, CausedBy: c.CausedBy, WaitsFor: k.WaitsFor,
-		Advice: c.Severity == health.Warning && k.Advice, Runbook: Runbook(cmp.Or(k.Runbook, older.Runbook(c.Type)))}
+		Advice: k.Advice, Runbook: Runbook(cmp.Or(k.Runbook, older.Runbook(c.Type)))}
 	if c.Severity == health.Error {
 		x.Severity = Critical
 	}

@@ -57,9 +57,9 @@ type TakenKey struct {
 // keyLoops keep keys ready, and delete those whose time is over.
 func (d Deps) keyLoops() []feature.Loop {
 	return []feature.Loop{
-		{Name: "prepare private keys", Every: time.Minute, Wake: []string{serverkeys.Offered},
+		{Name: "prepare private keys", AfterRestore: feature.Local, Every: time.Minute, Wake: []string{serverkeys.Offered},
 			Run: func(ctx context.Context) error { return d.Handout.Prepare(ctx) }},
-		{Name: "delete private keys that were taken or whose time is over", Leader: true, Every: time.Minute,
+		{Name: "delete private keys that were taken or whose time is over", AfterRestore: feature.Local, Leader: true, Every: time.Minute,
 			Run: func(ctx context.Context) error { return d.Handout.Expire(ctx) }},
 	}
 }
@@ -139,8 +139,8 @@ func (s *api) certificateKey(ctx context.Context, tenant, id string) (*rest.Body
 }
 
 func (s *api) nameCertificate(ctx context.Context, k *CertificateKey) error {
-	cs, _, err := s.Ledger.List(ctx, ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)},
-		ledger.Page{Size: 1})
+	cs, _, err := s.Ledger.List(ledger.OptionalBodies(ctx),
+		ledger.Filter{Tenant: resource.Segment(k.Name, "tenants"), Key: resource.Last(k.Name)}, ledger.Page{Size: 1})
 	if err == nil && len(cs) > 0 {
 		k.Certificate = cs[0].Name
 	}
