@@ -40,7 +40,10 @@ export function splitReasons(reasons: Reasons) {
     if (name) clients.set(name, { name, detail: sentence([reason]) })
     if (!name || (reason.code !== 'clients' && name !== 'unseen')) others.push(reason)
   }
-  return { clients: [...clients.values()], others: groupBy(others, ({ message }) => message).map(([, same]) => ({ ...same[0], message: sentence(same) })) }
+  return {
+    clients: [...clients.values()],
+    others: groupBy(others, ({ message }) => message).map(([, same]) => ({ ...same[0], message: sentence(same) })),
+  }
 }
 
 /** Groups the known clients by application. `authority` is the one that the cluster leaves. */

@@ -8,7 +8,11 @@ import { Status } from '@/ui/Status'
 
 /** The system is also degraded by problems of tenants, nodes and backups, which have their own places. */
 function stateOfControllers({ state, problems, conditions }: Schemas['Status']) {
-  const own = conditions?.some(({ severity, resource }) => severity === 'error' ? isWithin(resource, 'system') : severity === 'warning' && isWithin(resource, 'system/controllers'))
+  const own = conditions?.some(({ severity, resource }) =>
+    severity === 'error'
+      ? isWithin(resource, 'system')
+      : severity === 'warning' && isWithin(resource, 'system/controllers'),
+  )
   return state === 'degraded' && !problems?.length && !own ? 'healthy' : state
 }
 
