@@ -156,7 +156,7 @@ func (r *run) clientsAtRisk(f facts, c clientImpact, next int) (out []Reason) {
 }
 
 func clientReason(x ring.Client, code, does, remedy string) Reason {
-	return Reason{Code: code, Since: x.First,
+	return Reason{Code: code, Since: x.First, Except: x.Address,
 		Message: fmt.Sprintf("client %s (user %q, driver %q) %s", x.Address, x.User, driverOf(x), does),
 		Remedy:  fmt.Sprintf("%s. To go on regardless: `csm migration resume --allow-client %s --reason ...`", remedy, x.Address)}
 }
@@ -205,7 +205,7 @@ func blindNodes(f facts, withTLS bool) (out []Reason) {
 			why = "it has more clients than its agent reports"
 		}
 		if why != "" {
-			out = append(out, Reason{Code: "clients-unknown", Node: l.Node,
+			out = append(out, Reason{Code: "clients-unknown", Node: l.Node, Except: allClients,
 				Message: fmt.Sprintf("%s cannot list its clients: %s", resource.Last(l.Node), why),
 				Remedy:  "see `cql` in agent.yaml. To go on without this check: `csm migration resume --allow-client all --reason ...`"})
 		}

@@ -145,7 +145,7 @@ func waveState(nodes []NodeView) string {
 func describeNext(f Facts, act Action) string {
 	switch f.State {
 	case Paused, Halted:
-		return "nothing, until an operator resumes it"
+		return "nothing, until a person says so"
 	case Aborting:
 		return "it ends as aborted"
 	}

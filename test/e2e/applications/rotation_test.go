@@ -34,7 +34,7 @@ func TestARootRotationWaitsForALiveBundle(t *testing.T) {
 	r.prints(r.alice, "csm bundle revoke orders-prod --version 1 --yes --wait", 0)
 
 	// The gateway and the controller get certificates of the new CA by themselves.
-	r.await("csm rotation explain -c prod | tee why; grep -q by-hand why && ! grep -q 'would break' why && echo all clear", "all clear")
+	r.await("csm rotation explain -c prod | tee why; grep -q by-hand why && ! grep -qF -e 'would break' -e '[clients]' why && echo all clear", "all clear")
 	r.connect("next.zip")
 	plan = r.await("csm rotation retire -c prod --reason test --dry-run", "plan")
 	r.prints(r.admin, "csm rotation retire -c prod --reason test --plan "+planHash.FindStringSubmatch(plan)[1], 0)

@@ -12,6 +12,7 @@ import (
 
 // passing are fields that change by themselves: positions in the log, what a controller sees just now, and the fixture's folder.
 var passing = []string{"revision", "nextEvent", "nextPageToken", "certificatesToday", "why",
+	"remedy", // worded when it is read
 	"configPath", "keystorePath", "truststorePath", "location"}
 
 // lost lists what an answer held before and does not hold now. What is new is welcome.

@@ -153,7 +153,7 @@ function AllowClients({ migration: { name, cluster, awaits, plaintextClients } }
       label="Allow clients"
       small
       danger
-      hidden={!awaits?.some(({ remedy }) => remedy?.includes('--allow-client'))}
+      hidden={!awaits?.some(({ except }) => except)}
       description="The migration goes on without these clients, and they may lose access."
       fields={[
         {
