@@ -6,11 +6,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/internal/duration"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -193,10 +195,15 @@ func verb[B interface {
 		})
 	if len(effects) > 0 {
 		// The ETag is no use as the version: each health request changes it, so a confirmation would soon be stale.
-		s.Dangerous(rest.Danger{Effects: effects, Describe: rest.Versioned(func(ctx context.Context, name string) (string, error) {
-			m, err := s.migrations.Get(ctx, name)
-			return fmt.Sprint(m.State, m.Back, m.Passes), err
-		})}, id)
+		s.Dangerous(rest.Danger{Effects: effects, Describe: func(ctx context.Context, c *rest.Call, p *plan.Plan) error {
+			if slices.Contains(rest.BodyOf[B](c).command().AllowClients, "all") {
+				p.Add("the next pass checks no client, however many there are: each one that is not ready for it loses access")
+			}
+
+			m, err := s.migrations.Get(ctx, c.Name)
+			p.Version = fmt.Sprint(m.State, m.Back, m.Passes)
+			return err
+		}}, id)
 	}
 }
 
