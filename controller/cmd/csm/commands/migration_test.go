@@ -49,6 +49,7 @@ func TestAMigrationIsPlannedExportedStartedAndStopped(t *testing.T) {
 	u.ok(u.run(migration("pause", "--reason", "pager")...))
 	u.exits(9, u.run(migration("status", "--wait")...))
 	u.exits(3, u.run(migration("back", "--reason", "test")...)) // not confirmed
+	u.prints(0, "migration resume prod --reason over --allow-client all --dry-run", "checks no client")
 	u.prints(0, "migration resume -c prod --reason over --yes")
 	u.prints(0, "migration status -c prod", "running")
 	u.prints(0, "migration back -c prod --reason latency --yes")
