@@ -28,10 +28,10 @@ func (n Node) healthFacts() nodehealth.Node {
 	}
 
 	if n.lifecycle.Released > 0 {
-		out.Released = &nodehealth.Release{Actor: n.lifecycle.Releaser, Reason: n.lifecycle.Reason}
+		out.Released = &nodehealth.ClusterRelease{Actor: n.lifecycle.Releaser, Reason: n.lifecycle.Reason}
 	}
 	if z := n.Frozen; z != nil {
-		out.Frozen = &nodehealth.Freeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Until: z.Until}
+		out.Frozen = &nodehealth.ActiveFreeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Until: z.Until}
 	}
 	if c := n.Claim; c != nil {
 		out.Claim = &nodehealth.Claim{Store: c.Store, Opened: c.Opened, Expires: c.Expires}

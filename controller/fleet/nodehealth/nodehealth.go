@@ -30,8 +30,8 @@ type Node struct {
 	// Onboarded means that stores of another CA may take our anchors.
 	Onboarded bool
 	// Released, Frozen and Claim are nil unless the cluster is released, a freeze covers the node, or a move is open.
-	Released *Release
-	Frozen   *Freeze
+	Released *ClusterRelease
+	Frozen   *ActiveFreeze
 	Claim    *Claim
 	// Recorded holds the conditions that other packages have read from the state.
 	Recorded []health.Condition
@@ -74,11 +74,11 @@ type Failure struct {
 	GaveUp bool
 }
 
-// Release says who released the cluster from management.
-type Release struct{ Actor, Reason string }
+// ClusterRelease says who released the cluster from management.
+type ClusterRelease struct{ Actor, Reason string }
 
-// Freeze stops the changes within a scope. Until is zero if it has no end.
-type Freeze struct {
+// ActiveFreeze stops the changes within a scope. Until is zero if it has no end.
+type ActiveFreeze struct {
 	Scope, Actor, Reason string
 	Until                time.Time
 }

@@ -80,7 +80,8 @@ func (n Node) fileProblems(s Store) (out []problem) {
 
 	switch detail, rolledBack := s.rolledBack(); {
 	case s.State == "failed":
-		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s", s.ID, s.Detail).
+		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s",
+			s.ID, s.Detail).
 			Fix("run `csm-agent doctor` on the node, then {}", "csm node renew "+n.shortName())})
 	case s.State == "contested":
 		out = append(out, blocking(storeContested.On(n.Name, "another tool writes store %s: %s", s.ID, s.Detail).

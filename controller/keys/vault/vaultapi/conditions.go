@@ -35,7 +35,8 @@ var (
 func vaultConditions(vaults []Vault, authorities []string, now time.Time) (out []health.Condition) {
 	if len(vaults) == 0 {
 		for _, name := range authorities {
-			out = append(out, vaultMissing.On(name, "the keys of this authority are in Vault, and no controller has a Vault: it signs nothing").
+			out = append(out, vaultMissing.On(name,
+				"the keys of this authority are in Vault, and no controller has a Vault: it signs nothing").
 				Run("csm key vault status"))
 		}
 	}
