@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // TestABackupOfTheReleaseIsRestored is the worst day after an upgrade: nothing is left but a file of the release and the recovery share.
@@ -16,8 +17,10 @@ func TestABackupOfTheReleaseIsRestored(t *testing.T) {
 	forEachRelease(t, restoreBackup)
 }
 
-func restoreBackup(t *testing.T, release released.Release) {
-	e := unpack(t, release, today(t))
+// restore wipes the first controller, and starts it from the fixture's backup.
+func (e *deployment) restore() *controllers.Controller {
+	t := e.t
+	t.Helper()
 	files, err := filepath.Glob(filepath.Join(e.Dir, "backups", "*"))
 	if err != nil || len(files) != 1 {
 		t.Fatalf("backups %v, %v", files, err)
@@ -32,6 +35,13 @@ func restoreBackup(t *testing.T, release released.Release) {
 	e.must(first.Start())
 	e.login()
 	e.must(e.Wait(t.Context(), 1))
+	return first
+}
+
+func restoreBackup(t *testing.T, release released.Release) {
+	e := unpack(t, release, today(t))
+	first := e.restore()
+
 	e.must(e.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/prod", nil, nil))
 	if err := e.API.Do(t.Context(), http.MethodGet, "/v1/tenants/default/clusters/later", nil, nil); err == nil {
 		t.Error("it holds what was written after the backup")

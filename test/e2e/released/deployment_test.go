@@ -46,21 +46,25 @@ func old(t *testing.T, release released.Release) string {
 	return bin
 }
 
-// forEachRelease runs a test that needs only what the release stored.
+// forEachRelease runs a test that needs only a whole system that a release stored.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 	for _, release := range released.All {
-		t.Run(release.Name(), func(t *testing.T) { test(t, release) })
+		if release == release.Whole() {
+			t.Run(release.Name(), func(t *testing.T) { test(t, release) })
+		}
 	}
 }
 
 // withReleasedPrograms runs a test that builds the programs of a release: for the latest, and in `make test-full` for all.
 func withReleasedPrograms(t *testing.T, test func(*testing.T, released.Release)) {
-	forEachRelease(t, func(t *testing.T, release released.Release) {
-		if release != released.Latest && os.Getenv("CSM_TEST_FULL") == "" {
-			t.Skip("builds an older release; runs with make test-full")
-		}
-		test(t, release)
-	})
+	for _, release := range released.All {
+		t.Run(release.Name(), func(t *testing.T) {
+			if release != released.Latest && os.Getenv("CSM_TEST_FULL") == "" {
+				t.Skip("builds an older release; runs with make test-full")
+			}
+			test(t, release)
+		})
+	}
 }
 
 // deployment is the system of the fixture in a folder of this test.
@@ -88,7 +92,14 @@ func unpack(t *testing.T, release released.Release, bin string) *deployment {
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
-	s, err := released.New(t.Context(), t.TempDir(), bin, nil)
+
+	var s *released.System
+	var err error
+	if release == release.Whole() {
+		s, err = released.New(t.Context(), t.TempDir(), bin, nil)
+	} else {
+		s, err = released.NewSingle(t.Context(), t.TempDir(), bin)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +110,7 @@ func unpack(t *testing.T, release released.Release, bin string) *deployment {
 	return &deployment{System: s, t: t, release: release}
 }
 
-// start starts the three controllers and gives the administrator a new certificate, as after every long absence.
+// start starts the controllers and gives the administrator a new certificate, as after every long absence.
 func (e *deployment) start() {
 	e.t.Helper()
 	for _, c := range e.Controllers {

@@ -22,11 +22,20 @@ const (
 	First  Release = "92579f9a68a0f3275188752342f3aef2f3e1ab10"
 	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
 	Third  Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
-	Latest         = Third
+	Fourth Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
+	Latest         = Fourth
 )
 
 // All lists the releases, oldest first.
-var All = []Release{First, Second, Third}
+var All = []Release{First, Second, Third, Fourth}
+
+// Whole returns the newest release up to r whose fixture is a whole system. Later fixtures hold only what their release added.
+func (r Release) Whole() Release {
+	if r.Since(Third) {
+		return Third
+	}
+	return r
+}
 
 // Since reports whether r is the other release or a later one.
 func (r Release) Since(other Release) bool { return slices.Index(All, r) >= slices.Index(All, other) }

@@ -35,8 +35,11 @@ func TestControllersAreReplacedOneByOne(t *testing.T) {
 
 func replaceControllers(t *testing.T, release released.Release) {
 	before, after := old(t, release), today(t)
-	m := &mixed{deployment: unpack(t, release, before), of: map[string]string{}}
+	m := &mixed{deployment: unpack(t, release.Whole(), before), of: map[string]string{}}
 	m.start()
+	if release != release.Whole() { // the release first upgrades the earlier fixture
+		m.csm("system", "finalize-upgrade", "--reason", "test", "--wait")
+	}
 	m.issuers()
 	for _, c := range m.Controllers {
 		m.of[c.Name] = before

@@ -38,25 +38,36 @@ type System struct {
 	*controllers.Plane
 	// CSM is the folder of the csm program; the controllers choose their own.
 	CSM string
-	// hosts are held as long as the system is used.
-	hosts *process.Range
+	// Hosts are held as long as the system is used.
+	Hosts *process.Range
 }
 
 // New writes the configuration of the fixture's controllers into dir. bin holds their programs. It waits until the
 // fixture's addresses are free.
 func New(ctx context.Context, dir, bin string, now func() time.Time) (*System, error) {
+	return newSystem(ctx, controllers.Options{Dir: dir, Bin: bin, Now: now, Regions: []string{"eu-west", "us-east", "ap-south"},
+		Extra: fmt.Sprintf("backup: {to: %q, keep: 3}\n", "file://"+filepath.Join(dir, "backups"))})
+}
+
+// NewSingle is like New for a fixture with one controller, whose backups an administrator sets up.
+func NewSingle(ctx context.Context, dir, bin string) (*System, error) {
+	return newSystem(ctx, controllers.Options{Dir: dir, Bin: bin, Regions: []string{"eu-west"},
+		Extra: fmt.Sprintf("backup: {destinations: [%q]}\n", "file://"+filepath.Join(dir, "backups"))})
+}
+
+func newSystem(ctx context.Context, o controllers.Options) (*System, error) {
+	if err := os.MkdirAll(filepath.Join(o.Dir, "backups"), 0o700); err != nil {
+		return nil, err
+	}
+
 	hosts, err := claim(ctx)
 	if err != nil {
 		return nil, err
 	}
-	backups := filepath.Join(dir, "backups")
-	if err := os.MkdirAll(backups, 0o700); err != nil {
-		return nil, err
-	}
-	p, err := controllers.New(controllers.Options{Dir: dir, Bin: bin, Host: hosts.Host,
-		Regions: []string{"eu-west", "us-east", "ap-south"}, Root: "lab",
-		Extra: "backup: {to: \"file://" + backups + "\", keep: 3}\n", Now: now})
-	return &System{Plane: p, CSM: bin, hosts: hosts}, err
+
+	o.Host, o.Root = hosts.Host, "lab"
+	p, err := controllers.New(o)
+	return &System{Plane: p, CSM: o.Bin, Hosts: hosts}, err
 }
 
 func claim(ctx context.Context) (*process.Range, error) {
@@ -79,7 +90,7 @@ func claim(ctx context.Context) (*process.Range, error) {
 // Close kills what runs and gives the addresses back.
 func (s *System) Close() {
 	s.Stop()
-	s.hosts.Release()
+	s.Hosts.Release()
 }
 
 // Contexts is the file of csm's contexts.

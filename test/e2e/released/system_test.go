@@ -26,10 +26,21 @@ func TestTodayGoesOnWithWhatTheReleaseStored(t *testing.T) {
 
 // TestTheFixtureOpensInYears is the same in a thousand days, when the issuing CAs of the fixture have ended too.
 func TestTheFixtureOpensInYears(t *testing.T) {
+	bin := shiftable(t)
+	forEachRelease(t, func(t *testing.T, release released.Release) {
+		e := unpack(t, release, bin)
+		e.shift(1000 * 24 * time.Hour)
+		e.goesOn()
+	})
+}
+
+// shiftable returns a folder with today's programs, whose clock can be shifted.
+func shiftable(t *testing.T) string {
+	t.Helper()
 	if os.Getenv("CSM_TEST_FULL") == "" {
 		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
 	}
-	const late = 1000 * 24 * time.Hour
+
 	bin := t.TempDir()
 	var packages []string
 	for _, p := range programs.Packages {
@@ -38,13 +49,14 @@ func TestTheFixtureOpensInYears(t *testing.T) {
 	if err := clock.Build(bin, packages...); err != nil {
 		t.Fatal(err)
 	}
+	return bin
+}
+
+// shift sets the clock of the programs that start from now on.
+func (e *deployment) shift(late time.Duration) {
 	name, value, _ := strings.Cut(clock.Shift(late), "=")
-	t.Setenv(name, value)
-	forEachRelease(t, func(t *testing.T, release released.Release) {
-		e := unpack(t, release, bin)
-		e.late = late
-		e.goesOn()
-	})
+	e.t.Setenv(name, value)
+	e.late = late
 }
 
 // goesOn opens everything in the fixture and changes something in each part.

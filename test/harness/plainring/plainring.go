@@ -73,6 +73,16 @@ func Start(ctx context.Context, o Options) (*System, error) {
 	return s, nil
 }
 
+// Join is like Start for controllers that run already. The nodes take the first addresses of hosts.
+func Join(ctx context.Context, plane *controllers.Plane, hosts *process.Range, o Options) (*System, error) {
+	s := &System{Options: o, Plane: plane}
+	if err := s.startOn(ctx, hosts); err != nil {
+		s.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
 func (s *System) start(ctx context.Context) error {
 	// The ring's hosts come first, then the relay's, then the controllers'.
 	hosts, err := process.Claim(170, s.Nodes+1+s.Controllers, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
@@ -80,7 +90,11 @@ func (s *System) start(ctx context.Context) error {
 		return err
 	}
 	s.stop = append(s.stop, hosts.Release)
-	for _, step := range []func(context.Context, *process.Range) error{s.startRing, s.startControllers, s.startAgents} {
+	return s.startOn(ctx, hosts)
+}
+
+func (s *System) startOn(ctx context.Context, hosts *process.Range) error {
+	for _, step := range []func(context.Context, *process.Range) error{s.startRing, s.startControllers, s.createCluster, s.startAgents} {
 		if err := step(ctx, hosts); err != nil {
 			return err
 		}
@@ -135,15 +149,20 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 }
 
 func (s *System) startControllers(ctx context.Context, hosts *process.Range) (err error) {
+	if s.Plane != nil {
+		return nil
+	}
+
 	o := controllers.Options{Dir: filepath.Join(s.Dir, "controllers"), Bin: s.Bin, Root: "lab",
 		Extra:   fmt.Sprintf("backup: {to: %q}\n", "file://"+filepath.Join(s.Dir, "backups")),
 		Regions: []string{"eu", "us", "ap"}[:s.Controllers], Host: func(n int) netip.Addr { return hosts.Host(s.Nodes + 1 + n) }}
 	if s.Plane, err = controllers.Start(ctx, o); s.Plane != nil {
 		s.stop = append(s.stop, s.Plane.Stop)
 	}
-	if err != nil {
-		return err
-	}
+	return err
+}
+
+func (s *System) createCluster(ctx context.Context, _ *process.Range) error {
 	return s.Plane.API.Do(ctx, http.MethodPost, filepath.Dir(cluster), map[string]any{"id": "shop", "authority": "root", "cassandraName": "shop"}, nil)
 }
 

@@ -62,16 +62,24 @@ func (m *maker) features() error {
 	}
 	ctx, cancel := context.WithTimeout(m.ctx, 2*patience)
 	defer cancel()
-	script := exec.CommandContext(ctx, "bash", "-c", featureScript)
-	script.Dir = m.Dir
-	script.Env = append(os.Environ(), "HOME="+m.Dir, "CSM_CONFIG="+m.Contexts(), "PATH="+m.CSM+":"+os.Getenv("PATH"))
-	if out, err := script.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w\n%s", err, out[max(0, len(out)-2000):])
+	if err := m.runScript(ctx, featureScript); err != nil {
+		return err
 	}
 	if err := m.EnrolAuthenticator(ctx, time.Now().Add(-m.age)); err != nil {
 		return err
 	}
 	return m.orderByACME(ctx)
+}
+
+// runScript runs a script in the fixture's folder, with the release's csm.
+func (m *maker) runScript(ctx context.Context, text string) error {
+	script := exec.CommandContext(ctx, "bash", "-c", text)
+	script.Dir = m.Dir
+	script.Env = append(os.Environ(), "HOME="+m.Dir, "CSM_CONFIG="+m.Contexts(), "PATH="+m.CSM+":"+os.Getenv("PATH"))
+	if out, err := script.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w\n%s", err, out[max(0, len(out)-2000):])
+	}
+	return nil
 }
 
 // orderByACME registers an account, and leaves an order with its authorization pending.

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command make makes the fixture of a release with its programs: go run ./test/e2e/released/make -release NAME, from the root of the
-// repository. The programs live 400 days ago, so that today's meet certificates of all ages; README.md says why.
+// repository. The programs of a whole system live 400 days ago; README.md says why.
 package main
 
 import (
@@ -48,18 +48,31 @@ func run(ctx context.Context, release released.Release, out string, age time.Dur
 		return err
 	}
 	defer os.RemoveAll(work)
-	bin, err := buildShifted(ctx, release, work)
-	if err != nil {
-		return err
-	}
+
 	system := filepath.Join(work, "system")
 	if err := os.Mkdir(system, 0o700); err != nil {
 		return err
 	}
-	if err := tell(ctx, release, system, bin, age); err != nil {
+
+	if release == released.Fourth {
+		err = makeSecured(ctx, system)
+	} else {
+		err = makeWhole(ctx, release, system, age)
+	}
+	if err != nil {
 		return err
 	}
+
 	return released.Pack(system, filepath.Join(out, release.Name()+".tar.gz"))
+}
+
+// makeWhole stores a whole system in dir, with programs that it builds beside that folder.
+func makeWhole(ctx context.Context, release released.Release, dir string, age time.Duration) error {
+	bin, err := buildShifted(ctx, release, filepath.Dir(dir))
+	if err != nil {
+		return err
+	}
+	return tell(ctx, release, dir, bin, age)
 }
 
 // buildShifted builds the release with a clock that can be shifted.

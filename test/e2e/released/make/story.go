@@ -7,8 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
@@ -195,16 +193,5 @@ func (m *maker) stop() error {
 			return err
 		}
 	}
-	for _, pattern := range []string{"*/*.log", "nodes/*.json"} {
-		files, err := filepath.Glob(filepath.Join(m.Dir, pattern))
-		if err != nil {
-			return err
-		}
-		for _, f := range files {
-			if err := os.Remove(f); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	return m.remove("*/*.log", "nodes/*.json")
 }

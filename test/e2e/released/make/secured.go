@@ -1,0 +1,101 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+)
+
+//go:embed secured.sh
+var securedScript string
+
+// securedHistory lists what the fourth release's system must still show years later.
+var securedHistory = []string{
+	"/v1/system/users",
+	"/v1/tenants/acme/approvalRules",
+	"/v1/tenants/default/applications",
+	"/v1/tenants/default/certificates?pageSize=500",
+	"/v1/tenants/default/channels",
+	"/v1/tenants/default/clusters",
+	"/v1/tenants/default/clusters/shop/migrations",
+	"/v1/tenants/default/clusters/shop/podRules",
+}
+
+// makeSecured stores the kinds of data that came with the fourth release in dir. It runs on today's clock, as its Cassandra does.
+func makeSecured(ctx context.Context, dir string) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*patience)
+	defer cancel()
+
+	bin, err := released.Fourth.Programs(ctx, ".")
+	if err != nil {
+		return err
+	}
+
+	s, err := released.NewSingle(ctx, dir, bin)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+
+	m := &maker{System: s, ctx: ctx}
+	if err := m.secure(); err != nil {
+		return fmt.Errorf("%w\n%s", err, m.tails())
+	}
+
+	answers, err := m.Answers(ctx, securedHistory)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(m.Write(answers), m.Controllers[0].Stop(ctx)); err != nil {
+		return err
+	}
+
+	// Of Cassandra's files, the configuration and the stores stay.
+	return m.remove("*/*.log", "ring/n1/data", "ring/n1/logs", "ring/n1/bin", "ring/n1/tool", "ring/n1/*.*", "agent-n1/reload")
+}
+
+// secure starts the controller and one stock Cassandra, and runs the script on them.
+func (m *maker) secure() error {
+	if err := m.Found(m.ctx); err != nil {
+		return err
+	}
+	err := m.run([]string{"context", "set", "released", "--server", m.Servers(), "--ca-pin", m.API.Pin, "--cert", m.AdminFile,
+		"--key", m.AdminFile})
+	if err != nil {
+		return err
+	}
+
+	cluster, err := plainring.Join(m.ctx, m.Plane, m.Hosts,
+		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: 1, Say: func(s string) { fmt.Println(s) }})
+	if err != nil {
+		return fmt.Errorf("start Cassandra and its agent: %w", err)
+	}
+	defer cluster.Close()
+
+	return m.runScript(m.ctx, securedScript)
+}
+
+// remove deletes the files and folders of the system that match a pattern.
+func (m *maker) remove(patterns ...string) error {
+	for _, pattern := range patterns {
+		paths, err := filepath.Glob(filepath.Join(m.Dir, pattern))
+		if err != nil {
+			return err
+		}
+
+		for _, path := range paths {
+			if err := os.RemoveAll(path); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
