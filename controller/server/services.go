@@ -56,8 +56,10 @@ type Base struct {
 	Traces *otlp.Exporter
 	// Simulator makes parts of this controller fail in drills.
 	Simulator *simulate.Simulator
-	Clock     clockwork.Clock
-	Logger    *slog.Logger
+	// LoginCosts is zero except in tests.
+	LoginCosts login.Costs
+	Clock      clockwork.Clock
+	Logger     *slog.Logger
 }
 
 // Quorum is all that services and features need of the controllers. *consensus.Node implements it.
@@ -122,7 +124,7 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 		Jobs:   jobs.New(jobs.Options{Controller: name, Store: store, Log: s.Log, Clock: b.Clock, Logger: b.Logger, Serves: s.Router.Serves}),
 		Events: events.NewRecorder(audit.WithoutSecrets(s.Sealing.Events(state.AppendEvents(store, quorum))), b.Clock, b.Logger)}
 	s.Env.Rehearsal = b.Installation.Rehearsal
-	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, login.Costs{})
+	s.Logins = login.New(s.Env, b.Config.Login, s.Keyring, b.LoginCosts)
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
 		Directories: s.ldapDirectories()})
 	s.apiPort = s.newAPIPort()

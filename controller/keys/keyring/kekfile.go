@@ -19,6 +19,10 @@ import (
 
 const kekName = "kek.json"
 
+// ScrubHeap runs after a KEK is opened. Argon2 has used 64 MiB, and AES leaves copies of the secret in the heap until that is
+// returned to the OS. Tests that run hundreds of controllers in one process replace it, because it collects their whole heap.
+var ScrubHeap = debug.FreeOSMemory
+
 // sealedFile holds the content of <dir>/kek.json and the configured sealers.
 type sealedFile struct {
 	path    string
@@ -232,7 +236,7 @@ func (k *KEK) open(by []Sealer) error {
 		}
 		pairs = append(pairs, p)
 	}
-	debug.FreeOSMemory() // argon2 has used 64 MiB, and AES leaves copies of the secret in the heap until it is returned to the OS
+	ScrubHeap()
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 // Package resttest serves the REST API of a controller over TLS, with the wiring of a real one. Tests of the handler and
 // of its clients share it. It replaces only the folders, the clock and the quorum, which tests can make fail.
+// Its password hashes and token keys are cheap.
 package resttest
 
 import (
@@ -20,6 +21,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/login/logintest"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/simulate"
@@ -43,6 +45,8 @@ const systemID = "testcluster00000"
 
 // TrustDomain is the trust domain of every World.
 const TrustDomain = systemID + ".csm"
+
+func init() { keyring.ScrubHeap = func() {} }
 
 // World is one controller with its REST port, an authority "internal" with an issuer in region eu, and the administrator ada.
 type World struct {
@@ -147,7 +151,7 @@ func (w *World) newBase() server.Base {
 	w.must(err)
 	return server.Base{Config: cfg, Installation: datadir.Installation{SystemID: systemID, Name: cfg.Name},
 		Identity: &datadir.Identity{Dir: dir, Key: key}, KEK: kek, Simulator: &simulate.Simulator{},
-		Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
+		LoginCosts: logintest.Cheap, Clock: w.Log.Clock, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // initialise creates what `csm-controller init` creates: the keyring, the system CA, an authority and the identities.

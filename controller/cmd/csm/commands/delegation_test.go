@@ -22,7 +22,7 @@ func (u user) withKey(flags string, parts ...string) (user, string) {
 func withLimitedPrograms(t *testing.T) user {
 	return newUserWith(t, func(_ *rest.Deps, s *server.Services) {
 		s.Config.Login.LimitPrograms = true
-		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, login.Costs{})
+		s.Logins = login.New(s.Env, s.Config.Login, s.Keyring, s.LoginCosts)
 	})
 }
 

@@ -85,7 +85,11 @@ func TestEveryExampleNamesRealCommandsFlagsAndArguments(t *testing.T) {
 			if args == nil {
 				continue
 			}
-			called, rest, err := commands.Root().Find(args)
+
+			root := commands.Root()
+			defer dismantle(root)
+
+			called, rest, err := root.Find(args)
 			if err == nil {
 				err = called.ParseFlags(rest)
 			}

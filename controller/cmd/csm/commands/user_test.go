@@ -13,6 +13,8 @@ import (
 	"time"
 	"weak"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cassandra-security-manager/csm/controller/cmd/csm/commands"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -75,6 +77,7 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	root := commands.Root()
+	defer dismantle(root)
 	g := ui.Of(root)
 	var out, errs bytes.Buffer
 	g.In, g.Out, g.Err = strings.NewReader(""), writer(func(b []byte) {
@@ -101,6 +104,15 @@ func (u user) runUntil(ctx context.Context, enough func(printed string) bool, ar
 		commandcheck.Record(args)
 	}
 	return result{code, out.String(), errs.String()}
+}
+
+// dismantle lets the collector free a tree of commands. Cobra keeps flag completions in a global map, and through them
+// each tree, which adds up to gigabytes in this package.
+func dismantle(c *cobra.Command) {
+	for _, child := range c.Commands() {
+		dismantle(child)
+	}
+	*c = cobra.Command{}
 }
 
 type writer func([]byte)

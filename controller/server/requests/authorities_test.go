@@ -1,4 +1,4 @@
-package rest_test
+package requests_test
 
 import (
 	"encoding/json"
