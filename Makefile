@@ -112,26 +112,35 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
 TIMES = build/test-times.log
-# Tests in process that wait on real timers. test-e2e runs them.
+# Tests in process that test-slow runs. TIMED wait on real timers. HEAVY take more than five seconds of a processor.
 TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
-QUICK = $$($(GO) list ./agent/... ./controller/... ./internal/... ./shared/... ./protocol/... ./test/harness/... ./test/cmd/... \
-	./packaging/... ./test/faults ./test/model/placement ./test/model/mutants ./test/interop/conformance ./test/checks/... | grep -vxF "$$($(GO) list $(TIMED) ./test/checks/alerts)")
+HEAVY = ./controller/cmd/csm/commands ./controller/fleet/rotation ./agent/install ./controller/fleet/systemca ./controller/server \
+	./controller/server/requests ./controller/access/tenant/isolation ./controller/keys/keyring ./controller/pki/ceremony/... \
+	./controller/fleet/push ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
+QUICK = $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./agent/... ./controller/... ./internal/... \
+	./shared/... ./protocol/... ./packaging/... ./test/checks/... ./test/harness/... ./test/faults ./test/model/placement \
+	./test/model/mutants ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
+# The README's trial, which make test runs
+TRIAL = TestThreeCommandsSecureAStockCassandra
 # Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages,
 # tracing and years first build large programs of their own.
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(firstday|fleet|drills|fips|packages|tracing|years)$$')
+E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(fleet|drills|fips|packages|tracing|years)$$')
 
-test: ## tests in process, the checks of contract, layout and docs, and the README's trial on a real Cassandra
+test: ## the quick tests in process, the checks of layout and docs, and the README's trial on a real Cassandra
+	@$(FIXED) test/quick.sh $(TIMES) $(TRIAL) $(QUICK)
+
+.PHONY: test-slow
+test-slow: ## the other tests in process: every command, rotations, real timers, the contract of the releases
 	@test/setup.sh test
 	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(QUICK) | tee $(TIMES)
-	$(TEST) -count=1 -timeout 15m ./test/e2e/firstday | tee -a $(TIMES)
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(HEAVY) | tee -a $(TIMES)
+	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 
 # -p 1 leaves each package the whole machine.
-test-e2e: ## real timers, programs and components, one scenario for each feature, and the demonstration (root)
+test-e2e: ## test-slow, one scenario for each feature on real programs and components, and the demonstration (root)
 	@test/setup.sh e2e
-	@$(GO) run ./test/harness/ring/prepare
-	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
-	$(TEST) -count=1 -timeout 15m -p 1 $(E2E) | tee -a $(TIMES)
+	@$(MAKE) test-slow
+	$(TEST) -count=1 -timeout 15m -p 1 -skip '^$(TRIAL)$$' $(E2E) | tee -a $(TIMES)
 	$(MAKE) run STAY=0
 
 slowest: ## the ten packages that took longest in the last make test and make test-e2e
@@ -213,7 +222,7 @@ race-full: ## the race detector over every package but the real ring (half an ho
 fuzz: ## a short fuzz of every parser of outside input (FUZZTIME=10s); `test/fuzz.sh 1m all` guides each by coverage
 	@test/fuzz.sh $${FUZZTIME:-10s}
 
-lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
+lint: ## gofmt, vet, staticcheck, golangci-lint, buf lint, freshness of generated code
 	@bad=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$bad" ]; then echo "not gofmt-ed:"; echo "$$bad"; exit 1; fi
 	@$(MAKE) analyse lint-deploy proto-fresh
 	cd protocol && ../build/tools/buf lint
@@ -221,8 +230,12 @@ lint: ## gofmt, vet, staticcheck, buf lint, freshness of generated code
 	$(GO) run ./deploy/sdk/generate && git diff --exit-code --stat -- deploy/sdk/go/api controller/platform/api
 
 .PHONY: analyse proto-tools fill-caches
+# These targets only compile and analyse.
+analyse lint-deploy proto-tools fill-caches: export GOGC := 300
+
 analyse:
 	go vet ./...
+	test/lint.sh
 	CGO_ENABLED=1 go vet ./controller/keys/hsm/... ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign
 	@$(TOOL) staticcheck $(PACKAGES)
 	CGO_ENABLED=1 $(TOOL) staticcheck ./controller/keys/hsm/module ./controller/cmd/csm-pkcs11 ./test/cmd/bench/rawsign

@@ -14,7 +14,7 @@ import (
 // load, every node renewed and proved by a neighbour, and every scenario of what must not happen.
 func TestTheWholePath(t *testing.T) {
 	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("`make test` ends with `make run`, which is the same; `make test-full` runs it here")
+		t.Skip("`make test-e2e` ends with `make run`, which is the same; `make test-full` runs it here")
 	}
 	demonstrate(t, "renewal", "")
 }

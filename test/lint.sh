@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# Runs golangci-lint in each Go module, on the packages that have changed since the commit in .golangci.yml.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+root=$PWD
+version=2.12.2
+tool=$root/build/tools/golangci-lint-$version
+
+since=$(sed -n 's/^ *new-from-rev: //p' .golangci.yml)
+if ! git cat-file -e "$since^{commit}" 2>/dev/null; then
+  echo "the commit $since is not in this clone: run git fetch --unshallow" >&2
+  exit 1
+fi
+
+# conda-forge's build saves minutes of compiling.
+if [ ! -x "$tool/bin/golangci-lint" ]; then
+  { command -v micromamba >/dev/null && micromamba create -q -y -p "$tool" -c conda-forge --no-deps "golangci-lint=$version"; } ||
+    GOBIN=$tool/bin go install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$version"
+fi
+
+changed=$({ git diff --name-only "$since" -- '*.go' && git ls-files --others --exclude-standard '*.go'; } |
+  sed "s#^#$root/#; s#/[^/]*\$##" | sort -u)
+
+status=0
+for file in $(git ls-files go.mod '*/go.mod'); do
+  cd "$root/$(dirname "$file")"
+  grep -qF "$PWD" <<<"$changed" || continue
+
+  all=$(go list -e -find -f '{{.Dir}}' ./...)
+  mapfile -t packages < <(grep -xF "$changed" <<<"$all")
+  ((${#packages[@]} == 0)) || "$tool/bin/golangci-lint" run --config "$root/.golangci.yml" "${packages[@]}" || status=1
+done
+exit $status

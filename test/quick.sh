@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Runs the tests of `make test`, and ends with one line of totals: quick.sh LOG TRIAL PACKAGE...
+# TRIAL is the test in e2e/firstday that needs a real Cassandra. It mostly waits, so it runs beside the packages.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+log=$1 trial=$2
+shift 2
+
+echo "testing $# packages, and the README's trial on a real Cassandra"
+test/setup.sh test
+go run ./test/harness/ring/prepare
+
+# A pipeline, because Ctrl-C would not reach a job in the background.
+status=0
+{
+  go test -vet=off -count=1 -timeout 15m -run "^$trial\$" ./test/e2e/firstday >&3 |
+    GOGC=400 go test -vet=off -short -timeout 15m -p 3 "$@"
+} 3>&1 | tee "$log" || status=$?
+
+passed=$(grep -c '^ok ' "$log" || true)
+printf '%d of %d packages passed in %d:%02d\n' "$passed" $(($# + 1)) $((SECONDS / 60)) $((SECONDS % 60))
+exit $status
