@@ -51,7 +51,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 	if m := n.last; m != nil && m.Store == out.ID && m.Generation == s.Generation {
 		reason, _, _ := strings.Cut(m.Detail, ": ") // the agent protocol sends "code: text"
 		out.Failure = nodehealth.Failure{Outcome: m.Outcome, Reason: reason, Detail: m.Detail, Time: m.Closed,
-			Count: n.failures, GaveUp: n.failures >= move.MaxFailures}
+			Attempts: n.failures, GaveUp: n.failures >= move.MaxFailures}
 	}
 	return out
 }

@@ -69,9 +69,9 @@ type Failure struct {
 	// Reason is the agent's code for Detail.
 	Outcome, Reason, Detail string
 	Time                    time.Time
-	// Count is the number of failures within a day. GaveUp means that they are too many for another attempt.
-	Count  int
-	GaveUp bool
+	// Attempts is the number of failures within a day. GaveUp means that they are too many for another attempt.
+	Attempts int
+	GaveUp   bool
 }
 
 // ClusterRelease says who released the cluster from management.

@@ -136,7 +136,7 @@ func (n Node) moveConditions(s Store) (out []health.Condition) {
 	const again = "correct the cause, then run {}"
 	switch f := s.Failure; {
 	case f.GaveUp:
-		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Count, f.Detail).
+		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Attempts, f.Detail).
 			Fix(again, "csm node renew "+n.shortName()))
 	case f.Outcome == "refused" && slices.Contains(permanentRefusals, f.Reason) && len(s.MissingNames) == 0:
 		out = append(out, moveRefused.On(n.Name, "its agent refused the move of store %s: %s", s.ID, f.Detail).
