@@ -28,10 +28,10 @@ func (n Node) healthFacts() nodehealth.Node {
 	}
 
 	if n.lifecycle.Released > 0 {
-		out.Released = &nodehealth.Release{Actor: n.lifecycle.Releaser, Reason: n.lifecycle.Reason}
+		out.Released = &nodehealth.ClusterRelease{Actor: n.lifecycle.Releaser, Reason: n.lifecycle.Reason}
 	}
 	if z := n.Frozen; z != nil {
-		out.Frozen = &nodehealth.Freeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Until: z.Until}
+		out.Frozen = &nodehealth.ActiveFreeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Until: z.Until}
 	}
 	if c := n.Claim; c != nil {
 		out.Claim = &nodehealth.Claim{Store: c.Store, Opened: c.Opened, Expires: c.Expires}
@@ -51,7 +51,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 	if m := n.last; m != nil && m.Store == out.ID && m.Generation == s.Generation {
 		reason, _, _ := strings.Cut(m.Detail, ": ") // the agent protocol sends "code: text"
 		out.Failure = nodehealth.Failure{Outcome: m.Outcome, Reason: reason, Detail: m.Detail, Time: m.Closed,
-			Count: n.failures, GaveUp: n.failures >= move.MaxFailures}
+			Attempts: n.failures, GaveUp: n.failures >= move.MaxFailures}
 	}
 	return out
 }

@@ -30,8 +30,8 @@ type Node struct {
 	// Onboarded means that stores of another CA may take our anchors.
 	Onboarded bool
 	// Released, Frozen and Claim are nil unless the cluster is released, a freeze covers the node, or a move is open.
-	Released *Release
-	Frozen   *Freeze
+	Released *ClusterRelease
+	Frozen   *ActiveFreeze
 	Claim    *Claim
 	// Recorded holds the conditions that other packages have read from the state.
 	Recorded []health.Condition
@@ -69,16 +69,16 @@ type Failure struct {
 	// Reason is the agent's code for Detail.
 	Outcome, Reason, Detail string
 	Time                    time.Time
-	// Count is the number of failures within a day. GaveUp means that they are too many for another attempt.
-	Count  int
-	GaveUp bool
+	// Attempts is the number of failures within a day. GaveUp means that they are too many for another attempt.
+	Attempts int
+	GaveUp   bool
 }
 
-// Release says who released the cluster from management.
-type Release struct{ Actor, Reason string }
+// ClusterRelease says who released the cluster from management.
+type ClusterRelease struct{ Actor, Reason string }
 
-// Freeze stops the changes within a scope. Until is zero if it has no end.
-type Freeze struct {
+// ActiveFreeze stops the changes within a scope. Until is zero if it has no end.
+type ActiveFreeze struct {
 	Scope, Actor, Reason string
 	Until                time.Time
 }

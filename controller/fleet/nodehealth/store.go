@@ -80,7 +80,8 @@ func (n Node) fileProblems(s Store) (out []problem) {
 
 	switch detail, rolledBack := s.rolledBack(); {
 	case s.State == "failed":
-		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s", s.ID, s.Detail).
+		out = append(out, problem{Condition: storeFailed.On(n.Name, "the agent could neither install nor restore store %s: %s",
+			s.ID, s.Detail).
 			Fix("run `csm-agent doctor` on the node, then {}", "csm node renew "+n.shortName())})
 	case s.State == "contested":
 		out = append(out, blocking(storeContested.On(n.Name, "another tool writes store %s: %s", s.ID, s.Detail).
@@ -135,7 +136,7 @@ func (n Node) moveConditions(s Store) (out []health.Condition) {
 	const again = "correct the cause, then run {}"
 	switch f := s.Failure; {
 	case f.GaveUp:
-		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Count, f.Detail).
+		out = append(out, gaveUp.On(n.Name, "store %s failed %d times in a day, so it is not retried: %s", s.ID, f.Attempts, f.Detail).
 			Fix(again, "csm node renew "+n.shortName()))
 	case f.Outcome == "refused" && slices.Contains(permanentRefusals, f.Reason) && len(s.MissingNames) == 0:
 		out = append(out, moveRefused.On(n.Name, "its agent refused the move of store %s: %s", s.ID, f.Detail).
