@@ -205,14 +205,16 @@ func memberFrom(m Member, size int, sights viewGroups, known []enrolledNode) (Me
 		m.Node, m.Incarnation, m.Active, m.Version, m.Datacenter, m.Rack = e.name, e.incarnation, e.active, e.version, e.dc, e.rack
 	}
 	if len(twins) > 1 {
-		doubts = append(doubts, Doubt{Code: "two-of-one",
-			Message: fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID)})
+		doubts = append(doubts, Doubt{"two-of-one",
+			fmt.Sprintf("%s say that they are the member %s", shortNameList(twins), m.HostID),
+			wording.Message{Code: wording.AsStored}})
 	}
 	see, lack := sights.splitByMember(m.HostID, m.Node)
 	if len(lack) > 0 && len(see) > 0 {
 		doubts = append(doubts,
-			Doubt{Code: "views-differ",
-				Message: fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack))})
+			Doubt{"views-differ",
+				fmt.Sprintf("%s see the member %s at %s, %s do not", shortNameList(see), m.HostID, m.Address, shortNameList(lack)),
+				wording.Message{Code: wording.AsStored}})
 	}
 	if size > 1 && len(see) == 0 {
 		doubts = append(doubts, Doubt{"few-views", fmt.Sprintf("nobody but itself tells of the member %s at %s", m.HostID, m.Address),
