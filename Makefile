@@ -112,11 +112,12 @@ TEST  = $(GO) test -vet=off
 FIXED = RAPID_SEED=$${RAPID_SEED:-1}
 # The tiers are described in CONTRIBUTING.md. Each of them appends its times to this file.
 TIMES = build/test-times.log
-# Tests in process that test-slow runs. TIMED wait on real timers. HEAVY take more than five seconds of a processor.
+# Tests in process that test-slow runs. TIMED wait on real timers. HEAVY take longest to compile, link and run.
 TIMED = ./agent/agenttest ./controller/platform/consensus ./controller/keys/hsm ./controller/keys/vault
-HEAVY = ./controller/cmd/csm/commands ./controller/fleet/rotation ./agent/install ./controller/fleet/systemca ./controller/server \
-	./controller/server/requests ./controller/access/tenant/isolation ./controller/keys/keyring ./controller/pki/ceremony/... \
-	./controller/fleet/push ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
+HEAVY = $(addprefix ./controller/,cmd/csm/commands fleet/rotation fleet/systemca fleet/migration fleet/push server server/requests \
+	server/guarantees access/tenant/isolation access/login/logincli apps/bundle/bundleapi keys/keyring pki/ceremony/... \
+	pki/authority/authorityapi pki/issuance/issuanceapi) \
+	./agent/install ./agent/reload ./test/checks/contract/... ./test/harness/clock ./test/harness/rudehsm ./test/cmd/...
 QUICK = $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./agent/... ./controller/... ./internal/... \
 	./shared/... ./protocol/... ./packaging/... ./test/checks/... ./test/harness/... ./test/faults ./test/model/placement \
 	./test/model/mutants ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
