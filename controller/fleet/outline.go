@@ -12,9 +12,11 @@ import (
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
 type Outline struct {
-	Name               string
+	Name, Liveness     string
 	Connected, Running bool
 	Conditions         []Condition
+	// Removed is true once the agent is revoked.
+	Removed bool
 	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
 	Stores []StoreOutline
 	Frozen *freeze.Freeze
@@ -30,8 +32,9 @@ type StoreOutline struct {
 func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != record.Revoked }
 
 func outlineOf(n Node) Outline {
-	o := Outline{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
+	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
 	if !n.expectsAgent() {
+		o.Removed = n.State == record.Revoked
 		return o
 	}
 	for _, s := range n.Stores {

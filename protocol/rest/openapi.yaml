@@ -4030,6 +4030,102 @@ components:
           type: string
           x-csm-zero-differs: true
       type: object
+    ClusterSummary:
+      additionalProperties: false
+      properties:
+        cluster:
+          type: string
+        findings:
+          description: of the cluster and its CA; only if the request names the cluster
+          items:
+            $ref: '#/components/schemas/DoctorFinding'
+          type:
+            - array
+            - "null"
+        nextExpiry:
+          description: of the certificates in the nodes' stores
+          format: date-time
+          type: string
+        nextExpiryNode:
+          type: string
+        nodes:
+          description: without removed nodes
+          format: int64
+          type: integer
+        notRunning:
+          additionalProperties:
+            format: int64
+            type: integer
+          description: the other nodes, by their liveness
+          type: object
+        problems:
+          description: root causes of warnings and critical findings; each counts once for all nodes
+          format: int64
+          type: integer
+        protections:
+          description: only if the request names the cluster
+          items:
+            $ref: '#/components/schemas/Protection'
+          type:
+            - array
+            - "null"
+        running:
+          description: nodes whose Cassandra is known to run
+          format: int64
+          type: integer
+        status:
+          description: the first that applies
+          enum:
+            - critical
+            - released
+            - frozen
+            - warning
+            - waiting
+            - changing
+            - empty
+            - unknown
+            - ok
+          type: string
+        verified:
+          description: running nodes whose certificates from CSM were all verified by a handshake
+          format: int64
+          type: integer
+        work:
+          items:
+            $ref: '#/components/schemas/ClusterWork'
+          type:
+            - array
+            - "null"
+      required:
+        - cluster
+        - status
+        - nodes
+        - running
+        - verified
+        - problems
+      type: object
+    ClusterWork:
+      additionalProperties: false
+      properties:
+        createTime:
+          format: date-time
+          type: string
+        name:
+          type: string
+        state:
+          examples:
+            - waiting
+          type: string
+        title:
+          examples:
+            - take-over
+          type: string
+      required:
+        - name
+        - title
+        - state
+        - createTime
+      type: object
     ComplianceChoices:
       additionalProperties: false
       properties:
@@ -4178,6 +4274,14 @@ components:
     Condition:
       additionalProperties: false
       properties:
+        causedBy:
+          description: type of the condition that is its root cause
+          examples:
+            - held
+          type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of the remedy, if it has one
         message:
           type: string
         remedy:
@@ -4194,7 +4298,9 @@ components:
           format: date-time
           type: string
         type:
-          description: agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding
+          description: stable word; docs/reference/conditions.md lists them
+          examples:
+            - agent-away
           type: string
       required:
         - type
@@ -5463,6 +5569,12 @@ components:
     Diagnosis:
       additionalProperties: false
       properties:
+        clusters:
+          items:
+            $ref: '#/components/schemas/ClusterSummary'
+          type:
+            - array
+            - "null"
         connectedNodes:
           description: nodes whose agent is connected
           examples:
@@ -5490,6 +5602,13 @@ components:
           description: 'only in a brief diagnosis: one entry for each finding'
           items:
             $ref: '#/components/schemas/OmittedFindings'
+          type:
+            - array
+            - "null"
+        waits:
+          description: the findings that wait for a person, one for each kind and cluster or other resource
+          items:
+            $ref: '#/components/schemas/DoctorFinding'
           type:
             - array
             - "null"
@@ -5539,6 +5658,14 @@ components:
     DoctorFinding:
       additionalProperties: false
       properties:
+        advice:
+          description: it does not make the system degraded
+          type: boolean
+        causedBy:
+          description: type of its root cause, on the same node or on the cluster's nodes
+          examples:
+            - held
+          type: string
         check:
           description: the part of csm check that it belongs to
           examples:
@@ -5549,6 +5676,9 @@ components:
           examples:
             - leaf-expires
           type: string
+        command:
+          $ref: '#/components/schemas/RemedyCommand'
+          description: the command of next, if it has one
         message:
           examples:
             - the certificate of store node expires in 6d
@@ -5576,6 +5706,16 @@ components:
           description: the resource as csm shows it
           examples:
             - prod-eu/n7
+          type: string
+        type:
+          description: type of the condition; it differs from code only for controllers
+          examples:
+            - leaf-expires
+          type: string
+        waitsFor:
+          description: work waits for a person with this permission
+          examples:
+            - restore:resume
           type: string
       required:
         - severity
@@ -7027,6 +7167,13 @@ components:
             - array
             - "null"
         hostId:
+          type: string
+        internodeTls:
+          description: as cassandra.yaml sets it; absent if unknown
+          enum:
+            - none
+            - one-way
+            - mutual
           type: string
         listenAddress:
           type: string
@@ -10020,6 +10167,15 @@ components:
         links:
           $ref: '#/components/schemas/NodeLinks'
           description: internode connections that still use certificates from before the last reload
+        liveness:
+          description: 'whether Cassandra runs; unreachable: its agent is not connected'
+          enum:
+            - running
+            - starting
+            - stopped
+            - unreachable
+            - unknown
+          type: string
         name:
           type: string
         names:
@@ -12589,7 +12745,7 @@ components:
         detail:
           type: string
         name:
-          description: as --except takes it
+          description: as --except takes it; unseen and more stand for an unknown number of clients
           type: string
         named:
           description: a person accepted that it may break
@@ -13031,6 +13187,39 @@ components:
         - action
         - target
       type: object
+    Protection:
+      additionalProperties: false
+      properties:
+        name:
+          examples:
+            - logins
+          type: string
+        nodes:
+          description: nodes that run with it
+          format: int64
+          type: integer
+        state:
+          description: by the settings that Cassandra runs with; on and off need a report of every node
+          enum:
+            - "on"
+            - partly
+            - "off"
+            - unknown
+          type: string
+        testTime:
+          description: when every node last refused an attempt without it
+          format: date-time
+          type: string
+        title:
+          examples:
+            - logins
+          type: string
+      required:
+        - name
+        - title
+        - state
+        - nodes
+      type: object
     ProviderCheck:
       additionalProperties: false
       properties:
@@ -13448,6 +13637,9 @@ components:
       properties:
         code:
           type: string
+        except:
+          description: the exception that ends this wait; unseen stands for an unknown number of clients
+          type: string
         message:
           type: string
         node:
@@ -13708,6 +13900,32 @@ components:
         - startTime
         - action
         - target
+      type: object
+    RemedyCommand:
+      additionalProperties: false
+      properties:
+        cluster:
+          examples:
+            - prod-eu
+          type: string
+        line:
+          description: works in any context; replace ... and words in capitals
+          examples:
+            - csm node renew prod-eu/n7 -T default
+          type: string
+        node:
+          examples:
+            - n7
+          type: string
+        onHost:
+          description: it must run on the host of the node or controller
+          type: boolean
+        tenant:
+          examples:
+            - default
+          type: string
+      required:
+        - line
       type: object
     RemoveControllerRequest:
       additionalProperties: false
@@ -30594,7 +30812,7 @@ paths:
   /v1/tenants/{tenant}/certificates:
     get:
       description: |-
-        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
+        Filter fields: state, cluster, node, store, issuer, authority, template, identity, serial, sha256, keySha256, internal=false, notAfter, dns (or a bare word). Order: createTime, createTime desc (default), notAfter, notAfter desc.
 
         With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.
       operationId: listCertificates
@@ -37679,6 +37897,12 @@ paths:
           explode: false
           in: query
           name: brief
+          schema:
+            type: boolean
+        - description: add the status of each cluster, and the work that waits for a person
+          explode: false
+          in: query
+          name: summary
           schema:
             type: boolean
         - description: a node's certificate that expires within this time is a warning

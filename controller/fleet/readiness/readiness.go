@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -45,7 +47,13 @@ const pageSize = 1000
 // Cluster reports on the cluster with the given full name, as of now. A CA certificate that is on every node is parsed
 // only once.
 func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
-	return s.buildReport(ctx, cluster, "", now)
+	report, err := s.buildReport(ctx, cluster, "", now)
+	for _, n := range report.Nodes {
+		for i, f := range n.Findings {
+			n.Findings[i].Remedy = health.Qualify(cluster, f.Remedy)
+		}
+	}
+	return report, err
 }
 
 // buildReport builds the report for the case that authority signs the next certificates. An empty authority selects the cluster's.
@@ -53,6 +61,12 @@ func (s Sources) buildReport(ctx context.Context, cluster, authority string, now
 	nodes, err := s.readNodes(ctx, cluster, authority)
 	if err != nil {
 		return readiness.Report{}, err
+	}
+
+	for _, n := range nodes {
+		for _, f := range n.Instance.GetFindings() {
+			f.Severity = nodehealth.FindingSeverity(f.Code, f.Severity)
+		}
 	}
 	return readiness.Judge(nodes, now), nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -32,6 +33,7 @@ func Explain(ctx context.Context, q state.Querier, name string, now time.Time) (
 			return r, err
 		}
 	}
+	r = r.worded()
 	r.Awaits = withObstacles(r.Awaits, r.Spec.Kind, obstacles)
 	return r, nil
 }
@@ -63,8 +65,8 @@ func withObstacles(reasons []Reason, kind string, obstacles map[string][]fleet.O
 func obstacleTo(kind string, all []fleet.Obstacle) *fleet.Obstacle {
 	for _, o := range all {
 		switch {
-		case o.Code == fleet.NotTakenOver && kind != Renew:
-		case o.Code == fleet.NamesRequired && kind != Renew && kind != Leaf:
+		case o.Code == nodehealth.NotTakenOver && kind != Renew:
+		case o.Code == nodehealth.NamesRequired && kind != Renew && kind != Leaf:
 		default:
 			return &o
 		}
@@ -99,7 +101,7 @@ func explainPlan(ctx context.Context, q state.Querier, now time.Time, p Plan, re
 			}
 		}
 	}
-	p.Now = withObstacles(p.Now, p.Kind, obstacles)
+	p.Now = withObstacles(Worded(p.Cluster, p.Now), p.Kind, obstacles)
 	return p, nil
 }
 

@@ -232,7 +232,7 @@ func (r *Rollouts) List(ctx context.Context, cluster string, limit int) (out []R
 			if verr != nil {
 				return verr
 			}
-			out = append(out, v)
+			out = append(out, v.worded())
 		}
 		return err
 	})

@@ -117,7 +117,7 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 	u.ring()
 	u.ok(u.run("ca", "create", "root-2027", "--region", "eu"))
 	u.begun("rotation", "--to", "root-2027")
-	const words = "n3 is down: what it will trust when it starts is not known"
+	const words = "n3 is down, so CSM cannot check which CAs it trusts"
 	pause := func() { u.ok(u.run("rotation", "pause", "-c", "prod", "--reason", "pager")) }
 	r := u.exits(9, u.following(1, pause, "rotation", "status", "-c", "prod", "--wait"))
 	for _, want := range []string{"on prod: running, phase distribute\n", "waits: " + words + "  [up]\n", "Z  n3: down\n",
@@ -134,7 +134,7 @@ func TestAFollowedRotationSaysInTheSameWordsWhatItWaitsFor(t *testing.T) {
 			t.Errorf("%s uses other words:\n%s", name, out)
 		}
 	}
-	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  start it, or set it aside",
+	for _, want := range []string{"→ distribute now  · reissue", "dc1/r1  ", "↓ n3 down", "  do:  if it is stopped, start it",
 		"back:  csm rotation rollback "} {
 		if !strings.Contains(status.out, want) {
 			t.Errorf("%q is not in the picture:\n%s", want, status.out)

@@ -24,7 +24,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 	u.exits(4, u.run("rollout", "plan", "-c", "nowhere"))
 	u.exits(4, u.run("rollout", "status", "-c", "prod"))
 	plan := u.ok(u.run("rollout", "plan", "-c", "prod", "--bake", "10m", "--failure-budget", "1"))
-	for _, want := range []string{"renew of 3 nodes of prod in 2 waves", "canary", "prod/n2", "it would wait: no connected node tells"} {
+	for _, want := range []string{"renew of 3 nodes of prod in 2 waves", "canary", "prod/n2", "it would wait: no connected node reports"} {
 		if !strings.Contains(plan.out, want) {
 			t.Errorf("%q is not in the plan:\n%s", want, plan.out)
 		}
@@ -54,7 +54,7 @@ func TestARolloutIsPlannedStartedExplainedStoppedAndListed(t *testing.T) {
 
 	explained := u.ok(u.run("rollout", "explain", "-c", "prod"))
 	why := u.ok(u.run("why", "prod/n1"))
-	const words = "no connected node tells which members the ring has"
+	const words = "no connected node reports the members of the ring"
 	if !strings.Contains(explained.out, words) || !strings.Contains(why.out, words) || !strings.Contains(explained.out, "do:") {
 		t.Errorf("explain and why use other words:\n%s\n%s", explained.out, why.out)
 	}

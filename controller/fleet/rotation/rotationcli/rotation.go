@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +26,7 @@ import (
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("rotation", "Replace the CA of a running cluster", rotationPlan(a), rotationStart(a), rotationStatus(a),
 		rotationExplain(a), rotationList(a),
-		rotationVerb(a, "pause", "Let no further node begin; what is on the move ends",
+		rotationVerb(a, "pause", "Pause a rotation; nodes that are changing finish",
 			"  csm rotation pause -c prod-eu --reason 'pager went off'"),
 		rotationVerb(a, "resume", "Let a paused or halted rotation go on",
 			"  csm rotation resume -c prod-eu --reason 'disk of n3 is replaced' --wait"),
@@ -88,7 +89,8 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 		return r, nil, err
 	}
 	if len(all) == 0 {
-		return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation", resource.Last(resource.Parent(list.Path))).
+		return r, nil, fault.New(fault.NotFound, "no-rotation", "%s has no rotation",
+			cmp.Or(resource.Segment(list.Path, "trustDomains"), "system")).
 			Do("make one: `csm rotation plan%s`", systemFlag(s))
 	}
 	newest := slices.MaxFunc(all, func(a, b api.Rotation) int { return a.CreateTime.Compare(b.CreateTime) })
@@ -184,8 +186,12 @@ func describePlan(p api.RotationPlan) string {
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
 	}
-	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster),
-		resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter), len(p.Members))
+	from := resource.Last(p.AuthorityBefore)
+	if p.Kind == "takeover" {
+		from = "another CA"
+	}
+	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from,
+		resource.Last(p.AuthorityAfter), len(p.Members))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}
@@ -195,11 +201,7 @@ func describePlan(p api.RotationPlan) string {
 			fmt.Fprintf(&b, "  who:     %s\n", w)
 		}
 	}
-	for _, m := range p.Members {
-		for _, u := range m.Unprovable {
-			fmt.Fprintf(&b, "cannot be proved: %s: %s\n", m.Name, u)
-		}
-	}
+	b.WriteString(unprovableLines(p.Members))
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "note:    %s\n", n)
 	}
@@ -210,6 +212,26 @@ func describePlan(p api.RotationPlan) string {
 	b.WriteString(reasonLines("holds", p.Holds))
 	b.WriteString(reasonLines("refused", p.Blockers))
 	return b.String()
+}
+
+// unprovableLines has one line for each reason. It names the first port, and counts the others.
+func unprovableLines(members []api.PlanMember) (text string) {
+	ports := map[string][]string{}
+	for _, m := range members {
+		for _, entry := range m.Unprovable {
+			port, reason, _ := strings.Cut(entry, ": ")
+			ports[reason] = append(ports[reason], m.Name+": "+port)
+		}
+	}
+
+	for _, reason := range slices.Sorted(maps.Keys(ports)) {
+		where := ports[reason][0]
+		if more := len(ports[reason]) - 1; more > 0 {
+			where += fmt.Sprintf(" (and %d more)", more)
+		}
+		text += fmt.Sprintf("cannot be proved: %s: %s\n", where, reason)
+	}
+	return text
 }
 
 func reasonLines(what string, reasons []api.Reason) string {
@@ -318,11 +340,20 @@ func (r rotationView) text(now time.Time) string {
 			if m.SetAside != "" {
 				where += ", set aside"
 			}
-			fmt.Fprintf(&b, "  %-16s %-8s %-10s leaf %-8s trusts new CA on %d of %d ports\n", m.Name, st.Name, where,
-				st.Leaf, len(st.Trusts), len(st.Trusts)+len(st.Unproved))
+			fmt.Fprintf(&b, "  %-16s %-8s %-10s %s\n", m.Name, st.Name, where, describeStore(st))
 		}
 	}
 	return b.String()
+}
+
+var servedCertificates = map[string]string{"before": "previous certificate", "after": "new certificate", "neither": "certificate of a third CA"}
+
+func describeStore(st api.StoreState) string {
+	text := cmp.Or(servedCertificates[st.Leaf], "certificate not verified")
+	if ports := len(st.Trusts) + len(st.Unproved); ports > 0 {
+		text += fmt.Sprintf(", trusts new CA on %d of %d ports", len(st.Trusts), ports)
+	}
+	return text
 }
 
 func rotationExplain(a *cli.App) *cobra.Command {
@@ -336,7 +367,7 @@ func rotationExplain(a *cli.App) *cobra.Command {
 		}
 		text := r.text(s.Now()) + reasonLines("no way back", r.WayBack)
 		for _, e := range r.Timeline {
-			text += fmt.Sprintf("%s  %-15s %s\n", e.Time.UTC().Format("2006-01-02 15:04:05"), e.Phase, e.Message)
+			text += fmt.Sprintf("%s  %-15s %s\n", e.Time.UTC().Format(time.RFC3339), e.Phase, e.Message)
 		}
 		return s.Print(ui.View{Object: raw, Prose: true, Text: text})
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -26,6 +27,7 @@ type diagnosisRequest struct {
 	Cluster   string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"examine only the nodes of this cluster"`
 	SkipNodes bool   `query:"skipNodes" doc:"examine no nodes, which is quicker in a large fleet"`
 	Brief     bool   `query:"brief" doc:"list only the first finding of each code and severity, and count the others"`
+	Summary   bool   `query:"summary" doc:"add the status of each cluster, and the work that waits for a person"`
 	Warning   string `query:"warning" maxLength:"32" example:"21d" doc:"a node's certificate that expires within this time is a warning"`
 	Critical  string `query:"critical" maxLength:"32" example:"7d" doc:"a node's certificate that expires within this time is critical"`
 }
@@ -46,7 +48,7 @@ func (in *diagnosisRequest) asksFor(c health.Condition) bool {
 	case in.Tenant != "-" && tenant != in.Tenant:
 		return false
 	}
-	return cmp.Or(in.Cluster, "-") == "-" || cluster == in.Cluster || cluster == "" && !strings.HasSuffix(c.Type, "certificate-expires")
+	return cmp.Or(in.Cluster, "-") == "-" || cluster == in.Cluster || cluster == "" && c.Kind().Alerting != health.ByThreshold
 }
 
 // parseLimit also accepts zero, with which only expired certificates count.
@@ -65,7 +67,7 @@ func (s *api) diagnosisRoute() {
 			"the controllers."}), "diagnosis:get", s.diagnose)
 }
 
-func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[doctor.Diagnosis], error) {
+func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Diagnosis], error) {
 	reach, err := rest.ReachOf(ctx, "diagnosis:get")
 	if err != nil {
 		return nil, err
@@ -86,18 +88,22 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[do
 		return nil, err
 	}
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
+	current := status.Quorum && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
-	facts := doctor.Facts{Now: s.Clock.Now(), Status: statusFacts(status.within(reach)), Nodes: nodes, Diagnosed: conditionFacts(diagnosed)}
-	for _, c := range status.control.Conditions {
-		if c.Severity == health.Error {
-			facts.Errors = append(facts.Errors, c.Message)
+	visible, now := status.within(reach), s.Clock.Now()
+	facts := doctor.Facts{Now: now, Status: statusFacts(visible), Problems: visible.typedProblems(now), Nodes: nodes,
+		Diagnosed: conditionFacts(diagnosed)}
+
+	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits)}
+	if in.Summary {
+		if err := s.summarise(ctx, in, reach, &d, current); err != nil {
+			return nil, err
 		}
 	}
-	d := doctor.Diagnose(facts, limits)
 	if in.Brief {
-		d = d.Brief()
+		d.Diagnosis = d.Brief()
 	}
-	return &rest.Body[doctor.Diagnosis]{Body: d}, nil
+	return &rest.Body[Diagnosis]{Body: d}, nil
 }
 
 func (s *api) visibleNodes(ctx context.Context, cluster string, reach rest.Reach, limits doctor.Limits) ([]wire.Node, error) {
@@ -148,7 +154,8 @@ func nodeFacts(n fleet.Outline, why string) wire.Node {
 
 func conditionFacts(all []health.Condition) (out []wire.Condition) {
 	for _, c := range all {
-		out = append(out, wire.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy})
+		out = append(out, wire.Condition{Type: c.Type, Severity: c.Severity, Resource: c.Resource, Message: c.Message, Remedy: c.Remedy,
+			Command: (*wire.RemedyCommand)(c.Command), CausedBy: c.CausedBy})
 	}
 	return out
 }
@@ -170,4 +177,15 @@ func statusFacts(s Status) wire.Status {
 		out.Grace = &wire.Given{Until: s.Grace.Until, Reason: s.Grace.Reason}
 	}
 	return out
+}
+
+// typedProblems returns the conditions behind the sentences in Problems.
+func (s Status) typedProblems(now time.Time) []health.Condition {
+	all := slices.Clone(s.control.Conditions)
+	for _, z := range s.Freezes {
+		if z.Alarm != "" {
+			all = append(all, nodehealth.JudgeFrozenExpiry(z.Scope, z.Scope, z.Alarm, z.FirstExpiry.Sub(now)))
+		}
+	}
+	return all
 }

@@ -124,18 +124,13 @@ func (s *api) status(ctx context.Context) (Status, error) {
 	return out, nil
 }
 
-// degrades reports whether a condition makes the system degraded. Every new system starts without a backup, and every restored
-// one with a hold.
-func degrades(c health.Condition) bool {
-	return c.Type != "no-backup" && c.Type != "restore-held" && c.Severity != health.Info
-}
-
 // stateOf summarises a status in one word.
 func stateOf(s Status) string {
 	switch {
 	case !s.Quorum:
 		return "no-quorum"
-	case len(s.Problems)+len(s.Nodes) > 0, slices.ContainsFunc(s.Conditions, degrades):
+	case len(s.Problems) > 0, slices.ContainsFunc(s.Conditions, health.Condition.Degrades),
+		slices.ContainsFunc(s.Nodes, func(t fleet.Trouble) bool { return t.First.Degrades() }):
 		return "degraded"
 	}
 	for _, f := range s.Freezes {

@@ -2,6 +2,7 @@
 package systemcli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -10,10 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -22,8 +25,9 @@ import (
 // Status returns the `csm status` command.
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
-	c := &cobra.Command{Use: "status", Short: "Show the state of the system and its controllers", Args: cobra.NoArgs,
-		Long: "Shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
+	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
+		Long: "Shows one line for each cluster of the tenant.\n" +
+			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
 			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
 		Example: "  csm status\n  csm status --verify\n  csm status -o json | jq .problems"}
@@ -53,13 +57,17 @@ func addressWarnings(s *cli.Session, st api.Status) []doctor.Finding {
 		return nil
 	}
 	d, _, _ := cli.Get(s, op.As[doctor.Diagnosis](op.GetDiagnosis(s.TenantName(), op.GetDiagnosisQuery{SkipNodes: true})))
-	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != doctor.CheckAddresses })
+	return slices.DeleteFunc(d.Findings, func(f doctor.Finding) bool { return f.Check != health.CheckAddresses })
 }
 
 func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []doctor.Finding) error {
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
+	if err := printClusters(s, st); err != nil {
+		return err
+	}
+
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, st.State)
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
@@ -102,6 +110,27 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	}
 	fmt.Fprintln(s.Out)
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
+}
+
+// outageTimeout keeps the status quick while a controller is unreachable.
+const outageTimeout = 2 * time.Second
+
+func printClusters(s *cli.Session, st api.Status) error {
+	limit := s.Timeout
+	if !allReachable(st) {
+		limit = outageTimeout
+	}
+	ctx, cancel := context.WithTimeout(s.Cmd.Context(), limit)
+	defer cancel()
+
+	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", "-"))
+	if len(clusters) == 0 {
+		return nil
+	}
+
+	err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)})
+	fmt.Fprintln(s.Out)
+	return err
 }
 
 func regionTable(s *cli.Session, rs []api.Region) *ui.Table {

@@ -873,6 +873,28 @@ type ClusterChange struct {
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
 }
 
+type ClusterSummary struct {
+	Cluster        string           `json:"cluster"`
+	Findings       []DoctorFinding  `json:"findings,omitzero"`   // of the cluster and its CA; only if the request names the cluster
+	NextExpiry     time.Time        `json:"nextExpiry,omitzero"` // of the certificates in the nodes' stores
+	NextExpiryNode string           `json:"nextExpiryNode,omitzero"`
+	Nodes          int64            `json:"nodes"`                // without removed nodes
+	NotRunning     map[string]int64 `json:"notRunning,omitzero"`  // the other nodes, by their liveness
+	Problems       int64            `json:"problems"`             // root causes of warnings and critical findings; each counts once for all nodes
+	Protections    []Protection     `json:"protections,omitzero"` // only if the request names the cluster
+	Running        int64            `json:"running"`              // nodes whose Cassandra is known to run
+	Status         string           `json:"status"`               // the first that applies (known values: critical, released, frozen, warning, waiting, changing, empty, unknown, ok)
+	Verified       int64            `json:"verified"`             // running nodes whose certificates from CSM were all verified by a handshake
+	Work           []ClusterWork    `json:"work,omitzero"`
+}
+
+type ClusterWork struct {
+	CreateTime time.Time `json:"createTime"`
+	Name       string    `json:"name"`
+	State      string    `json:"state"`
+	Title      string    `json:"title"`
+}
+
 type ComplianceChoices struct {
 	Automatic []string `json:"automatic"` // actions that run unasked: renew, rollout, revoke
 	Budget    int64    `json:"budget"`    // automatic remediations in 24 hours
@@ -910,12 +932,14 @@ type Concern struct {
 }
 
 type Condition struct {
-	Message  string    `json:"message"`
-	Remedy   string    `json:"remedy,omitzero"`
-	Resource string    `json:"resource"`
-	Severity string    `json:"severity"` // (known values: error, warning, info)
-	Since    time.Time `json:"since,omitzero"`
-	Type     string    `json:"type"` // agent-away, agent-suspended, held, not-managed, store-failed, store-contested, store-rolled-back, leaf-expires, leaf-revoked, expires-frozen, removal-proposed, copied-state, the code of an obstacle, or the code of a finding
+	CausedBy string         `json:"causedBy,omitzero"` // type of the condition that is its root cause
+	Command  *RemedyCommand `json:"command,omitzero"`  // the command of the remedy, if it has one
+	Message  string         `json:"message"`
+	Remedy   string         `json:"remedy,omitzero"`
+	Resource string         `json:"resource"`
+	Severity string         `json:"severity"` // (known values: error, warning, info)
+	Since    time.Time      `json:"since,omitzero"`
+	Type     string         `json:"type"` // stable word; docs/reference/conditions.md lists them
 }
 
 type ConfirmTOTPRequest struct {
@@ -1247,11 +1271,13 @@ type DeviceLogin struct {
 }
 
 type Diagnosis struct {
+	Clusters       []ClusterSummary  `json:"clusters,omitzero"`
 	ConnectedNodes int64             `json:"connectedNodes"`       // nodes whose agent is connected
 	Findings       []DoctorFinding   `json:"findings"`             // worst first
 	FirstExpiry    time.Time         `json:"firstExpiry,omitzero"` // when the first certificate in the nodes' stores expires
 	Nodes          int64             `json:"nodes"`                // nodes that were examined
 	Omitted        []OmittedFindings `json:"omitted,omitzero"`     // only in a brief diagnosis: one entry for each finding
+	Waits          []DoctorFinding   `json:"waits,omitzero"`       // the findings that wait for a person, one for each kind and cluster or other resource
 }
 
 type DirectoryUser struct {
@@ -1264,14 +1290,19 @@ type DirectoryUser struct {
 }
 
 type DoctorFinding struct {
-	Check    string `json:"check"` // the part of csm check that it belongs to
-	Code     string `json:"code"`  // stable word for the kind of finding
-	Message  string `json:"message"`
-	Next     string `json:"next,omitzero"`     // what to do next
-	Resource string `json:"resource,omitzero"` // full name
-	Runbook  string `json:"runbook,omitzero"`
-	Severity string `json:"severity"`         // (known values: critical, warning, info)
-	Subject  string `json:"subject,omitzero"` // the resource as csm shows it
+	Advice   bool           `json:"advice,omitzero"`   // it does not make the system degraded
+	CausedBy string         `json:"causedBy,omitzero"` // type of its root cause, on the same node or on the cluster's nodes
+	Check    string         `json:"check"`             // the part of csm check that it belongs to
+	Code     string         `json:"code"`              // stable word for the kind of finding
+	Command  *RemedyCommand `json:"command,omitzero"`  // the command of next, if it has one
+	Message  string         `json:"message"`
+	Next     string         `json:"next,omitzero"`     // what to do next
+	Resource string         `json:"resource,omitzero"` // full name
+	Runbook  string         `json:"runbook,omitzero"`
+	Severity string         `json:"severity"`          // (known values: critical, warning, info)
+	Subject  string         `json:"subject,omitzero"`  // the resource as csm shows it
+	Type     string         `json:"type,omitzero"`     // type of the condition; it differs from code only for controllers
+	WaitsFor string         `json:"waitsFor,omitzero"` // work waits for a person with this permission
 }
 
 type DownloadBundleBody struct {
@@ -1709,6 +1740,7 @@ type Instance struct {
 	Datacenter       string    `json:"datacenter,omitzero"`
 	Findings         []Finding `json:"findings,omitzero"`
 	HostID           string    `json:"hostId,omitzero"`
+	InternodeTLS     string    `json:"internodeTls,omitzero"` // as cassandra.yaml sets it; absent if unknown (known values: none, one-way, mutual)
 	ListenAddress    string    `json:"listenAddress,omitzero"`
 	NativePort       int64     `json:"nativePort,omitzero"`
 	Rack             string    `json:"rack,omitzero"`
@@ -2465,7 +2497,8 @@ type Node struct {
 	Incarnation int64             `json:"incarnation"` // counts up each time the node is replaced; 0 before the first join
 	Instance    Instance          `json:"instance"`
 	Labels      map[string]string `json:"labels,omitzero"`
-	Links       *NodeLinks        `json:"links,omitzero"` // internode connections that still use certificates from before the last reload
+	Links       *NodeLinks        `json:"links,omitzero"`    // internode connections that still use certificates from before the last reload
+	Liveness    string            `json:"liveness,omitzero"` // whether Cassandra runs; unreachable: its agent is not connected (known values: running, starting, stopped, unreachable, unknown)
 	Name        string            `json:"name"`
 	Names       Names             `json:"names"`             // what its certificates carry
 	Obstacle    *Obstacle         `json:"obstacle,omitzero"` // the first thing that an operator must do before its certificates can change
@@ -2609,7 +2642,7 @@ type Plan struct {
 
 type PlanClient struct {
 	Detail string `json:"detail"`
-	Name   string `json:"name"`           // as --except takes it
+	Name   string `json:"name"`           // as --except takes it; unseen and more stand for an unknown number of clients
 	Named  bool   `json:"named,omitzero"` // a person accepted that it may break
 	Seen   bool   `json:"seen,omitzero"`  // not registered: it was seen, or cannot be seen
 }
@@ -2725,6 +2758,14 @@ type ProposedStep struct {
 	Target string `json:"target"` // the store to renew, the cluster to roll out, or the certificate to revoke
 }
 
+type Protection struct {
+	Name     string    `json:"name"`
+	Nodes    int64     `json:"nodes"`             // nodes that run with it
+	State    string    `json:"state"`             // by the settings that Cassandra runs with; on and off need a report of every node (known values: on, partly, off, unknown)
+	TestTime time.Time `json:"testTime,omitzero"` // when every node last refused an attempt without it
+	Title    string    `json:"title"`
+}
+
 type ProviderCheck struct {
 	Problem string    `json:"problem,omitzero"`
 	Reason  string    `json:"reason,omitzero"` // stable word for the problem
@@ -2836,6 +2877,7 @@ type Readiness struct {
 
 type Reason struct {
 	Code     string    `json:"code"`
+	Except   string    `json:"except,omitzero"` // the exception that ends this wait; unseen stands for an unknown number of clients
 	Message  string    `json:"message"`
 	Node     string    `json:"node,omitzero"`
 	Obstacle string    `json:"obstacle,omitzero"` // set when only an operator can end it: the code of the node's obstacle
@@ -2920,6 +2962,14 @@ type Remediation struct {
 	StartTime time.Time `json:"startTime"`
 	State     string    `json:"state"`  // (known values: running, succeeded, failed)
 	Target    string    `json:"target"` // the store to renew, the cluster to roll out, or the certificate to revoke
+}
+
+type RemedyCommand struct {
+	Cluster string `json:"cluster,omitzero"`
+	Line    string `json:"line"` // works in any context; replace ... and words in capitals
+	Node    string `json:"node,omitzero"`
+	OnHost  bool   `json:"onHost,omitzero"` // it must run on the host of the node or controller
+	Tenant  string `json:"tenant,omitzero"`
 }
 
 type RemoveControllerRequest struct {
