@@ -2,6 +2,7 @@ package agenttest
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -21,6 +22,7 @@ type kernel struct {
 	mu   sync.Mutex
 	list []links.Link
 	cut  []netip.Addr
+	at   []time.Time
 }
 
 func (k *kernel) Links(links.Port) ([]links.Link, error) {
@@ -34,7 +36,7 @@ func (k *kernel) Cuttable() error { return nil }
 func (k *kernel) Cut(l links.Link) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.cut = append(k.cut, l.Peer())
+	k.cut, k.at = append(k.cut, l.Peer()), append(k.at, time.Now())
 	k.list = slices.DeleteFunc(k.list, func(x links.Link) bool { return x == l })
 	l.Cookie += 100
 	k.list = append(k.list, l)
@@ -85,6 +87,17 @@ func fourLinks(p links.Port) (out []links.Link) {
 	return out
 }
 
+const requestTimeout = 300 * time.Millisecond
+
+func shortenTimeouts(t *testing.T, config string) {
+	text, err := os.ReadFile(config)
+	must(t, err)
+	for _, kind := range []string{"read_request", "write_request", "counter_write_request", "cas_contention"} {
+		text = fmt.Appendf(text, "\n%s_timeout: %s", kind, requestTimeout)
+	}
+	must(t, os.WriteFile(config, text, 0o600))
+}
+
 func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 	t.Parallel()
 	k, n := &kernel{}, &tool{says: busyStats}
@@ -92,6 +105,7 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 		n.Node, h.reloader, h.table = h.cass, n, k
 		p := links.PortOf(h.cass.Instance())
 		k.list = fourLinks(p)
+		shortenTimeouts(t, h.conf.Cassandra[0].Config)
 		site := links.Site{Port: func() (links.Port, error) { return p, nil }, Stopped: func() error { return nil }}
 		var err error
 		h.cutter, err = links.Over(func() (io.ReadWriteCloser, error) {
@@ -107,6 +121,7 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 		w.await(what, func() bool { l := a.view().Links; return l != nil && is(*l) })
 	}
 	seen("nothing was reloaded", func(l fleetring.NodeLinks) bool { return l.Old == 0 && l.Unseen == "" })
+	seen("it reports that it must reset", func(l fleetring.NodeLinks) bool { return l.Undrainable != "" && l.Spacing == requestTimeout })
 	_, err := w.fleet.RequestRenewal(t.Context(), cluster+"/nodes/n1", "", "test", ann)
 	must(t, err)
 	seen("a reload is outlived", func(l fleetring.NodeLinks) bool {
@@ -132,7 +147,10 @@ func TestOldLinksAreCycledWhenEveryGateIsOpen(t *testing.T) {
 	})
 	two, three := netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("10.0.0.3")
 	if cut := k.ended(); !slices.Equal(cut, []netip.Addr{two, two, three, three}) {
-		t.Errorf("one peer after the other, each connection once: %v", cut)
+		t.Fatalf("one peer after the other, each connection once: %v", cut)
+	}
+	if got := k.at[2].Sub(k.at[1]); got < requestTimeout {
+		t.Errorf("pause between two peers: got %s, want at least %s", got, requestTimeout)
 	}
 	if n.asked < 3 {
 		t.Errorf("Cassandra was asked %d times: once while it streamed, and before each peer", n.asked)

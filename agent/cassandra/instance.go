@@ -8,6 +8,7 @@ package cassandra
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -88,6 +89,8 @@ type Instance struct {
 	Loaded *tlschange.Settings
 	// OldProtocols reports whether CQL before version 5 is spoken (native_transport_allow_older_protocols).
 	OldProtocols bool
+	// RequestTimeout is the longest time that a coordinator waits for the replicas of one partition.
+	RequestTimeout time.Duration
 	// JMX describes the management port, from cassandra.yaml (6.0) or the command line of the running process.
 	JMX JMX
 	// Internode and Client are the two TLS sections as Cassandra computes them.

@@ -117,6 +117,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	product, evidence, line := r.relative(top)
 	r.inst.Product = product
 	r.inst.JMX = r.jmx(top)
+	r.inst.RequestTimeout = requestTimeout(top)
 	r.authenticators(top)
 	r.addresses(top)
 	r.auditOptions(top)

@@ -33,6 +33,8 @@ type Cut struct {
 	Peer    netip.Addr `json:"peer"`
 	Links   []Link     `json:"links"`
 	At      time.Time  `json:"at"`
+	// Drained is false if the connections were reset.
+	Drained bool `json:"drained,omitempty"`
 }
 
 // Memory is what a Book keeps.

@@ -40,6 +40,11 @@ type View struct {
 	Uncuttable, Unread error
 	Memory             Memory
 	Present            []Link
+	// MustReset is true if the host cannot drain connections. Each reset then waits until Spacing, Cassandra's request
+	// timeout, has passed since Settled: the arrival of the request, or the return of the previous peer.
+	MustReset bool
+	Spacing   time.Duration
+	Settled   time.Time
 }
 
 // Reason is a stable code and a message. The zero value means no reason.
@@ -67,6 +72,8 @@ type Action struct {
 	// Peer and Links name the connections that End closes.
 	Peer  netip.Addr
 	Links []Link
+	// Drain is false if they are to be reset.
+	Drain bool
 	Again time.Time
 }
 
@@ -83,7 +90,12 @@ func Decide(v View) Action {
 	if v.Unread != nil {
 		return finish("links-unread", "%s", v.Unread)
 	}
+	busy := v.Busy.Code != "" && v.Now.Before(v.Asked.Add(busyFor))
 	if m.Cut != nil {
+		if ignoredDrain(v, *m.Cut) && v.Closed.Code == "" && !busy {
+			return Action{Step: CloseLinks, Peer: m.Cut.Peer, Links: m.Cut.Links,
+				Reason: Reason{"not-drained", fmt.Sprintf("drained connections with %s stayed open, so the agent resets them", m.Cut.Peer)}}
+		}
 		return comeBack(v, *m.Cut)
 	}
 	if len(m.Old) == 0 {
@@ -92,7 +104,6 @@ func Decide(v View) Action {
 	if v.Uncuttable != nil {
 		return finish("kernel-cannot-cut", "%s", v.Uncuttable)
 	}
-	busy := v.Busy.Code != "" && v.Now.Before(v.Asked.Add(busyFor))
 	if !v.Until.IsZero() && !v.Now.Before(v.Until) {
 		why := "there was not enough time"
 		if r := first(v.Closed, v.Busy); r.Code != "" {
@@ -107,12 +118,15 @@ func Decide(v View) Action {
 		return wait(v.Busy, v.Asked.Add(busyFor))
 	}
 	peer := Peers(m.Old)[0]
-	a := Action{Step: CloseLinks, Peer: peer,
+	a := Action{Step: CloseLinks, Peer: peer, Drain: !v.MustReset,
 		Reason: Reason{"cycle", fmt.Sprintf("the connections with %s from before the last reload are ended", peer)}}
 	for _, o := range m.Old {
 		if o.Peer() == peer && len(a.Links) < MaxCut {
 			a.Links = append(a.Links, o.Link)
 		}
+	}
+	if v.MustReset {
+		return spacedReset(v, a)
 	}
 	return a
 }
@@ -125,7 +139,7 @@ func comeBack(v View, c Cut) Action {
 		is := slices.ContainsFunc(v.Present, func(l Link) bool {
 			return l.Peer() == c.Peer && l.Outbound == outbound && !v.old(l) && !slices.ContainsFunc(c.Links, l.same)
 		})
-		if was && !is {
+		if was && !is && !spared(v, c, outbound) {
 			missing = append(missing, map[bool]string{true: "to it", false: "from it"}[outbound])
 		}
 	}

@@ -20,6 +20,9 @@ type request struct {
 	Instance string     `json:"instance"`
 	Peer     netip.Addr `json:"peer"`
 	Links    []Link     `json:"links"`
+	// Drain asks to drain the connections instead of resetting them. Check only asks whether that is possible.
+	Drain bool `json:"drain,omitempty"`
+	Check bool `json:"check,omitempty"`
 }
 
 // ended is the helper's reply.
@@ -45,11 +48,15 @@ func Serve(rw io.ReadWriter, sites map[string]Site, table Table) error {
 		if !known {
 			return ended{}, refused("the helper knows no Cassandra %.300q", q.Instance)
 		}
-		if err := site.Stopped(); err != nil {
+		if err := site.Stopped(); err != nil && !q.Check {
 			return ended{}, err
 		}
 		p, err := site.Port()
 		if err != nil {
+			return ended{}, err
+		}
+		if q.Check {
+			_, err := drainerOf(table, p)
 			return ended{}, err
 		}
 		return end(q, p, table)
@@ -72,18 +79,9 @@ func end(q request, p Port, table Table) (ended, error) {
 	if err != nil {
 		return ended{}, err
 	}
-	var e ended
-	for _, l := range q.Links {
-		i := slices.IndexFunc(present, l.same)
-		if i < 0 {
-			continue // gone, or not Cassandra's
-		}
-		if err := table.Cut(present[i]); err != nil {
-			return e, err
-		}
-		e.Cut++
-	}
-	return e, nil
+
+	named := slices.DeleteFunc(present, func(l Link) bool { return !slices.ContainsFunc(q.Links, l.same) })
+	return ended{Cut: len(named)}, Close(table, p, named, q.Drain)
 }
 
 func refused(format string, args ...any) error {
@@ -112,10 +110,15 @@ func Over(dial func() (io.ReadWriteCloser, error)) (*Cutter, error) {
 // Close ends the helper.
 func (c *Cutter) Close() error { return c.client.Close() }
 
-// CloseLinks closes connections between one instance and one peer, and returns how many were still open. After an error, some
+// Drainable returns nil if the helper can drain the connections of an instance.
+func (c *Cutter) Drainable(ctx context.Context, instance string) error {
+	return c.client.Call(ctx, request{Instance: instance, Check: true}, &ended{})
+}
+
+// CloseLinks drains or resets the connections that an action names, and returns how many were still open. After an error, some
 // may already be closed.
-func (c *Cutter) CloseLinks(ctx context.Context, instance string, peer netip.Addr, links []Link) (int, error) {
+func (c *Cutter) CloseLinks(ctx context.Context, instance string, a Action) (int, error) {
 	var e ended
-	err := c.client.Call(ctx, request{Instance: instance, Peer: peer, Links: links}, &e)
+	err := c.client.Call(ctx, request{Instance: instance, Peer: a.Peer, Links: a.Links, Drain: a.Drain}, &e)
 	return e.Cut, err
 }

@@ -2,7 +2,7 @@
 // connection table and records which connections were open at the last reload. README.md explains the design.
 //
 // A reload does not affect open connections: they keep the certificates of their handshake, and no nodetool or JMX
-// operation reconnects them. Listing connections needs no privilege. Closing one needs CAP_NET_ADMIN, so a helper does
+// operation reconnects them. Listing connections needs no privilege. Draining or resetting one does, so a helper does
 // it. The helper handles one peer at a time and refuses connections that are not on Cassandra's internode port.
 package links
 
@@ -52,7 +52,7 @@ type Table interface {
 	// Cuttable returns nil if this kernel can close another process's connection (CONFIG_INET_DIAG_DESTROY). It needs
 	// no privilege and closes nothing.
 	Cuttable() error
-	// Cut closes one connection, and both ends notice at once. A connection that is already closed is not an error.
+	// Cut resets one connection, which loses the messages in flight. A connection that is already closed is not an error.
 	Cut(Link) error
 }
 
@@ -61,11 +61,12 @@ type socket struct {
 	Link
 	uid, inode uint32
 	listening  bool
+	halfClosed bool
 }
 
 // pick selects the port's connections. owned holds the socket inodes of the Cassandra process. If it is nil, an
 // outbound connection counts if it belongs to the user that listens on the port.
-func pick(all []socket, p Port, owned map[uint32]bool) ([]Link, error) {
+func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
 	user, listens := uint32(0), false
 	for _, s := range all {
 		if s.listening && s.Local.Port() == p.Number && (s.Local.Addr().IsUnspecified() || p.is(s.Local.Addr())) {
@@ -77,9 +78,10 @@ func pick(all []socket, p Port, owned map[uint32]bool) ([]Link, error) {
 		l := s.Link
 		l.Outbound = l.Remote.Port() == p.Number && !(l.Local.Port() == p.Number && p.is(l.Local.Addr()))
 		inbound := l.Local.Port() == p.Number && p.is(l.Local.Addr())
+		_, held := owned[s.inode]
 		switch {
 		case s.listening, !inbound && !l.Outbound, p.own(l.Remote.Addr()):
-		case l.Outbound && owned != nil && !owned[s.inode]:
+		case l.Outbound && owned != nil && !held:
 		case l.Outbound && owned == nil && (!listens || s.uid != user):
 		default:
 			out = append(out, l)

@@ -158,7 +158,7 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 				Cookie: 1}}, nil},
 	} {
 		k := &table{list: []links.Link{in(2, 1), in(3, 3), client}}
-		if _, err := serve(t, k, q.stopped).CloseLinks(context.Background(), q.instance, two, q.links); !fault.HasReason(err,
+		if _, err := serve(t, k, q.stopped).CloseLinks(context.Background(), q.instance, links.Action{Peer: two, Links: q.links}); !fault.HasReason(err,
 			"helper-refused") || fault.From(err).Remedy == "" {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -170,14 +170,14 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 
 func TestTheHelperEndsWhatIsStillThere(t *testing.T) {
 	k := &table{list: []links.Link{in(2, 1), out(2, 2), in(2, 5), in(3, 3)}}
-	n, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"),
-		[]links.Link{in(2, 1), out(2, 2), in(2, 4)})
+	n, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml",
+		links.Action{Peer: netip.MustParseAddr("10.0.0.2"), Links: []links.Link{in(2, 1), out(2, 2), in(2, 4)}})
 	if err != nil || n != 2 || len(k.list) != 2 {
 		t.Errorf("%d, %v, left %v", n, err, k.list)
 	}
 	k.uncuttable = links.ErrUncuttable("a test")
-	if _, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml", netip.MustParseAddr("10.0.0.2"),
-		[]links.Link{in(2, 5)}); !fault.HasReason(err, "kernel-cannot-cut") {
+	if _, err := serve(t, k, nil).CloseLinks(context.Background(), "/c.yaml",
+		links.Action{Peer: netip.MustParseAddr("10.0.0.2"), Links: []links.Link{in(2, 5)}}); !fault.HasReason(err, "kernel-cannot-cut") {
 		t.Error(err)
 	}
 }

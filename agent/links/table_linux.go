@@ -28,6 +28,8 @@ const (
 	established = 1
 	synSent     = 2
 	synReceived = 3
+	finWait1    = 4
+	finWait2    = 5
 	listening   = 10
 )
 
@@ -56,6 +58,17 @@ func (k kernel) dial() (*netlink.Conn, error) {
 
 // Links implements Table.
 func (k kernel) Links(p Port) ([]Link, error) {
+	all, err := k.sockets(p)
+	if err != nil {
+		return nil, err
+	}
+	return pick(all, p, owned("/proc", p.PID))
+}
+
+// sockets returns the sockets with the port's number at either end. A half-closed one counts while a process can read from it.
+func (k kernel) sockets(p Port) ([]socket, error) {
+	const states = 1<<established | 1<<synSent | 1<<synReceived | 1<<finWait1 | 1<<finWait2 | 1<<listening
+
 	c, err := k.dial()
 	if err != nil {
 		return nil, unread(err)
@@ -63,7 +76,7 @@ func (k kernel) Links(p Port) ([]Link, error) {
 	defer c.Close()
 	var all []socket
 	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		data := question{family: family, states: 1<<established | 1<<synSent | 1<<synReceived | 1<<listening}.encode()
+		data := question{family: family, states: states}.encode()
 		program := onPort(p.Number)
 		data = binary.NativeEndian.AppendUint16(data, uint16(4+len(program)))
 		data = append(binary.NativeEndian.AppendUint16(data, bytecode), program...)
@@ -76,12 +89,12 @@ func (k kernel) Links(p Port) ([]Link, error) {
 			return nil, unread(err)
 		}
 		for _, m := range answers {
-			if s, ok := parse(m.Data); ok {
+			if s, ok := parse(m.Data); ok && (!s.halfClosed || s.inode != 0) {
 				all = append(all, s)
 			}
 		}
 	}
-	return pick(all, p, owned("/proc", p.PID))
+	return all, nil
 }
 
 // Listens reports whether a socket accepts connections to a local address. The kernel looks it up as for an incoming
@@ -200,6 +213,7 @@ func parse(b []byte) (s socket, ok bool) {
 		return netip.AddrFrom16([16]byte(b[at : at+16])).Unmap()
 	}
 	s.listening = b[1] == listening
+	s.halfClosed = b[1] == finWait1 || b[1] == finWait2
 	s.Local = netip.AddrPortFrom(address(8), binary.BigEndian.Uint16(b[4:]))
 	s.Remote = netip.AddrPortFrom(address(24), binary.BigEndian.Uint16(b[6:]))
 	s.Device = binary.NativeEndian.Uint32(b[40:])
@@ -235,8 +249,8 @@ func onPort(n uint16) (b []byte) {
 	return b
 }
 
-// owned returns the socket inodes of a process, or nil if the process does not exist or this user cannot inspect it.
-func owned(proc string, pid int) map[uint32]bool {
+// owned returns the socket descriptors of a process by inode, or nil if the process does not exist or this user cannot inspect it.
+func owned(proc string, pid int) map[uint32]int {
 	if pid == 0 {
 		return nil
 	}
@@ -245,14 +259,18 @@ func owned(proc string, pid int) map[uint32]bool {
 	if err != nil {
 		return nil
 	}
-	out := map[uint32]bool{}
+	out := map[uint32]int{}
 	for _, n := range names {
 		to, err := os.Readlink(filepath.Join(dir, n.Name()))
 		if err != nil || !strings.HasPrefix(to, "socket:[") {
 			continue
 		}
+		number, err := strconv.Atoi(n.Name())
+		if err != nil {
+			continue
+		}
 		if inode, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(to, "socket:["), "]"), 10, 32); err == nil {
-			out[uint32(inode)] = true
+			out[uint32(inode)] = number
 		}
 	}
 	if len(out) == 0 {

@@ -29,6 +29,9 @@ type linkWork struct {
 	action     links.Action
 	busy       links.Reason
 	asked      time.Time
+	// drain is nil until the helper has been asked. settled is links.View.Settled.
+	drain   *drainCheck
+	settled time.Time
 	// clients are the connections of applications.
 	clients *links.Book
 	// sources are the local addresses of outgoing links, as last seen.
@@ -80,7 +83,7 @@ func (n *Node) internode() (links.Port, bool) {
 // cycle continues a request to close old connections. It returns when to call it again.
 func (n *Node) cycle(ctx context.Context) time.Time {
 	for ctx.Err() == nil {
-		v := n.linkView()
+		v := n.linkView(ctx)
 		a := links.Decide(v)
 		if a.Reason != n.links.action.Reason && a.Code != "" {
 			n.log.Info("links", "do", a.Step, "reason", a.Code, "why", a.Message)
@@ -91,6 +94,7 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 		case links.CloseLinks:
 			err = n.endLinks(ctx, v, a)
 		case links.PeerReconnected:
+			n.links.settled = v.Now
 			err = n.links.book.Back()
 		case links.Finish:
 			err = n.links.book.Finish(v.Request, a.Code, a.Message)
@@ -106,7 +110,7 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 	return time.Time{}
 }
 
-func (n *Node) linkView() links.View {
+func (n *Node) linkView(ctx context.Context) links.View {
 	v := links.View{Now: n.o.Clock.Now(), Uncuttable: n.links.uncuttable, Busy: n.links.busy, Asked: n.links.asked}
 	n.mu.Lock()
 	if n.target != nil {
@@ -116,8 +120,11 @@ func (n *Node) linkView() links.View {
 		}
 	}
 	n.mu.Unlock()
+
+	n.checkDrain(ctx, v.Request)
 	p, ok := n.internode()
 	if ok {
+		v.MustReset, v.Spacing, v.Settled = n.links.drain.mustReset(), n.inst.RequestTimeout, n.links.settled
 		m := n.links.book.Memory()
 		v.Present, v.Unread = n.links.book.Look(p, m.Cut != nil)
 	}
@@ -168,15 +175,16 @@ func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error
 	if n.o.Cutter == nil {
 		return n.links.book.Finish(v.Request, "no-helper", "this agent was started without a helper that may end connections")
 	}
-	if err := n.links.book.Begin(links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC()}); err != nil {
+	begun := links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC(), Drained: a.Drain}
+	if err := n.links.book.Begin(begun); err != nil {
 		return err
 	}
-	cut, err := n.o.Cutter.CloseLinks(ctx, n.o.Instance.Config, a.Peer, a.Links)
+	cut, err := n.o.Cutter.CloseLinks(ctx, n.o.Instance.Config, a)
 	if err != nil {
 		f := fault.From(err)
 		return n.links.book.Finish(v.Request, f.Reason, clip.Bytes(f.Error(), 500))
 	}
-	n.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links))
+	n.log.Info("links cut", "peer", a.Peer, "cut", cut, "named", len(a.Links), "drained", a.Drain)
 	return nil
 }
 
@@ -222,6 +230,7 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	if n.links.uncuttable != nil {
 		f.Uncuttable = clip.Bytes(fault.From(n.links.uncuttable).Error(), 500)
 	}
+	n.addDrainFacts(f)
 	if a := n.links.action; a.Step == links.Wait {
 		f.Waits, f.WaitsFor = a.Code, clip.Bytes(a.Message, 500)
 	}

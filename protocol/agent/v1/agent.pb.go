@@ -979,8 +979,13 @@ type LinkFacts struct {
 	Result string `protobuf:"bytes,8,opt,name=result,proto3" json:"result,omitempty"`
 	Detail string `protobuf:"bytes,9,opt,name=detail,proto3" json:"detail,omitempty"`
 	// What an open request waits for: a stable word and a sentence.
-	Waits         string `protobuf:"bytes,10,opt,name=waits,proto3" json:"waits,omitempty"`
-	WaitsFor      string `protobuf:"bytes,11,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
+	Waits    string `protobuf:"bytes,10,opt,name=waits,proto3" json:"waits,omitempty"`
+	WaitsFor string `protobuf:"bytes,11,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
+	// The agent can drain connections, which delivers the messages in flight.
+	Drains bool `protobuf:"varint,12,opt,name=drains,proto3" json:"drains,omitempty"`
+	// Why it must reset them instead, and how long it waits before each reset. Without drains and undrainable, the method is unknown.
+	Undrainable   string `protobuf:"bytes,13,opt,name=undrainable,proto3" json:"undrainable,omitempty"`
+	SpacingMs     uint32 `protobuf:"varint,14,opt,name=spacing_ms,json=spacingMs,proto3" json:"spacing_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1090,6 +1095,27 @@ func (x *LinkFacts) GetWaitsFor() string {
 		return x.WaitsFor
 	}
 	return ""
+}
+
+func (x *LinkFacts) GetDrains() bool {
+	if x != nil {
+		return x.Drains
+	}
+	return false
+}
+
+func (x *LinkFacts) GetUndrainable() string {
+	if x != nil {
+		return x.Undrainable
+	}
+	return ""
+}
+
+func (x *LinkFacts) GetSpacingMs() uint32 {
+	if x != nil {
+		return x.SpacingMs
+	}
+	return 0
 }
 
 // RingView is the ring as one Cassandra sees it by gossip.
@@ -5154,7 +5180,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
 	"\x05waits\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05waits\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x8f\x03\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf1\x03\n" +
 	"\tLinkFacts\x12\x1f\n" +
 	"\x06unseen\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x10\n" +
 	"\x03old\x18\x02 \x01(\rR\x03old\x12\x1f\n" +
@@ -5169,7 +5195,11 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06detail\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06detail\x12\x1c\n" +
 	"\x05waits\x18\n" +
 	" \x01(\tB\x06\xea\xe0\x18\x02\b@R\x05waits\x12$\n" +
-	"\twaits_for\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bwaitsFor\"\xa4\x01\n" +
+	"\twaits_for\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\bwaitsFor\x12\x16\n" +
+	"\x06drains\x18\f \x01(\bR\x06drains\x12)\n" +
+	"\vundrainable\x18\r \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\vundrainable\x12\x1d\n" +
+	"\n" +
+	"spacing_ms\x18\x0e \x01(\rR\tspacingMs\"\xa4\x01\n" +
 	"\bRingView\x12\x1e\n" +
 	"\x06source\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06source\x12;\n" +
 	"\amembers\x18\x02 \x03(\v2\x18.csm.agent.v1.RingMemberB\a\xea\xe0\x18\x03\x10\xe8\aR\amembers\x12\x1c\n" +

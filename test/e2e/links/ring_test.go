@@ -100,11 +100,11 @@ func (m *member) cycle() (cut int) {
 			if busy, serr := links.Streaming(out); serr != nil || busy.Code != "" {
 				m.t.Fatalf("%+v %v", busy, serr)
 			}
-			if err = m.book.Begin(links.Cut{Request: 1, Peer: a.Peer, Links: a.Links, At: time.Now()}); err != nil {
+			if err = m.book.Begin(links.Cut{Request: 1, Peer: a.Peer, Links: a.Links, At: time.Now(), Drained: a.Drain}); err != nil {
 				break
 			}
 			var n int
-			n, err = m.cutter.CloseLinks(m.t.Context(), m.node.Config, a.Peer, a.Links)
+			n, err = m.cutter.CloseLinks(m.t.Context(), m.node.Config, a)
 			cut += n
 		case links.PeerReconnected:
 			m.t.Logf("%s: %s after %s", m.node.Name, a.Message, time.Since(v.Memory.Cut.At).Round(10*time.Millisecond))
@@ -168,6 +168,9 @@ func startRing(t *testing.T, ca *handmade.CA) (*ring.Ring, []*member) {
 	}
 	if err := r.WaitUp(t.Context()); err != nil {
 		t.Fatal(err)
+	}
+	for _, m := range members {
+		m.port.PID = m.node.Process().Pid()
 	}
 	return r, members
 }

@@ -121,12 +121,17 @@ func guarded(s site) {
 func cut(s site) {
 	s.write("/etc/cassandra/hold.pl", holdScript, 0o644)
 	s.write("/etc/cassandra/ask.pl", askScript, 0o644)
-	for port, want := range map[string]string{"7000": `"cut":1`, "9042": "helper-refused"} {
+	for _, c := range [][3]string{{"7000", "true", `"cut":1}}`}, {"7000", "false", `"cut":1}}`}, {"9042", "true", "helper-refused"}} {
+		port, drain, want := c[0], c[1], c[2]
+		if scope, err := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope"); err == nil && string(scope) != "0\n" {
+			drain = "false" // the shipped unit cannot drain on this kernel
+		}
+
 		s.do("systemd-run --quiet --unit hold-" + port + " perl /etc/cassandra/hold.pl " + port)
 		s.until("ss -tnH state established src 127.0.0.1:"+port+" dst 127.0.0.5 | wc -l", is("1"))
 		link := s.do(`ss -tneH state established src 127.0.0.1:` + port +
 			` dst 127.0.0.5 | sed -n 's/.*127.0.0.5:\([0-9]*\).* sk:\([0-9a-f]*\).*/\1 \2/p'`)
-		if out := s.do("runuser -u cassandra -- perl /etc/cassandra/ask.pl " + port + " " + link); !strings.Contains(out, want) {
+		if out := s.do("runuser -u cassandra -- perl /etc/cassandra/ask.pl " + port + " " + link + " " + drain); !strings.Contains(out, want) {
 			s.t.Errorf("%s: %s", port, out)
 		}
 		left := map[string]string{"7000": "0", "9042": "1"}[port]
