@@ -50,6 +50,10 @@ type NodeLinks struct {
 	Waits      string       `json:"waits,omitempty" doc:"what an open request waits for"`
 	WaitsFor   string       `json:"waitsFor,omitempty"`
 	Request    *LinkRequest `json:"wish,omitempty" doc:"the newest request to cycle them"`
+	// Drains is true if the agent can drain connections. Undrainable says why it resets them instead, Spacing apart.
+	Drains      bool          `json:"-"`
+	Undrainable string        `json:"-"`
+	Spacing     time.Duration `json:"-"`
 }
 
 // LinkRequest asks a node to close its old connections, one peer at a time.
@@ -72,7 +76,8 @@ func LinksFrom(node string, f *agentv1.LinkFacts) *NodeLinks {
 		return nil
 	}
 	l := &NodeLinks{Node: node, Unseen: f.Unseen, Old: f.Old, Uncuttable: f.Uncuttable, Cycled: f.Cycled, Result: f.Result,
-		Detail: f.Detail, Waits: f.Waits, WaitsFor: f.WaitsFor}
+		Detail: f.Detail, Waits: f.Waits, WaitsFor: f.WaitsFor,
+		Drains: f.Drains, Undrainable: f.Undrainable, Spacing: time.Duration(f.SpacingMs) * time.Millisecond}
 	for _, p := range f.Peers {
 		if a, ok := netip.AddrFromSlice(p); ok {
 			l.Peers = append(l.Peers, a.Unmap().String())

@@ -407,7 +407,11 @@ func recordExceptions(a *state.Apply, r row, v View, names []string, reason stri
 			r.name, x, reason, a.Envelope.GetActor()); err != nil {
 			return err
 		}
-		if err := addEvent(a, r, "not waited for any more: "+x+": "+reason); err != nil {
+		event := "not waited for any more: " + x
+		if x == ExceptClosing {
+			event = "old internode connections are left to a rolling restart"
+		}
+		if err := addEvent(a, r, event+": "+reason); err != nil {
 			return err
 		}
 	}
@@ -419,7 +423,7 @@ func withExceptions(v View, names []string) (View, error) {
 	v.Bundles = slices.Clone(v.Bundles)
 	for _, n := range names {
 		v.LinksAccepted = v.LinksAccepted || n == exceptLinks
-		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen
+		found := n == exceptLinks || n == exceptSeen || n == exceptUnseen || n == ExceptClosing && v.MayChooseRestart
 		for i := range members {
 			if v.Kind == Takeover && members[i].Node != "" && keepLeafException(members[i]) == n {
 				members[i].Stores, found = markKeepOurs(members[i].Stores), true

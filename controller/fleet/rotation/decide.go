@@ -46,7 +46,7 @@ func (g Gates) Decide(v View) Decision {
 	}
 	if v.Phase == phases.Reissued {
 		reasons := g.Ask(StepRetire, v, "")
-		if node := nextNodeToCycle(v); node != "" && v.Frozen == "" {
+		if node := nextNodeToCycle(v); node != "" && v.Frozen == "" && !v.ByRestart {
 			return Decision{Action: Cycle, Node: node, Reasons: reasons}
 		}
 		if v.relaxes(relaxByHand) {

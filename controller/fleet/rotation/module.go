@@ -60,7 +60,7 @@ type machine struct {
 	waves Waves
 }
 
-// Module returns the tables and commands of this package (schema numbers 570 to 579, 800 and 1351).
+// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351 and 1470).
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
 // Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
@@ -76,6 +76,7 @@ func (m machine) module() state.Module {
 			{Number: schemaTrustByReload, Opens: "take-overs of rings whose internode port asks for no certificate"},
 			{Number: schemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
 			{Number: schemaOwnSessions, Opens: "rotations that do not wait for the controllers' own CQL sessions"},
+			{Number: schemaRestartChoice, Opens: "rotations that leave old connections to a rolling restart"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)

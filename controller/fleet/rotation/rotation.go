@@ -64,6 +64,9 @@ type View struct {
 	Wide      int
 	// LinksAccepted is true if an operator has accepted old internode connections.
 	LinksAccepted bool
+	// ByRestart is true if an operator has chosen to end them by a rolling restart. MayChooseRestart is true once all
+	// controllers know that choice.
+	ByRestart, MayChooseRestart bool
 }
 
 // Member is one member of the ring.

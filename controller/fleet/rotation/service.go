@@ -115,6 +115,11 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			}
 			p.Blockers = append(p.Blockers, markerBlockers(v)...)
 		}
+		closing, err := s.planClosing(p.Members)
+		if err != nil {
+			return p, err
+		}
+		p.Notes = append(p.Notes, closing...)
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
 		p.Holds = append(obstacles, p.Holds...)
 		return p, err

@@ -99,7 +99,10 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 	v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
-	v.LinksAccepted = named[exceptLinks]
+	v.LinksAccepted, v.ByRestart = named[exceptLinks], named[ExceptClosing]
+	if v.MayChooseRestart, err = state.InForce(s.ctx, s.q, schemaRestartChoice); err != nil {
+		return v, err
+	}
 	for i := range v.Members {
 		if m := &v.Members[i]; s.r.kind == Takeover && m.Node != "" && named[keepLeafException(*m)] {
 			m.Stores = markKeepOurs(m.Stores)

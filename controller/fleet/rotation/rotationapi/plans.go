@@ -2,8 +2,10 @@ package rotationapi
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -62,7 +64,11 @@ func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	return err
 }
 
-func describeExceptions(p *plan.Plan, clients []string) {
+func describeExceptions(p *plan.Plan, names []string) {
+	clients := slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == rotation.ExceptClosing })
+	if len(clients) < len(names) {
+		p.Add("CSM closes no internode connection: the retire waits for your rolling restart")
+	}
 	if len(clients) > 0 {
 		p.Add("these clients may lose access: %s", strings.Join(clients, ", "))
 	}

@@ -251,7 +251,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
 	rotationTo(a, c, &q)
 	c.Flags().StringVar(&bake, "bake", "", "pause between waves (default 1m; with --emergency none)")
-	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan")
+	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan; 'closing' leaves old internode connections to your rolling restart")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err

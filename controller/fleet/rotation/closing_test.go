@@ -1,0 +1,90 @@
+package rotation_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+)
+
+func (w *world) reportLinks(f *agentv1.LinkFacts, members ...*member) {
+	for _, m := range members {
+		m.instance.Links = f
+		w.must(m.report())
+	}
+}
+
+func TestThePlanSaysWhatClosingConnectionsCanCost(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 3)
+	w.reportLinks(&agentv1.LinkFacts{Drains: true}, w.nodes...)
+
+	for _, c := range []struct {
+		ofN2           *agentv1.LinkFacts
+		want, unwanted string
+	}{
+		{&agentv1.LinkFacts{Drains: true}, "`--except closing`", "reset"},
+		{&agentv1.LinkFacts{Undrainable: "old kernel"}, "can only be reset on n2 (n2: old kernel)", "older agent"},
+		{&agentv1.LinkFacts{Undrainable: "old kernel", SpacingMs: 20500}, "about 25 seconds", "older agent"},
+		{&agentv1.LinkFacts{}, "unknown whether connections can be drained on n2.", "can only be reset"},
+	} {
+		w.reportLinks(c.ofN2, w.nodes[1])
+		p, err := w.rotations.Plan(ctx, w.wanted(young))
+		w.must(err)
+
+		if got := strings.Join(p.Notes, "\n"); !strings.Contains(got, c.want) || strings.Contains(got, c.unwanted) {
+			t.Errorf("%v: got %q, want %q and not %q", c.ofN2, got, c.want, c.unwanted)
+		}
+	}
+}
+
+func TestAnOperatorCanChooseARollingRestart(t *testing.T) {
+	t.Parallel()
+	for _, except := range [][]string{nil, {rotation.ExceptClosing}} {
+		w := newWorld(t, 2)
+		p, err := w.rotations.Plan(ctx, w.wanted(young))
+		w.must(err)
+		r, err := w.rotations.Start(ctx, w.wanted(young), p.Hash, 0, "a test", ann, except...)
+		w.must(err)
+		for i := 0; i < 40 && w.get(r.Name).Phase != phases.Reissued; i++ {
+			w.run(10)
+		}
+		waitsForLinks := func() bool {
+			return slices.ContainsFunc(w.get(r.Name).Reasons, func(x rotation.Reason) bool { return x.Code == "links" })
+		}
+
+		w.reportLinks(&agentv1.LinkFacts{Old: 4, Drains: true}, w.nodes...)
+		w.run(2)
+		asked := slices.ContainsFunc(w.nodes, func(m *member) bool { return m.target().Cycle > 0 })
+		if want := except == nil; asked != want {
+			t.Errorf("except %v: a node is asked to close connections: got %t, want %t", except, asked, want)
+		}
+		if !waitsForLinks() {
+			t.Errorf("except %v: the gate links is open while old connections exist", except)
+		}
+
+		w.reportLinks(&agentv1.LinkFacts{Drains: true}, w.nodes...)
+		if waitsForLinks() {
+			t.Errorf("except %v: the gate links is closed although no old connection is left", except)
+		}
+	}
+}
+
+func TestARollingRestartIsRefusedAsOlderControllersRefuseIt(t *testing.T) {
+	t.Parallel()
+	w := emptyWorld(t, statetest.Released, "", rotation.Rollouts{}, algorithm.P384)
+	w.grow(2)
+	r := w.start(young)
+
+	_, err := w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
+	wantReason(t, err, "no-client")
+
+	w.log.Upgrade(t)
+	_, err = w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
+	w.must(err)
+}
