@@ -31,6 +31,7 @@ func (b *bench) parts() []part {
 		{"report", b.report},
 		{"observe", b.observe},
 		{"rotation", b.rotation},
+		{"links", b.closingLinks},
 		{"root", b.root},
 		{"migration", b.migration},
 		{"handshake", b.handshakes},

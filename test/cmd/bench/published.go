@@ -17,6 +17,12 @@ var published = map[string][]row{
 		{"Retire the old root", "retire of the old root"},
 		{"Failed queries and connections while retiring", "retire of the old root: failed queries and connections"},
 	},
+	"links": {
+		{"Failed queries without cuts", "control: failed queries"},
+		{"Failed queries with drained connections", "drained: failed queries"},
+		{"Failed queries with resets, one request timeout apart", "spaced resets: failed queries"},
+		{"Failed queries with resets without a pause, as by older agents", "unspaced resets: failed queries"},
+	},
 	"migration": {
 		{"Time that a migration to TLS adds to each restart, mean", "migration: added to a restart, mean"},
 	},
