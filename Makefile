@@ -279,7 +279,7 @@ drill-rotation: ## replace the root of a real ring of two data centres under loa
 	@test/setup.sh run
 	@mkdir -p $(BIN)
 	@$(BUILD) -o $(BIN)/ $(PROGRAMS) ./test/cmd/demo
-	@exec $(BIN)/demo -bin $(BIN) -story rotation -dir build/drill
+	@exec $(BIN)/demo -bin $(BIN) -story rotation -dir build/drill -delay $(or $(DELAY),0)
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure

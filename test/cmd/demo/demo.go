@@ -26,12 +26,14 @@ type story struct {
 	spare       int
 	// tell shows it; false when something did not hold.
 	tell func(ctx context.Context, d *demo) bool
+	// isDrill sizes the load by the machine, and ends a failed run with a verdict in place of the logs.
+	isDrill bool
 }
 
 // stories by their names for -story.
 var stories = map[string]story{
-	"renewal":  {"from three empty controllers to a proved ring", []string{"dc1", "dc1", "dc1"}, 0, tellRenewal},
-	"rotation": {"the root of a living ring is replaced", []string{"dc1", "dc2", "dc1", "dc2", "dc1", "dc2"}, 1, tellRotation},
+	"renewal":  {"from three empty controllers to a proved ring", []string{"dc1", "dc1", "dc1"}, 0, tellRenewal, false},
+	"rotation": {"the root of a living ring is replaced", []string{"dc1", "dc2", "dc1", "dc2", "dc1", "dc2"}, 1, tellRotation, true},
 }
 
 // demo is everything that runs, and what was seen of it.
@@ -41,23 +43,26 @@ type demo struct {
 	only            string
 	bin, dir, cache string
 
-	loopback []*process.Range
-	nodes    *process.Range
-	plane    *controllers.Plane
-	agents   []*controllers.Agent
-	gateway  *process.Process
-	roots    []string // files of the roots that were made
-	client   *client
-	ring     *ring.Ring
-	ready    []ring.Mark               // place in each node's log when the ring had come up
-	load     *workload.Load            // the first of the loads
-	loads    map[string]*workload.Load // by data centre
-	busy     workload.Mark
+	delay   time.Duration // between two nodes, each way
+	network network
+	plane   *controllers.Plane
+	agents  []*controllers.Agent
+	gateway *process.Process
+	roots   []string // files of the roots that were made
+	client  *client
+	ring    *ring.Ring
+	ready   []ring.Mark               // place in each node's log when the ring had come up
+	load    *workload.Load            // the first of the loads
+	loads   map[string]*workload.Load // by data centre
+	busy    workload.Mark
 
 	proofs    []proof
 	renewals  []renewal
 	errorsBy  map[string][]string // what scenarios wrote into Cassandra's logs on purpose
 	leaderOut time.Duration
+
+	// Failures are those of the loads during a drill's rotation.
+	Failures []failure `json:"failures"`
 }
 
 // proof is one thing that was claimed and what was seen.
@@ -101,7 +106,9 @@ func (d *demo) run(ctx context.Context) (held bool) {
 	d.screen.title("Cassandra Security Manager: " + d.title)
 	for _, s := range foundation {
 		if !d.show(ctx, s) {
-			d.logs()
+			if !d.isDrill {
+				d.logs()
+			}
 			return false
 		}
 	}
@@ -170,26 +177,20 @@ func prepare(ctx context.Context, d *demo) (string, error) {
 	if err := d.empty(); err != nil {
 		return "", err
 	}
-	control, err := process.Claim(1, 3, 9640, 9641, 9642, 9643, 9644)
-	if err != nil {
-		return "", err
+	if err := d.network.open(len(d.datacenters)+d.spare, d.delay); err != nil {
+		return "", fmt.Errorf("set up the network: %w", err)
 	}
-	d.loopback = append(d.loopback, control)
-	d.nodes, err = process.Claim(10, len(d.datacenters)+d.spare, ring.StoragePort, ring.NativePort)
-	if err != nil {
-		return "", err
-	}
-	d.loopback = append(d.loopback, d.nodes)
 	d.ring, err = ring.New(dist,
-		ring.Options{Dir: filepath.Join(d.dir, "cassandra"), Cluster: "demo", Addresses: addresses(d.nodes, len(d.datacenters)),
+		ring.Options{Dir: filepath.Join(d.dir, "cassandra"), Cluster: "demo", Addresses: addresses(d.network.node, len(d.datacenters)),
 			Datacenters: d.datacenters})
 	if err != nil {
 		return "", err
 	}
-	if err := d.newPlane(control.Host); err != nil {
+	if err := d.newPlane(d.network.controller); err != nil {
 		return "", err
 	}
 	for _, n := range d.ring.Nodes {
+		d.network.place(n)
 		a := controllers.NewAgent(filepath.Join(d.dir, "agents", n.Name), d.bin, n)
 		a.Plain = len(d.agents) != spoiled
 		d.agents = append(d.agents, a)
@@ -234,15 +235,13 @@ func (d *demo) close() {
 			_ = c.Stop(ctx)
 		}
 	}
-	for _, r := range d.loopback {
-		r.Release()
-	}
+	d.network.close()
 }
 
-func addresses(r *process.Range, n int) []netip.Addr {
+func addresses(host func(int) netip.Addr, n int) []netip.Addr {
 	var out []netip.Addr
 	for i := range n {
-		out = append(out, r.Host(i+1))
+		out = append(out, host(i+1))
 	}
 	return out
 }

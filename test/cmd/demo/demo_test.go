@@ -39,6 +39,7 @@ func demonstrate(t *testing.T, name, only string) {
 	d := &demo{story: stories[name], screen: newScreen(t.Output(), false), bin: bin, dir: t.TempDir(), cache: cache, only: only}
 	defer d.close()
 	if !d.run(t.Context()) {
+		d.printVerdict()
 		for _, p := range d.proofs {
 			if p.err != nil {
 				t.Errorf("%s: %v", p.what, p.err)

@@ -52,6 +52,9 @@ type drill struct {
 	Proofs  int    `json:"proofs"`
 
 	reconnected time.Time
+	// killedAt and recoveredAt bound the period of Killed.
+	killedAt, recoveredAt time.Time
+	stopWatch             func() []failure
 }
 
 func (d *drill) saw(format string, args ...any) {
@@ -79,7 +82,7 @@ func tellRotation(ctx context.Context, d *demo) bool {
 		held = held && d.show(ctx, s)
 	}
 	if !held {
-		d.logs()
+		r.collectFailures()
 	}
 	return held
 }
@@ -141,6 +144,7 @@ func (d *drill) distribute(ctx context.Context, _ *demo) (string, error) {
 		return "", err
 	}
 	d.Began, d.began = time.Now(), d.marks()
+	d.stopWatch = d.watchFailures(ctx)
 	started, err := mustJSON[rotation.Rotation](ctx, d.demo, "csm", "rotation", "start", "-c", clusterShort, "--to",
 		nextShort, "--plan", hash, "--bake", "0s", "--reason", "drill")
 	if err != nil {
@@ -227,7 +231,10 @@ func (d *drill) reissue(ctx context.Context, _ *demo) (string, error) {
 	var err error
 	n := d.ring.Nodes[3]
 	d.saw("SIGKILL for the Cassandra of %s", n.Name)
-	if d.Killed, err = d.killedNode(ctx, n); err != nil {
+	d.killedAt = time.Now()
+	d.Killed, err = d.killedNode(ctx, n)
+	d.recoveredAt = time.Now()
+	if err != nil {
 		return "", err
 	}
 	d.saw("%s is back; %d of %d queries and connections failed meanwhile", n.Name, d.Killed.Failed, d.Killed.Queries+d.Killed.Connections)
@@ -239,10 +246,11 @@ func (d *drill) reissue(ctx context.Context, _ *demo) (string, error) {
 
 // bootstrap lets one more node join the ring in the middle.
 func (d *drill) bootstrap(ctx context.Context) error {
-	n, err := d.ring.Add(d.nodes.Host(len(d.ring.Nodes)+1), "dc1")
+	n, err := d.ring.Add(d.network.node(len(d.ring.Nodes)+1), "dc1")
 	if err != nil {
 		return err
 	}
+	d.network.place(n)
 	a := controllers.NewAgent(filepath.Join(d.dir, "agents", n.Name), d.bin, n)
 	d.agents = append(d.agents, a)
 	if err := errors.Join(d.giveToken(ctx, a), a.Write(d.plane.Fleet(clusterShort), "manage"), a.Start()); err != nil {
@@ -356,6 +364,7 @@ func (d *drill) end(ctx context.Context, _ *demo) (string, error) {
 	pause(ctx, 3*time.Second)
 	all := d.since(d.began)
 	d.Outside = all.without(d.Killed)
+	d.collectFailures()
 	file := filepath.Join(filepath.Dir(d.dir), "drill-rotation.json")
 	out, err := json.MarshalIndent(d, "", "  ")
 	if err == nil {

@@ -22,6 +22,7 @@ func main() {
 	dir := flag.String("dir", "build/run", "work folder; it is emptied first")
 	cache := flag.String("cache", "build/cassandra", "folder where Cassandra's jars are kept")
 	name := flag.String("story", "renewal", "what is told: renewal or rotation")
+	delay := flag.Duration("delay", 0, "delay between the nodes, each way; the programs then run in network namespaces")
 	only := flag.String("only", "", "run only the scenarios whose names contain this (for work on the demonstration itself)")
 	stay := flag.Bool("stay", os.Getenv("CI") != "true", "stay up at the end until Ctrl-C (default unless CI=true)")
 	flag.Parse()
@@ -30,10 +31,13 @@ func main() {
 		fmt.Fprintf(os.Stderr, "there is no story %q: renewal or rotation\n", *name)
 		os.Exit(2)
 	}
+	if *delay > 0 {
+		isolate(*cache)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	s := newScreen(os.Stdout, term.IsTerminal(int(os.Stdout.Fd())))
-	d := &demo{story: told, screen: s, only: *only, bin: absolute(*bin), dir: absolute(*dir), cache: absolute(*cache)}
+	d := &demo{story: told, screen: s, only: *only, delay: *delay, bin: absolute(*bin), dir: absolute(*dir), cache: absolute(*cache)}
 	held := d.run(ctx)
 	if *stay && held && ctx.Err() == nil {
 		d.play(ctx)
@@ -41,6 +45,7 @@ func main() {
 	s.step("stopping what was started")
 	d.close()
 	s.done("everything that was started has ended")
+	d.printVerdict()
 	switch {
 	case held:
 	case ctx.Err() != nil:

@@ -217,7 +217,11 @@ func startLoad(ctx context.Context, d *demo) (string, error) {
 	if err := d.application(ctx, authorityShort); err != nil {
 		return "", err
 	}
-	if err := d.startLoads(ctx); err != nil {
+	rate, err := d.chooseRate(ctx)
+	if err != nil {
+		return "", fmt.Errorf("size the load: %w", err)
+	}
+	if err := d.startLoads(ctx, rate); err != nil {
 		return "", err
 	}
 	load := d.load
@@ -240,17 +244,17 @@ func startLoad(ctx context.Context, d *demo) (string, error) {
 }
 
 // startLoads starts a load for each data centre, which keeps to it when there are several.
-func (d *demo) startLoads(ctx context.Context) error {
+func (d *demo) startLoads(ctx context.Context, rate int) error {
 	hosts, replication := map[string][]string{}, map[string]int{}
 	for _, n := range d.ring.Nodes {
 		hosts[n.Datacenter] = append(hosts[n.Datacenter], n.Address.String())
 		replication[n.Datacenter]++
 	}
-	d.loads = map[string]*workload.Load{}
+	d.load, d.loads = nil, map[string]*workload.Load{}
 	for _, dc := range slices.Sorted(maps.Keys(hosts)) {
-		o := workload.Options{Hosts: hosts[dc], Keyspace: "load_" + dc, Replication: replication, TLS: d.client.config}
+		o := workload.Options{Hosts: hosts[dc], Keyspace: "load_" + dc, Replication: replication, TLS: d.client.config, Rate: rate}
 		if len(hosts) > 1 {
-			o.Datacenter, o.Rate = dc, 100
+			o.Datacenter, o.NewSessions = dc, max(1, rate/100)
 		}
 		load, err := workload.Start(ctx, o)
 		if err != nil {

@@ -18,13 +18,17 @@ const entered = "CSM_LAB_ENTERED"
 // loopback and the labs, and exits with its code. Call it first in main or TestMain. The system must allow /dev/net/tun
 // and user namespaces.
 func Enter() {
+	if os.Geteuid() != 0 || os.Getenv(entered) != "" {
+		Isolate()
+	}
+}
+
+// Isolate is like Enter, but also gives root a network of its own, as Lab.AddSelf needs.
+func Isolate() {
 	if os.Getenv(entered) != "" {
 		if err := assign("lo", loopback, 8); err != nil {
 			fail(err)
 		}
-		return
-	}
-	if os.Geteuid() == 0 {
 		return
 	}
 	c := again(os.Args[1:]...)

@@ -29,13 +29,13 @@ type Host struct {
 	device    *os.File
 }
 
-func newHost(n int, region string) (*Host, error) {
+func newHost(n int, region string, setUp func(*Host) error) (*Host, error) {
 	h := &Host{Region: region, Address: netip.AddrFrom4([4]byte{network, byte(n), 0, 1})}
 	h.Range = netip.PrefixFrom(h.Address, 16).Masked()
 	made := make(chan error)
 	go func() {
 		runtime.LockOSThread() // and never unlocked: the thread ends with its goroutine, the namespace lives on by its file
-		made <- h.make()
+		made <- setUp(h)
 	}()
 	if err := <-made; err != nil {
 		return nil, err
@@ -44,10 +44,15 @@ func newHost(n int, region string) (*Host, error) {
 }
 
 // make runs on a thread of its own, which moves into a new namespace.
-func (h *Host) make() (err error) {
+func (h *Host) make() error {
 	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 		return fmt.Errorf("new network namespace (root, or a program that called Enter, may make one): %w", err)
 	}
+	return h.connect()
+}
+
+// connect gives the thread's namespace the host's device and addresses.
+func (h *Host) connect() (err error) {
 	if h.Namespace, err = os.Open("/proc/thread-self/ns/net"); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ package netlab
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"sync"
 )
@@ -32,13 +33,23 @@ func New(regions ...string) (*Lab, error) {
 }
 
 // Add makes a host. Its links to all others are as fast as the machine.
-func (l *Lab) Add(region string) (*Host, error) {
+func (l *Lab) Add(region string) (*Host, error) { return l.add(region, (*Host).make) }
+
+// AddSelf makes this program's own network a host, so that the program and its children reach the other hosts directly.
+func (l *Lab) AddSelf(region string) (*Host, error) {
+	if os.Getenv(entered) == "" {
+		return nil, errors.New("only a program that called Isolate may join a lab")
+	}
+	return l.add(region, (*Host).connect)
+}
+
+func (l *Lab) add(region string, setUp func(*Host) error) (*Host, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.hosts) == 254 {
 		return nil, errors.New("a lab has at most 254 hosts")
 	}
-	h, err := newHost(len(l.hosts)+1, region)
+	h, err := newHost(len(l.hosts)+1, region, setUp)
 	if err != nil {
 		return nil, fmt.Errorf("host %d of the lab: %w", len(l.hosts)+1, err)
 	}
