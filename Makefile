@@ -293,7 +293,7 @@ bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals
 
 drill-rotation: ## replace the root of a real ring of two data centres under load while things break (5 to 17 minutes)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
-	@exec $(DEMO) -story rotation -dir build/drill
+	@exec $(DEMO) -story rotation -dir build/drill -delay $(or $(DELAY),0)
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure

@@ -186,6 +186,8 @@ func DescribeExceptions(names []string) (effects []string) {
 			effects = append(effects, "an unknown number of further applications with certificates of the outgoing CA may lose access")
 		case exceptLinks:
 			effects = append(effects, "internode connections that use previous certificates are not checked, and may fail when they reopen")
+		case ExceptClosing:
+			effects = append(effects, "CSM closes no internode connection: the retire waits for your rolling restart")
 		default:
 			clients = append(clients, name)
 		}
