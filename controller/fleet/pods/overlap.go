@@ -1,12 +1,36 @@
 package pods
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+var rulesOverlap = health.Define(health.Kind{Type: "pod-rules-overlap", Scope: health.Cluster, Severity: health.Info,
+	Check: health.CheckRules, Alerting: health.AdvanceNotice, Doc: "Two pod rules cover the same pods, and give them different DNS names."})
+
+// Conditions reports each rule that loses pods to another. The users of Terraform and the operator see no other warning.
+func (p Pods) Conditions(ctx context.Context) (conditions []health.Condition, err error) {
+	rules, err := Rules.Select(ctx, p.Store, `cluster IN (SELECT cluster FROM pod_rules GROUP BY cluster HAVING count(*) > 1)`)
+	if err != nil {
+		return nil, fmt.Errorf("list the pod rules: %w", err)
+	}
+
+	earlier := map[string][]PodRule{}
+	for _, r := range rules {
+		cluster := resource.Parent(r.Name)
+		if warnings := r.Overlaps(earlier[cluster]); len(warnings) > 0 {
+			conditions = append(conditions,
+				rulesOverlap.On(r.Name, "%s", warnings[0]).Fix("compare them with {}", "csm cluster pod-rule list -o wide"))
+		}
+		earlier[cluster] = append(earlier[cluster], r)
+	}
+	return conditions, nil
+}
 
 // Overlaps returns a warning for each of a cluster's rules that competes with r for a pod, and would give it other names.
 func (r PodRule) Overlaps(rules []PodRule) (warnings []string) {

@@ -68,6 +68,15 @@ func TestAnOperatorCanChooseARollingRestart(t *testing.T) {
 			t.Errorf("except %v: the gate links is open while old connections exist", except)
 		}
 
+		waits, err := w.rotations.Waits(ctx)
+		w.must(err)
+		if except == nil && len(waits) > 0 {
+			t.Errorf("while CSM closes connections: got the waits %v, want none", waits)
+		}
+		if except != nil && (len(waits) != 1 || !strings.Contains(waits[0].Remedy, "rolling restart")) {
+			t.Errorf("got the waits %v, want one for the rolling restart", waits)
+		}
+
 		w.reportLinks(&agentv1.LinkFacts{Drains: true}, w.nodes...)
 		if waitsForLinks() {
 			t.Errorf("except %v: the gate links is closed although no old connection is left", except)

@@ -285,9 +285,6 @@ func linksGate(v View, m Member) *Reason {
 	case m.OldLinks < 0:
 		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + colonDetail(m.Links),
 			Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
-	case m.OldLinks > 0 && v.ByRestart:
-		return &Reason{Message: fmt.Sprintf("%d internode connections still use old certificates, and you chose a rolling restart", m.OldLinks),
-			Remedy: "in phase reissued, restart Cassandra on one node at a time; or close them with `csm node cycle-links`"}
 	case m.OldLinks > 0:
 		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s",
 			m.OldLinks, colonDetail(m.Links)),

@@ -3,6 +3,7 @@ package rotation
 import (
 	"context"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -60,6 +61,9 @@ type Rotation struct {
 	Members  []MemberState   `json:"members,omitempty"`
 	Asides   []Aside         `json:"setAside,omitempty"`
 	Timeline []TimelineEntry `json:"timeline,omitempty"`
+
+	// closesLinks is true while CSM works through the old internode connections, which can take days.
+	closesLinks bool
 }
 
 // MemberState is the progress of one member.
@@ -362,6 +366,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 	}
 	d := r.gates.Decide(v)
 	out.Reasons, out.Next, out.WayBack = d.Reasons, describeNext(v, d, x.cluster), r.gates.rollbackReasons(v)
+	out.closesLinks = d.Action == Cycle || slices.ContainsFunc(v.Members, func(m Member) bool { return m.Cycling })
 	switch d.Action {
 	case Halt:
 		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrustReasons(v)...)

@@ -32,14 +32,14 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 			r.Shown = v.shownDoubts[r.Message]
 		default:
 			if m, found := members[r.Node]; found {
-				m.word(r)
+				m.word(r, v.ByRestart)
 			}
 		}
 	}
 	return rollout.Worded(cluster, out)
 }
 
-func (m Member) word(r *Reason) {
+func (m Member) word(r *Reason, byRestart bool) {
 	switch r.Code {
 	case "enrolled":
 		r.Shown.Code = wording.AgentPassive
@@ -62,6 +62,9 @@ func (m Member) word(r *Reason) {
 		r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
 		r.Remedy = "CSM closes them, one node at a time. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
 			"`, or restart Cassandra there"
+		if byRestart {
+			r.Remedy = "you chose a rolling restart: in phase reissued, restart Cassandra on one node at a time"
+		}
 		if m.OldLinks < 0 {
 			r.Shown.Code, r.Except = wording.LinksUnknown, exceptLinks
 			r.Remedy = "restart Cassandra there, or skip this check: `csm rotation retire --except links --reason ...`"

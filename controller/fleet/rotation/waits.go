@@ -117,12 +117,19 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 		return k.On(r.Cluster, "the %s %s", r.Title(), text).From(since)
 	}
 
+	oldLinks := slices.IndexFunc(r.Reasons, func(x Reason) bool { return x.Code == "links" && x.Except == "" })
+
 	switch {
 	case r.State == "paused":
 		return report(rotationPaused, "is paused until an operator resumes it").Run(resume), true
 	case r.State == "halted":
 		return report(rotationHalted, "has halted, and waits for an operator"+colonDetail(waves.Note)).
 			Fix("correct the cause, then run {}", resume), true
+	case r.Phase == phases.Reissued && r.closesLinks:
+		return health.Condition{}, false
+	case r.Phase == phases.Reissued && oldLinks >= 0:
+		c := report(rotationBlocked, "waits for an operator to end the old internode connections of "+r.Reasons[oldLinks].Node)
+		return r.Reasons[oldLinks].Advise(c, "csm rotation explain"), true
 	case r.Phase == phases.Reissued && !slices.Contains(r.Relaxed, relaxByHand):
 		return report(retireDue, "has replaced all certificates, and waits for a security officer to finish it").
 			Run("csm rotation retire --dry-run"), true

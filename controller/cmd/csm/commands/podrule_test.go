@@ -32,6 +32,7 @@ func TestOverlappingPodRulesAreNamed(t *testing.T) {
 	ada.prints(0, set+" dc2 --domain dc2.db.svc --dry-run", warning)
 	ada.prints(0, set+" dc2 --domain dc2.db.svc", warning)
 	ada.prints(0, "pod-rule list -c pods", warning)
+	ada.wantText(ada.run("doctor", "-o", "json").out, "pod-rules-overlap")
 
 	ada.prints(0, set+" dc2 --domain dc2.db.svc --pod-prefix dc2-")
 	ada.omits("pod-rule list -c pods -o json", warning)

@@ -27,7 +27,8 @@ func Feature(env feature.Env) feature.Feature {
 			"podRule:set":              rest.Operator,
 			"podRule:delete":           rest.SecurityOfficer | rest.Operator,
 		},
-		Routes: func(a *rest.API) { routes(a, p) },
+		Routes:   func(a *rest.API) { routes(a, p) },
+		Diagnose: p.Conditions,
 	}
 }
 
