@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 )
 
 // keepLeafException returns the name of the exception that lets a member keep our leaf when a take-over is rolled back.
@@ -51,6 +52,7 @@ func keptGate(v View, who string) (out []Reason) {
 				continue
 			}
 			out = append(out, Reason{Node: m.Name, Message: "store " + s.Name + ": " + s.Gone,
+				Shown: wording.Message{Code: wording.CannotRestore, Store: s.Name, Detail: wording.History(s.Gone)},
 				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepLeafException(m) +
 					" and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
 		}
@@ -69,10 +71,12 @@ func trustedBeforeGate(v View, who string) []Reason {
 			switch {
 			case s.LacksBefore != "":
 				return &Reason{Message: "store " + s.Name + ": " + s.LacksBefore,
+					Shown:  wording.Message{Code: wording.LacksPreviousCA, Store: s.Name},
 					Remedy: "put that anchor into its truststore, or take the node out of the ring; else go on to the end"}
 			case s.Leaf == phases.Unknown && !s.Moving && m.Up && m.Node != who: // the rollback may be the repair for a node that is cut off
 				return &Reason{Message: "store " + s.Name +
 					": no neighbour has proved what it serves, so it is not known which truststore it has loaded",
+					Shown:  wording.Message{Code: wording.LeafUnverified, Store: s.Name},
 					Remedy: "see `csm why NODE`"}
 			}
 		}

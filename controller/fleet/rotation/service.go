@@ -122,6 +122,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			p.Blockers = append(p.Blockers, markerBlockers(v)...)
 		}
 		wordClients(p.Clients)
+		p.Blockers = View{}.worded(w.Cluster, p.Blockers)
 
 		closing, err := s.planClosing(p.Members)
 		if err != nil {

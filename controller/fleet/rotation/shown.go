@@ -28,6 +28,12 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 		switch r.Code {
 		case "canary", "seen", "clients", "bundles", "bundle-trust":
 			v.wordClient(r)
+		case "one-at-a-time":
+			r.Remedy = "wait until it ends, or roll it back: `csm rotation rollback --reason ...`"
+		case "released":
+			r.Shown.Code = wording.Released
+		case "nothing-to-do":
+			r.Shown.Code = wording.NothingToRotate
 		case "ring-known":
 			r.Shown = v.shownDoubts[r.Message]
 		default:
@@ -58,6 +64,13 @@ func (m Member) word(r *Reason, byRestart bool) {
 		r.Shown.Code = wording.NeverStarted
 	case "kept":
 		r.Except = keepLeafException(m)
+		r.Remedy = "finish the take-over, or let the node keep CSM's certificate: add --except " + r.Except +
+			" to the rollback, or to resume if the rollback has begun"
+	case "trusted-before":
+		r.Remedy = m.seeWhy()
+		if r.Shown.Code == wording.LacksPreviousCA {
+			r.Remedy = "add that CA to its truststore, remove the node from the ring, or finish the take-over"
+		}
 	case "links":
 		r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
 		r.Remedy = "CSM closes them, one node at a time. If that fails, correct the cause and run `csm node cycle-links " + m.Name +

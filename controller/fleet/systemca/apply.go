@@ -203,6 +203,9 @@ func (m machine) applyRetire(a *state.Apply, c *clusterv1.RetireSystemRotation) 
 		return nil, err
 	}
 	if reasons := m.gates.Ask(StepRetire, v); len(reasons) > 0 {
+		if a.InForce(state.AuditEvents) { // until then, refusals are replicated word for word
+			reasons = v.worded(reasons)
+		}
 		return nil, gateError(reasons)
 	}
 	if err := r.switchRoots(a, r.after, r.before, authority.Retired); err != nil {

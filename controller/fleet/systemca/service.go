@@ -17,6 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -168,7 +169,9 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (SystemRetirePl
 			return SystemRetirePlan{}, err
 		}
 		v, err := loadView(ctx, q, r.clock.Now(), x)
-		return retirePlan(x, v, r.gates), err
+		p := retirePlan(x, v, r.gates)
+		p.Reasons = v.worded(p.Reasons)
+		return p, err
 	})
 }
 
@@ -258,7 +261,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 		return out, nil
 	}
 	d := r.gates.Decide(v)
-	out.Reasons, out.Next = d.Reasons[:min(len(d.Reasons), maxShown)], describeNext(v)
+	out.Reasons, out.Next = v.worded(d.Reasons[:min(len(d.Reasons), maxShown)]), describeNext(v)
 	if at, ok := x.retireTime(); ok {
 		out.Reasons = slices.DeleteFunc(out.Reasons, func(r Reason) bool { return r.Code == "by-hand" })
 		out.Next = "CSM withdraws the old root on " + at.Format(time.DateOnly) + "; to do it sooner: " +
@@ -328,6 +331,7 @@ func readTimeline(ctx context.Context, q state.Querier, name string) ([]SystemTi
 			return nil, err
 		}
 		e.Time = state.Time(ms)
+		e.Message = wording.History(e.Message)
 		out = append(out, e)
 	}
 	return out, rows.Err()

@@ -56,6 +56,21 @@ const (
 	ClientOfOutgoingCA
 	ClientsUnchecked
 
+	CannotRestore
+	LacksPreviousCA
+	Released
+	NothingToRotate
+
+	ControllerUnseen
+	NotConnectedSince
+	LacksBothRoots
+	LacksRoot
+	RenewsIdentity
+	IdentityNotRenewed
+	IdentityUnused
+	MayInstallOutgoing
+	TrustsOutgoing
+
 	endOfCodes
 )
 
@@ -111,4 +126,21 @@ var catalogue = [endOfCodes]string{
 	ConnectTimesUnknown: "CSM cannot see when the clients of {others} connected",
 	ClientOfOutgoingCA:  "{client} has a certificate of the outgoing CA until {time}, and none of the CA that stays",
 	ClientsUnchecked:    "the outgoing CA has more than {count} valid certificates; CSM has not checked the rest",
+
+	// What prevents a rollback or a start.
+	CannotRestore:   "cannot restore the previous certificate of store {store}",
+	LacksPreviousCA: "lacks the previous CA in the truststore of store {store}, and would refuse the restored certificates",
+	Released:        "the cluster was released, so CSM changes nothing on its nodes",
+	NothingToRotate: "every node already has a certificate from the newest issuer of this CA",
+
+	// The gates of the system CA's rotation. Readers put the identity's name before these sentences.
+	ControllerUnseen:   "is not reached by any other controller",
+	NotConnectedSince:  "has not connected since the rotation began",
+	LacksBothRoots:     "does not trust both roots yet",
+	LacksRoot:          "does not trust the {stays} root yet",
+	RenewsIdentity:     "is renewing its certificate, which another controller must then verify",
+	IdentityNotRenewed: "has no certificate from the {stays} root yet",
+	IdentityUnused:     "has not used the certificate from the {stays} root yet",
+	MayInstallOutgoing: "was issued a certificate from the {goes} root, and may still install it",
+	TrustsOutgoing:     "still trusts the {goes} root",
 }
