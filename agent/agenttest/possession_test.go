@@ -126,7 +126,7 @@ func TestARingOfAnotherCATakesOurTrustAndKeepsItsLeavesAndAnchors(t *testing.T) 
 		if len(moves) != 1 || moves[0].Kind != "trust" || moves[0].Outcome != "proven" || moves[0].Certificate != "" {
 			t.Errorf("%s moved so: %+v", h.name, moves)
 		}
-		if v := h.view(); !strings.Contains(v.Why, "trusts our CA") {
+		if v := h.view(); !strings.Contains(v.Why, "trusts CSM's CA") {
 			t.Errorf("%s: %s", h.name, v.Why)
 		}
 	}

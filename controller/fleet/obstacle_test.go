@@ -27,7 +27,7 @@ func TestEachStepOfAnAdoptionNamesTheNextCommand(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	one, two := w.foreign("n1"), w.foreign("n2")
-	if n := one.wantObstacle(t, "not-onboarded", "`csm cluster onboard prod --reason ... -T default`"); condition(n.Conditions, "not-onboarded") == "" {
+	if n := one.wantObstacle(t, "not-onboarded", "`csm cluster adopt prod -T default`"); condition(n.Conditions, "not-onboarded") == "" {
 		t.Errorf("conditions: %+v", n.Conditions)
 	}
 	one.must(w.Onboard(ctx, cluster, "trust first", ann))
@@ -36,7 +36,7 @@ func TestEachStepOfAnAdoptionNamesTheNextCommand(t *testing.T) {
 	one.must(err)
 	one.prove(map[string]*member{one.name: one, two.name: two}, c)
 	one.must(one.report(c, agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN))
-	if n := one.wantObstacle(t, "not-taken-over", "`csm rotation plan -c prod"); condition(n.Conditions, "not-taken-over") == "" {
+	if n := one.wantObstacle(t, "not-taken-over", "`csm cluster adopt prod"); condition(n.Conditions, "not-taken-over") == "" {
 		t.Errorf("conditions: %+v", n.Conditions)
 	}
 }

@@ -3,6 +3,7 @@ package approval
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -22,15 +23,15 @@ const maxWaits = 20
 
 // Waits reports the open approvals. It leaves out who asks for what, because only reviewers may read that.
 func (s *Approvals) Waits(ctx context.Context) ([]health.Condition, error) {
-	return state.Select(ctx, s.store, scanWait, `SELECT name, state, create_ms FROM (
-		SELECT name, state, create_ms, row_number() OVER (PARTITION BY tenant ORDER BY seq DESC) AS position
+	return state.Select(ctx, s.store, scanWait, `SELECT name, state, create_ms, expire_ms FROM (
+		SELECT name, state, create_ms, expire_ms, row_number() OVER (PARTITION BY tenant ORDER BY seq DESC) AS position
 		FROM approvals WHERE state IN ('pending', 'approved') AND expire_ms > ?) WHERE position <= ? ORDER BY name`,
 		s.clock.Now().UnixMilli(), maxWaits)
 }
 
 func scanWait(row state.Scanner) (health.Condition, error) {
 	var a Approval
-	if err := row.Scan(&a.Name, &a.State, state.Millis(&a.CreateTime)); err != nil {
+	if err := row.Scan(&a.Name, &a.State, state.Millis(&a.CreateTime), state.Millis(&a.ExpireTime)); err != nil {
 		return health.Condition{}, fmt.Errorf("read an open approval: %w", err)
 	}
 
@@ -39,6 +40,7 @@ func scanWait(row state.Scanner) (health.Condition, error) {
 		return approvalUnused.On(a.Name, "request %s is approved, and waits for its requester", id).From(a.CreateTime).
 			Run("csm approval fetch " + id), nil
 	}
-	return approvalPending.On(a.Name, "request %s waits for approval by a security officer", id).From(a.CreateTime).
+	return approvalPending.On(a.Name, "request %s waits for approval by a security officer until %s",
+		id, a.ExpireTime.UTC().Format(time.RFC3339)).From(a.CreateTime).
 		Fix("review it with {}, then approve or deny it", "csm approval get "+id), nil
 }

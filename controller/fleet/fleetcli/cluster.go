@@ -42,8 +42,27 @@ func clustersView(s *cli.Session, cs []api.Cluster) ui.View {
 func clusterList(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "list", Short: "List clusters", Args: cobra.NoArgs, Example: "  csm cluster list\n  csm cluster list -o name"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		return cli.PrintItems(s, op.ListClusters(s.TenantName()), 0, clustersView)
+		return cli.PrintItems(s, op.ListClusters(s.TenantName()), 0, clustersWithStatus)
 	})
+}
+
+// clustersWithStatus shows people each cluster's status in place of "active", which would pass for healthy.
+func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
+	if !ui.Terminal(s.Out) || s.Format() != "table" {
+		return clustersView(s, clusters)
+	}
+
+	status := map[string]string{}
+	for _, summary := range ReadSummaries(s.Cmd.Context(), s, s.NameIn("clusters", "-")) {
+		status[summary.Cluster] = summary.Status
+	}
+	for i, c := range clusters {
+		clusters[i].State = cli.Pick(status[c.Name], c.State)
+	}
+
+	view := clustersView(s, clusters)
+	view.Table.Columns[1].Style = statusStyle
+	return view
 }
 
 func clusterGet(a *cli.App) *cobra.Command {

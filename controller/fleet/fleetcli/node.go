@@ -37,6 +37,7 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 		{Name: "STORES", Style: cli.StateStyle}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "NAMES", Wide: true},
 		{Name: "CASSANDRA", Wide: true}, {Name: "AGENT", Wide: true}, {Name: "WHY"}}}
 	terminal := ui.Terminal(s.Out)
+	firstWith := map[string]string{} // by the text of WHY
 
 	for _, n := range ns {
 		stores, until := n.WorstStore()
@@ -46,6 +47,11 @@ func nodesView(s *cli.Session, ns []api.Node) ui.View {
 		}
 		if terminal && n.State == "active" { // an active agent does not mean that Cassandra runs
 			n.State = cmp.Or(n.Liveness, n.State)
+		}
+		if first, repeated := firstWith[n.Why]; terminal && repeated && n.Why != "" {
+			n.Why = "like " + first
+		} else {
+			firstWith[n.Why] = cli.Short(n.Name)
 		}
 		t.Add(cli.Short(n.Name), n.State, mode, connectedCell(n),
 			strings.Trim(n.Instance.Datacenter+"/"+n.Instance.Rack, "/"), stores, s.Ago(until),

@@ -142,6 +142,9 @@ func describeProblems(s *cli.Session, sum api.ClusterSummary) string {
 	}
 
 	causes := cli.CauseParagraphs(findings)
+	if len(causes) == 0 && sum.Running < sum.Nodes {
+		return "\nto see why a node is not known to run: " + health.NewCommand(sum.Cluster, "csm node list").Line + "\n"
+	}
 	if len(causes) == 0 {
 		return ""
 	}

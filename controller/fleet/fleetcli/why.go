@@ -3,6 +3,7 @@ package fleetcli
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -53,7 +54,7 @@ func explainNode(s *cli.Session, arg string) error {
 
 	text := n.Why + "\n"
 	for _, c := range problemsOf(n) {
-		if c.Severity == health.Info {
+		if c.Severity == health.Info || strings.Contains(n.Why, c.Message+"; "+c.Remedy) { // printed already
 			continue
 		}
 

@@ -49,7 +49,7 @@ var (
 		Doc: "The node's names lack an address that its next certificate needs."})
 )
 
-const trustsBoth = "trusts our CA beside its own; its certificate is that of another CA"
+const trustsBoth = "the node trusts CSM's CA, but its certificate is from another CA"
 
 // permanentRefusals are the reasons for refusing a move that a retry cannot fix.
 var permanentRefusals = []string{"key-not-allowed", "key-unsupported", "name-not-allowed", "wrong-names", "no-way-back",
@@ -122,10 +122,10 @@ func (n Node) foreignConditions(s Store) []health.Condition {
 			Do("follow docs/runbooks/store-contested.md: move both files away and restart csm-agent")
 	case !n.Onboarded:
 		c = notOnboarded.On(n.Name, "%s, and the agent leaves them alone until the cluster is onboarded", foreign).
-			Fix("run {}, or its first step, `csm cluster onboard "+cluster+" --reason ...`", "csm cluster adopt "+cluster)
+			Fix("run {}", "csm cluster adopt "+cluster)
 	case s.Installed > 0 && !s.Rotating:
 		c = notTakenOver.On(n.Name, "%s and is not renewed", trustsBoth).
-			Fix("take it over with {} or `csm rotation plan -c "+cluster+" --to AUTHORITY`", "csm cluster adopt "+cluster)
+			Fix("take it over with {}", "csm cluster adopt "+cluster)
 	default:
 		return nil
 	}

@@ -25,7 +25,8 @@ func (p Pods) Conditions(ctx context.Context) (conditions []health.Condition, er
 		cluster := resource.Parent(r.Name)
 		if warnings := r.Overlaps(earlier[cluster]); len(warnings) > 0 {
 			conditions = append(conditions,
-				rulesOverlap.On(r.Name, "%s", warnings[0]).Fix("compare them with {}", "csm cluster pod-rule list -o wide"))
+				rulesOverlap.On(r.Name, "in cluster %s, %s", resource.Last(cluster), warnings[0]).
+					Fix("compare them with {}", "csm cluster pod-rule list -o wide"))
 		}
 		earlier[cluster] = append(earlier[cluster], r)
 	}

@@ -2,9 +2,11 @@ package rotation
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -21,7 +23,11 @@ const timePerPair = 1500 * time.Millisecond
 
 // planClosing returns the plan's notes on the old internode connections.
 func (s *viewLoader) planClosing(members []PlanMember) ([]string, error) {
-	if len(members) < 2 {
+	encrypts := func(m PlanMember) bool {
+		n := move.StandingOf(s.standings, m.Node)
+		return n == nil || n.Internode.GetMode() != "none"
+	}
+	if len(members) < 2 || !slices.ContainsFunc(members, encrypts) {
 		return nil, nil
 	}
 
@@ -34,7 +40,7 @@ func (s *viewLoader) planClosing(members []PlanMember) ([]string, error) {
 		return nil, fmt.Errorf("read the schema: %w", err)
 	}
 
-	choice := "to end the old connections by your own rolling restart instead, start with `--except " + ExceptClosing + "`"
+	choice := "to end the old connections by your own rolling restart instead, add `--except " + ExceptClosing + "` to the start command"
 	if !upgraded {
 		choice += ", after `csm system finalize-upgrade`"
 	}

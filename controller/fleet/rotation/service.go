@@ -413,6 +413,8 @@ func describeNext(v View, d Decision, cluster string) string {
 		return "nothing, until a person resumes it or rolls it back"
 	case v.Paused:
 		return "nothing, until a person resumes it"
+	case v.Phase == phases.Reissued && v.ByRestart && slices.ContainsFunc(v.Members, func(m Member) bool { return m.OldLinks > 0 }):
+		return "your rolling restart, which ends the old internode connections"
 	case v.Phase == phases.Reissued && v.relaxes(relaxByHand):
 		return "phase " + string(phases.Retire) + ", without a person"
 	case v.Phase == phases.Reissued:

@@ -94,7 +94,9 @@ func (a *App) Resolve(env func(string) string) (Context, error) {
 	}
 	c.overrideTrust(env("CSM_CA_PIN"), env("CSM_CA_FILE"))
 	c.overrideTrust(a.pin, a.caFile)
-	c.Tenant = Pick(a.tenant, env("CSM_TENANT"), c.Tenant, resource.DefaultTenant)
+	usualTenant := Pick(env("CSM_TENANT"), c.Tenant, resource.DefaultTenant)
+	c.Tenant = Pick(a.tenant, usualTenant)
+	a.leavesTenant = c.Tenant != usualTenant && c.Tenant != "-"
 	c.Cluster = Pick(a.Cluster, env("CSM_CLUSTER"), c.Cluster)
 	c.Auth.Cert = Pick(a.cert, env("CSM_CERT"), c.Auth.Cert)
 	c.Auth.Key = Pick(a.key, env("CSM_KEY"), c.Auth.Key)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli/ringview"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -217,10 +218,7 @@ func Hand(does, noun, verb, name, flags string) ringview.Hand {
 		cluster = resource.Segment(name, "trustDomains")
 	}
 	line := "csm " + noun + " " + verb + " " + resource.Last(name) + " -c " + cluster
-	if t := resource.Segment(name, "tenants"); t != "default" {
-		line += " -T " + t
-	}
-	return ringview.Hand{Does: does, Command: strings.TrimSpace(line + " " + flags)}
+	return ringview.Hand{Does: does, Command: health.NewCommand(name, strings.TrimSpace(line+" "+flags)).Line}
 }
 
 // ReasonFlag is the placeholder for --reason in suggested commands.

@@ -27,6 +27,8 @@ type App struct {
 	Wait, DryRun, Yes        bool
 	Plan, Reason             string
 	consistent               bool
+	// leavesTenant is true if -T names one tenant, and not the default of the context or the environment.
+	leavesTenant bool
 }
 
 // Root returns the csm command with the given top-level commands.
@@ -133,6 +135,7 @@ func (a *App) Run(c *cobra.Command, do func(s *Session, args []string) error) *c
 			return err
 		}
 		if err := do(s, args); err != nil {
+			s.addTenantToRemedy(err)
 			return err
 		}
 		s.showPlans()

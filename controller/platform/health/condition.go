@@ -24,6 +24,7 @@ type Condition struct {
 	Remedy   string         `json:"remedy,omitempty"`
 	Command  *RemedyCommand `json:"command,omitempty" doc:"the command of the remedy, if it has one"`
 	CausedBy string         `json:"causedBy,omitempty" example:"held" doc:"type of the condition that is its root cause"`
+	Advice   bool           `json:"advice,omitempty" doc:"it does not make the system degraded"`
 	Since    time.Time      `json:"since,omitzero"`
 	// Affected is how many things the message counts, if it counts any. An alert is sent again when it grows.
 	Affected int `json:"-"`

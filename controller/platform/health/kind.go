@@ -150,5 +150,5 @@ func (k *Kind) HasOwnAlerts() bool { return k.Alerting == ByThreshold || k.Alert
 
 // On returns a condition of this kind on the resource with that full name.
 func (k *Kind) On(name, format string, args ...any) Condition {
-	return Condition{Type: k.Type, Severity: k.Severity, Resource: name, Message: fmt.Sprintf(format, args...)}
+	return Condition{Type: k.Type, Severity: k.Severity, Advice: k.Advice, Resource: name, Message: fmt.Sprintf(format, args...)}
 }

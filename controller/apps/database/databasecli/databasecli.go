@@ -49,7 +49,7 @@ func check(a *cli.App) *cobra.Command {
 		if err != nil || s.DryRun {
 			return err
 		}
-		isProblem := func(c api.Condition) bool { return c.Severity != "info" }
+		isProblem := func(c api.Condition) bool { return c.Severity != "info" && !c.Advice }
 		if err := s.PrintRaw(raw, databaseView(s, d)); err != nil || !slices.ContainsFunc(d.Conditions, isProblem) {
 			return err
 		}

@@ -97,7 +97,7 @@ func Root() *cobra.Command {
 }
 
 // aboutCluster lists the commands and groups that act on one cluster.
-var aboutCluster = []string{"doctor", "cluster", "node list", "node push", "gateway list", "rollout", "rotation", "migration",
+var aboutCluster = []string{"status", "doctor", "cluster", "node list", "node push", "gateway list", "rollout", "rotation", "migration",
 	"db apply", "db check", "db connect", "db disconnect", "db export", "db observe", "db plan", "db status", "db access list",
 	"db review list"}
 

@@ -78,7 +78,7 @@ func TestThePlanListsLostNamesUntilTheyAreKept(t *testing.T) {
 
 func TestEachViewOfATakeOverBeforeOnboardingNamesTheCommand(t *testing.T) {
 	t.Parallel()
-	const command = "`csm cluster onboard prod --reason ... -T default`"
+	const command = "`csm cluster adopt prod -T default`"
 	u := newUser(t)
 	u.foreignRing()
 	u.explains(u.run("doctor"), command)

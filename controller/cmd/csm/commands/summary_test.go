@@ -99,3 +99,28 @@ func TestAListCanLeaveOutTheControllersLogins(t *testing.T) {
 	u.prints(0, "certificate list --filter internal=false", "orders.example")
 	u.omits("certificate list --filter internal=false", "csm-db.shop")
 }
+
+func TestSuggestedCommandsStayInTheTenantThatWasNamed(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.ring()
+	u.prints(0, "ca create next --region eu")
+	u.prints(0, "tenant create acme")
+	u.env["CSM_TENANT"] = "acme"
+
+	u.prints(0, "cluster create dev --ca internal -T default", "--ip ADDRESS -T default")
+	u.prints(4, "rollout status dev -T default", "`csm rollout plan -c dev -T default`")
+
+	start := u.find(`to do it: csm (.*)`, u.prints(0, "rotation plan prod --to next -T default"))
+	u.prints(0, start)
+	pause := u.find(`csm (rotation pause .*)`, u.prints(0, "rotation status prod -T default"))
+	u.prints(0, pause)
+}
+
+func TestACheckOmitsTheFiguresThatItsCallerCannotSee(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+
+	u.prints(0, "check quorum", "voters=")
+	u.holding("tina", "administrator", "tenants/default").omits("check quorum controllers", "=")
+}

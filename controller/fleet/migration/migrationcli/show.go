@@ -20,7 +20,7 @@ import (
 func show(s *cli.Session, m api.Migration, raw json.RawMessage, verb string) error {
 	name := m.Name
 	if !s.Wait || verb == "pause" || verb == "abort" {
-		return s.Print(ui.View{Object: raw, Text: rolloutcli.PictureText(picture(m), s.Now()), Name: func(any) string { return name }})
+		return s.Print(ui.View{Object: raw, Prose: true, Text: rolloutcli.PictureText(picture(m), s.Now()), Name: func(any) string { return name }})
 	}
 	if err := follow(s, &m, &raw, commandFor(m, "status")+" --wait", func(api.Migration) bool { return false }); err != nil {
 		return err

@@ -142,10 +142,12 @@ func perfdata(e examination, l doctor.Limits, names []string) string {
 			disk = min(disk, c.DiskFree)
 		}
 	}
-	if has("quorum") {
+
+	seesControllers := len(e.status.Controllers) > 0 // a role in a tenant does not
+	if has("quorum") && seesControllers {
 		add("voters=%d;%d:;%d:;0;%d", healthy, voters, voters/2+1, voters)
 	}
-	if has("controllers") {
+	if has("controllers") && seesControllers {
 		add("lag=%d;;;0 clock_offset=%.3fs;;600;0 disk_free=%.0f%%;;5:;0;100", lag, clock/1000, disk*100)
 	}
 	if has("expiry") {

@@ -26,7 +26,7 @@ import (
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
 	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
-		Long: "Shows one line for each cluster of the tenant.\n" +
+		Long: "Shows one line for each cluster of the tenant, or for the one that you name.\n" +
 			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
 			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
@@ -91,7 +91,11 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
 	}
 	for _, t := range st.Nodes {
-		p.Add(t.Severity, "%s\n%s", troubleText(t), cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
+		text := troubleText(t)
+		if tenant := resource.Segment(t.Cluster, "tenants"); tenant != s.Target.Tenant {
+			text = "tenant " + tenant + ", " + text
+		}
+		p.Add(t.Severity, "%s\n%s", text, cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
 	}
 	for _, w := range warnings {
 		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
@@ -123,7 +127,7 @@ func printClusters(s *cli.Session, st api.Status) error {
 	ctx, cancel := context.WithTimeout(s.Cmd.Context(), limit)
 	defer cancel()
 
-	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", "-"))
+	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", cli.Pick(s.Cluster, "-")))
 	if len(clusters) == 0 {
 		return nil
 	}
