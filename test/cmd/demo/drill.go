@@ -311,10 +311,8 @@ func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 		if err := d.reconnect(r.Reasons, "seen"); err != nil {
 			return err
 		}
-		for _, x := range r.Reasons {
-			if x.Code == "links" || x.Code == "seen" || x.OfRing() { // the leader asks for new views of the ring each minute
-				return fmt.Errorf("%s: %s", x.Node, x.Message)
-			}
+		if len(r.Reasons) > 0 { // the agents may take a minute to report the node that has just joined
+			return fmt.Errorf("%s: %s", r.Reasons[0].Node, r.Reasons[0].Message)
 		}
 		return nil
 	})
