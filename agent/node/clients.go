@@ -18,7 +18,7 @@ import (
 const ClientsFile = "clients.json"
 
 // A rotation waits for applications to reconnect. So for clientsFor after a reload, the agent checks more often while
-// pre-reload connections remain. The interval doubles up to clientsEvery.
+// pre-reload connections remain, or the last check failed. The interval doubles up to clientsEvery.
 const (
 	clientsFor   = time.Hour
 	clientsEvery = time.Minute
@@ -55,8 +55,9 @@ func (n *Node) noteClients() {
 func (n *Node) everyHealth(every time.Duration) time.Duration {
 	n.mu.Lock()
 	since := n.o.Clock.Since(n.health.reloaded)
+	failed := n.health.clients.GetReason() == "cql-failed"
 	n.mu.Unlock()
-	if since < clientsFor && len(n.links.clients.Memory().Old) > 0 {
+	if since < clientsFor && (failed || len(n.links.clients.Memory().Old) > 0) {
 		return min(every, clientsEvery, max(healthPause, since))
 	}
 	return every

@@ -92,3 +92,16 @@ func TestOnlyAConnectionThatIsCertainlyNewIsFresh(t *testing.T) {
 		t.Error("plaintext has no leaf")
 	}
 }
+
+func TestAFailedCheckOfClientsIsRepeatedSoonAfterAReload(t *testing.T) {
+	clock := clockwork.NewFakeClockAt(at)
+	n := &Node{o: Options{Clock: clock}, health: health{reloaded: at.Add(-2 * time.Minute)}}
+	n.links.clients = links.Open(filepath.Join(t.TempDir(), ClientsFile), &sockets{}, clock)
+
+	for reason, want := range map[string]time.Duration{"": time.Hour, "cql-not-granted": time.Hour, "cql-failed": clientsEvery} {
+		n.health.clients = &agentv1.ClientFacts{Reason: reason}
+		if got := n.everyHealth(time.Hour); got != want {
+			t.Errorf("after %q: got the next check in %s, want %s", reason, got, want)
+		}
+	}
+}
