@@ -4274,6 +4274,9 @@ components:
     Condition:
       additionalProperties: false
       properties:
+        advice:
+          description: it does not make the system degraded
+          type: boolean
         causedBy:
           description: type of the condition that is its root cause
           examples:
@@ -8803,6 +8806,9 @@ components:
         links:
           description: why the number is unknown, or what is in the way of cycling them
           type: string
+        liveness:
+          description: as the node's own agent reports it; up is the view of its peers
+          type: string
         name:
           type: string
         node:
@@ -13199,7 +13205,7 @@ components:
           format: int64
           type: integer
         state:
-          description: by the settings that Cassandra runs with; on and off need a report of every node
+          description: by the settings that Cassandra runs with; on needs a report of every node
           enum:
             - "on"
             - partly

@@ -17,8 +17,8 @@ const minWrapWidth = 32
 var (
 	// unbroken matches the pieces that a line break must not split: code in backquotes, a command, or else a word.
 	unbroken = regexp.MustCompile("[^\\s`]*`[^`]*`[^\\s`]*" + `|csm(?:-agent|-controller)? [a-z-][^;]*;?|\S+`)
-	// pasted matches a flag or an encoded key. Their line is probably meant for a shell or a file.
-	pasted = regexp.MustCompile(`^--?[a-zA-Z]|^[A-Za-z0-9+/=]{66,}$`)
+	// pasted matches a flag, a comment, a relative path or an encoded key. Their line is probably meant for a shell or a file.
+	pasted = regexp.MustCompile(`^--?[a-zA-Z]|^#$|^\./|^[A-Za-z0-9+/=]{66,}$`)
 	// lineLabel matches a line's indentation and its label, such as "  do:  ", or the time and phase of a timeline.
 	lineLabel = regexp.MustCompile(`^ *(?:[a-z]{1,8}(?:: +|  +)|critical |\d{4}-\S+ \S+ \S+  \S+ +)?`)
 )

@@ -38,7 +38,7 @@ func scanWait(row state.Scanner) (health.Condition, error) {
 	id := resource.Last(a.Name)
 	if a.State == Approved {
 		return approvalUnused.On(a.Name, "request %s is approved, and waits for its requester", id).From(a.CreateTime).
-			Run("csm approval fetch " + id), nil
+			Fix("only the requester can complete it, with {}", "csm approval fetch "+id), nil
 	}
 	return approvalPending.On(a.Name, "request %s waits for approval by a security officer until %s",
 		id, a.ExpireTime.UTC().Format(time.RFC3339)).From(a.CreateTime).

@@ -134,22 +134,24 @@ func describeWork(s *cli.Session, all []api.ClusterWork) string {
 }
 
 func describeProblems(s *cli.Session, sum api.ClusterSummary) string {
-	var findings []api.DoctorFinding
+	var findings, waits []api.DoctorFinding
 	for _, f := range sum.Findings {
-		if f.Runbook = ""; f.Severity != "info" || f.WaitsFor != "" {
+		if f.Runbook = ""; f.Severity != "info" {
 			findings = append(findings, f)
+		} else if f.WaitsFor != "" {
+			waits = append(waits, f)
 		}
 	}
 
 	causes := cli.CauseParagraphs(findings)
-	if len(causes) == 0 && sum.Running < sum.Nodes {
+	if len(causes)+len(waits) == 0 && sum.Running < sum.Nodes {
 		return "\nto see why a node is not known to run: " + health.NewCommand(sum.Cluster, "csm node list").Line + "\n"
 	}
-	if len(causes) == 0 {
+	if len(causes)+len(waits) == 0 {
 		return ""
 	}
 	if more := len(causes) - maxCauses; more > 0 && ui.Terminal(s.Out) {
 		causes = append(causes[:maxCauses], fmt.Sprintf("%d more: %s\n", more, health.NewCommand(sum.Cluster, "csm doctor").Line))
 	}
-	return "\n" + strings.Join(causes, "")
+	return "\n" + strings.Join(append(causes, cli.CauseParagraphs(waits)...), "")
 }

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,20 @@ const schemaRestartChoice = 1470
 
 // timePerPair is about how long an agent takes to close the connections with one peer and see them return.
 const timePerPair = 1500 * time.Millisecond
+
+// checkRestartChoice names the cause where Apply, like older controllers, would take ExceptClosing for an unknown client.
+func (r *Rotations) checkRestartChoice(ctx context.Context, except []string) error {
+	if !slices.Contains(except, ExceptClosing) {
+		return nil
+	}
+
+	return r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
+		if upgraded, err := state.InForce(ctx, q, schemaRestartChoice); err != nil || upgraded {
+			return err
+		}
+		return state.NotUpgraded("a rotation can leave old connections to a rolling restart once the upgrade is finalized")
+	})
+}
 
 // planClosing returns the plan's notes on the old internode connections.
 func (s *viewLoader) planClosing(members []PlanMember) ([]string, error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 )
 
@@ -91,7 +92,9 @@ func TestARollingRestartIsRefusedAsOlderControllersRefuseIt(t *testing.T) {
 	r := w.start(young)
 
 	_, err := w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
-	wantReason(t, err, "no-client")
+	wantReason(t, err, "not-upgraded")
+	wantReason(t, w.raw(&clusterv1.ControlRotation{Name: r.Name, Verb: "resume", Reason: "raw",
+		Exceptions: []string{rotation.ExceptClosing}}), "no-client")
 
 	w.log.Upgrade(t)
 	_, err = w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)

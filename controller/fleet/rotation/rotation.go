@@ -84,6 +84,8 @@ type Member struct {
 	Up      bool
 	State   string
 	Version string
+	// Liveness is the node's own state, for readers. Gates rely on Up, which its peers report.
+	Liveness string
 	// Datacenter and Rack are the location that the member reports.
 	Datacenter, Rack string
 	// Aside is the operator's reason for setting this incarnation aside, if any.

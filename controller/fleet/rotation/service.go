@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"slices"
@@ -75,6 +76,7 @@ type MemberState struct {
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	Up          bool   `json:"up"`
 	State       string `json:"state"`
+	Liveness    string `json:"liveness,omitempty" doc:"as the node's own agent reports it; up is the view of its peers"`
 	// Datacenter and Rack are empty for a member that CSM does not know.
 	Datacenter string       `json:"datacenter,omitempty"`
 	Rack       string       `json:"rack,omitempty"`
@@ -146,7 +148,7 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	if err != nil {
 		return Rotation{}, err
 	}
-	if err := r.refuseEndlessTakeover(ctx, w); err != nil {
+	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.refuseEndlessTakeover(ctx, w)); err != nil {
 		return Rotation{}, err
 	}
 	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, newProposal(w.Cluster, actor, reason,
@@ -179,6 +181,10 @@ func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c p
 
 // Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.
 func (r *Rotations) Control(ctx context.Context, name, verb, reason, actor string, except ...string) (Rotation, error) {
+	if err := r.checkRestartChoice(ctx, except); err != nil {
+		return Rotation{}, err
+	}
+
 	if err := r.propose(ctx, name, actor, reason,
 		&clusterv1.ControlRotation{Name: name, Verb: verb, Reason: reason, Exceptions: except}); err != nil {
 		return Rotation{}, err
@@ -386,7 +392,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 
 func (m Member) toMemberState() MemberState {
 	out := MemberState{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State,
-		Datacenter: m.Datacenter, Rack: m.Rack, Aside: m.Aside, OldLinks: m.OldLinks, Links: m.Links}
+		Datacenter: m.Datacenter, Rack: m.Rack, Aside: m.Aside, OldLinks: m.OldLinks, Links: m.Links, Liveness: m.Liveness}
 	if m.Waiting {
 		out.HostID = "" // View uses the node's name in place of a host ID
 	}
@@ -418,7 +424,7 @@ func describeNext(v View, d Decision, cluster string) string {
 	case v.Phase == phases.Reissued && v.relaxes(relaxByHand):
 		return "phase " + string(phases.Retire) + ", without a person"
 	case v.Phase == phases.Reissued:
-		return "retire the old CA: " + health.NewCommand(cluster, "csm rotation retire").Line
+		return "retire the old CA: " + health.NewCommand(cluster, "csm rotation retire --dry-run").Line
 	}
 	_, to := phaseExit(v)
 	return "phase " + string(to)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -14,6 +15,8 @@ import (
 )
 
 // The gates' own sentences are those of earlier releases, which replicate refusals. This file words them for readers.
+
+const startPeers = "start Cassandra and its agent on the nodes where `csm node list` shows them missing"
 
 // worded returns the gates' reasons as readers see them.
 func (v View) worded(cluster string, reasons []Reason) []Reason {
@@ -35,7 +38,13 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 		case "nothing-to-do":
 			r.Shown.Code = wording.NothingToRotate
 		case "ring-known":
-			r.Shown = v.shownDoubts[r.Message]
+			if shown, found := v.shownDoubts[r.Message]; found {
+				r.Shown, r.Remedy = shown, startPeers+"; remove a member that is lost with `nodetool removenode`"
+			}
+		case "paused":
+			r.Remedy = "`csm rotation resume --reason ...`"
+		case "by-hand":
+			r.Shown.Code, r.Remedy = wording.AwaitsRetire, "`csm rotation retire --dry-run`"
 		default:
 			if m, found := members[r.Node]; found {
 				m.word(r, v.ByRestart)
@@ -59,6 +68,13 @@ func (m Member) word(r *Reason, byRestart bool) {
 		r.Remedy = "if it is stopped, start it, or continue without it: `csm rotation set-aside " + m.Name + " --reason ...`"
 		if m.State == "unknown" {
 			r.Shown.Code = wording.NotSeenUp
+		}
+		if m.State == "unknown" && m.Liveness == nodehealth.Running {
+			r.Shown.Code, r.Remedy = wording.RunsUnconfirmed, startPeers
+		}
+	case "settled":
+		if m.State == "unknown" {
+			r.Shown.Code, r.Remedy = wording.RingStateUnknown, startPeers
 		}
 	case "started":
 		r.Shown.Code = wording.NeverStarted

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -164,6 +165,8 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 		}
 		if n := move.StandingOf(s.standings, m.Node); n != nil {
 			x.Unprovable = whyUnprovable(n.Internode)
+			x.Liveness = nodehealth.Node{State: n.Agent, Agent: nodehealth.Agent{Connected: n.Connected}, Running: n.Running,
+				PortsKnown: n.Internode != nil}.Liveness()
 		}
 		x.setOldLinks(links, s.now)
 		for _, a := range asides {

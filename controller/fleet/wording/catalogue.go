@@ -33,6 +33,9 @@ const (
 	AgentPassive
 	Down
 	NotSeenUp
+	RunsUnconfirmed
+	RingStateUnknown
+	AwaitsRetire
 	NeverStarted
 	StoreBehind
 	StoreChanging
@@ -103,6 +106,9 @@ var catalogue = [endOfCodes]string{
 	AgentPassive:     "has an agent that is suspended, revoked or not in mode manage",
 	Down:             "is down, so CSM cannot check which CAs it trusts",
 	NotSeenUp:        "is down or unconfirmed: no other node reports it",
+	RunsUnconfirmed:  "runs, but no other node confirms that",
+	RingStateUnknown: "may be joining or leaving: no other node reports its state",
+	AwaitsRetire:     "the old CA stays trusted until you retire it",
 	NeverStarted:     "has never started Cassandra, and could start with outdated stores",
 	StoreBehind:      "has not installed this phase's files in store {store} yet",
 	StoreChanging:    "has an unfinished change of store {store}",

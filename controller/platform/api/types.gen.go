@@ -932,6 +932,7 @@ type Concern struct {
 }
 
 type Condition struct {
+	Advice   bool           `json:"advice,omitzero"`   // it does not make the system degraded
 	CausedBy string         `json:"causedBy,omitzero"` // type of the condition that is its root cause
 	Command  *RemedyCommand `json:"command,omitzero"`  // the command of the remedy, if it has one
 	Message  string         `json:"message"`
@@ -2175,7 +2176,8 @@ type MemberState struct {
 	Datacenter  string       `json:"datacenter,omitzero"`
 	HostID      string       `json:"hostId,omitzero"`
 	Incarnation int          `json:"incarnation,omitzero"`
-	Links       string       `json:"links,omitzero"` // why the number is unknown, or what is in the way of cycling them
+	Links       string       `json:"links,omitzero"`    // why the number is unknown, or what is in the way of cycling them
+	Liveness    string       `json:"liveness,omitzero"` // as the node's own agent reports it; up is the view of its peers
 	Name        string       `json:"name"`
 	Node        string       `json:"node,omitzero"`
 	OldLinks    int          `json:"oldLinks"` // connections to other nodes from before the swap; -1 if unknown
@@ -2761,7 +2763,7 @@ type ProposedStep struct {
 type Protection struct {
 	Name     string    `json:"name"`
 	Nodes    int       `json:"nodes"`             // nodes that run with it
-	State    string    `json:"state"`             // by the settings that Cassandra runs with; on and off need a report of every node (known values: on, partly, off, unknown)
+	State    string    `json:"state"`             // by the settings that Cassandra runs with; on needs a report of every node (known values: on, partly, off, unknown)
 	TestTime time.Time `json:"testTime,omitzero"` // when every node last refused an attempt without it
 	Title    string    `json:"title"`
 }

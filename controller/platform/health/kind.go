@@ -29,6 +29,8 @@ type Kind struct {
 	WaitsFor string
 	// Causes holds the kinds that follow from this one on the same resource. See Fold.
 	Causes []*Kind
+	// Outage means that a part does not run. The doctor lists it before other warnings.
+	Outage bool
 	// StopsRenewal makes a node's condition an error once a renewal is overdue.
 	StopsRenewal bool
 	// NeedsCassandra means that it follows from a cluster in which every node is stopped.

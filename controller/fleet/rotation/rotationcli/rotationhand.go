@@ -120,6 +120,9 @@ func retireText(p api.RetirePlan) string {
 		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
 	}
 	b.WriteString(reasonLines("closed", p.Reasons))
+	if len(p.Reasons) > 0 {
+		b.WriteString("the retire is refused until these are corrected or waived\n")
+	}
 	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n",
 		p.Hash[:16], p.Hash[:16])
 	return b.String()

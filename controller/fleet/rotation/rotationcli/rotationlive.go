@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
@@ -169,7 +170,7 @@ func (r rotationView) picture(waves *api.Rollout) ringview.View {
 	for _, m := range r.Members {
 		v.Nodes = append(v.Nodes, r.drawn(m, moving))
 	}
-	if r.EndTime.IsZero() {
+	if r.EndTime.IsZero() && r.State != "paused" && r.State != "halted" {
 		v.Leave = "Ctrl-C ends this view only; the rotation goes on"
 	}
 	return v
@@ -211,8 +212,12 @@ func (r rotationView) drawn(m api.MemberState, moving map[string]api.NodeView) r
 		n.Phase = "not-started"
 	case !m.Up && m.SetAside != "":
 		n.Phase, n.Detail = "set-aside", m.SetAside
-	case !m.Up:
+	case !m.Up && m.State == "unknown" && m.Liveness == nodehealth.Running:
+		n.Phase, n.Detail = "unsettled", "no other node reports it"
+	case !m.Up, m.Liveness == nodehealth.Stopped:
 		n.Phase = "down"
+	case m.Liveness == nodehealth.Unreachable:
+		n.Phase, n.Detail = "no-agent", "its agent is not connected"
 	case m.Node == "":
 		n.Phase, n.Detail = "no-agent", "a member of the ring that CSM does not know"
 	case in && slices.Contains([]string{"told", "moving", "unproved", "failed"}, w.Phase):

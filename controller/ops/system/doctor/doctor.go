@@ -99,11 +99,11 @@ func Diagnose(f Facts, l Limits) Diagnosis {
 	return d
 }
 
-// Sort orders findings by severity, root causes before consequences, and then by check. It is stable.
+// Sort orders findings by severity, root causes before consequences, outages first, and then by check. It is stable.
 func Sort(findings []Finding) {
 	slices.SortStableFunc(findings, func(a, b Finding) int {
 		return cmp.Or(slices.Index(severityOrder, a.Severity)-slices.Index(severityOrder, b.Severity),
-			cmp.Compare(a.CausedBy, b.CausedBy),
+			cmp.Compare(a.CausedBy, b.CausedBy), outageRank(a)-outageRank(b),
 			slices.Index(checkOrder, a.Check)-slices.Index(checkOrder, b.Check))
 	})
 }
@@ -114,4 +114,11 @@ func Runbook(name string) string {
 		return ""
 	}
 	return "https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/" + name + ".md"
+}
+
+func outageRank(f Finding) int {
+	if health.KindOf(f.Type).Outage {
+		return 0
+	}
+	return 1
 }

@@ -45,7 +45,8 @@ func Check(a *cli.App) *cobra.Command {
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		for _, x := range args {
 			if !slices.Contains(health.Checks, x) {
-				return unknown(ui.Of(cmd), fmt.Errorf("there is no check %.40q: use %s", x, strings.Join(health.Checks, ", ")))
+				return unknown(ui.Of(cmd), fault.New(fault.Invalid, "usage",
+					"there is no check %.40q: use %s; name a cluster with -c", x, strings.Join(health.Checks, ", ")))
 			}
 		}
 		s, err := a.Open(cmd)

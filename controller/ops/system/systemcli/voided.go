@@ -3,12 +3,12 @@ package systemcli
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -25,8 +25,7 @@ type voidedApproval struct {
 // isVoided recognizes the approval of a certificate or bundle by release 18a3b283, whose approver did not see the whole
 // certificate. The stored plan decides, because releases that are named by their commit have no order.
 func isVoided(a api.Approval) bool {
-	showsUsages := func(effect string) bool { return strings.HasPrefix(effect, "usages: ") }
-	return a.Action == plan.Issue && !slices.ContainsFunc(a.Plan.Effects, showsUsages)
+	return a.Action == plan.Issue && older.OmitsUsages(a.Plan.Effects)
 }
 
 // listVoided runs in csm, because the first plan comes from an earlier controller that cannot know what its successor voids.
@@ -68,9 +67,10 @@ func printPlan(s *cli.Session, raw json.RawMessage, text string) error {
 	}
 
 	var b strings.Builder
-	b.WriteString("the upgrade voids these approvals; use them before you upgrade a controller, or request them again afterwards:\n")
+	b.WriteString("the upgrade voids these approvals; once a controller is upgraded, cancel them and request them again:\n")
 	for _, a := range voided {
-		fmt.Fprintf(&b, "  - %s\n", ui.OneLine(a.Name+": "+a.State+", requested by "+a.Requester))
+		fmt.Fprintf(&b, "  - %s\n", ui.OneLine(a.Name+": "+a.State+", requested by "+a.Requester+
+			" in tenant "+resource.Segment(a.Name, "tenants")))
 	}
 	return s.Print(ui.View{Object: raw, Prose: true, Text: b.String() + "\n" + text})
 }

@@ -63,3 +63,8 @@ func ExemptsInternode(unprovable []string) bool {
 func RefusesParameter(message, parameter string) bool {
 	return strings.Contains(message, "query."+parameter)
 }
+
+// OmitsUsages recognizes the plan for a certificate that release 18a3b283 stored with an approval.
+func OmitsUsages(effects []string) bool {
+	return !slices.ContainsFunc(effects, func(effect string) bool { return strings.HasPrefix(effect, "usages: ") })
+}

@@ -1,0 +1,25 @@
+package rotationcli
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+)
+
+func TestThePictureAgreesWithANodesOwnState(t *testing.T) {
+	var r rotationView
+	r.Phase = "reissued"
+
+	for want, m := range map[string]api.MemberState{
+		"proved":    {Up: true, State: "normal", Liveness: nodehealth.Running},
+		"down":      {Up: true, State: "normal", Liveness: nodehealth.Stopped},
+		"no-agent":  {Up: true, State: "normal", Liveness: nodehealth.Unreachable},
+		"unsettled": {State: "unknown", Liveness: nodehealth.Running},
+	} {
+		m.Node, m.Stores = "n1", []api.StoreState{{Leaf: "after"}}
+		if got := r.drawn(m, nil).Phase; got != want {
+			t.Errorf("%s, and %s to its peers: got %s, want %s", m.Liveness, m.State, got, want)
+		}
+	}
+}
