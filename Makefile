@@ -291,7 +291,7 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: 20 minutes more, into build/bench-full.json
 	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only large-fleet,storm
 
-drill-rotation: ## replace the root of a real ring of two data centres under load while things break (5 to 17 minutes)
+drill-rotation: ## replace the root of a real ring of two data centres under load while things break (3 to 9 minutes; DELAY=20ms between nodes)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
 	@exec $(DEMO) -story rotation -dir build/drill -delay $(or $(DELAY),0)
 

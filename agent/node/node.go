@@ -409,6 +409,10 @@ func (n *Node) look(ctx context.Context, full bool) {
 		n.ringMoved()
 		n.healthSoon()
 	}
+	if !full && n.presence.Down() && n.processAppeared() {
+		n.look(ctx, true)
+		n.pace = firstTick
+	}
 	if full {
 		n.stores = n.stores[:0]
 		watched := []string{n.o.Instance.Config, n.o.Config.HoldFile}
@@ -511,9 +515,9 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	if n.inventory.cut != nil {
 		f.Findings = append(f.Findings, n.inventory.cut)
 	}
-	if f.Running && !n.presence.Normal() && len(f.Findings) < 90 {
+	if isStarting(n.presence, n.inst.Process, n.o.Clock.Now()) && len(f.Findings) < 90 {
 		f.Findings = append(f.Findings, &agentv1.Finding{Code: "cassandra-starting", Severity: string(cassandra.Info),
-			Message: "only some of Cassandra's ports listen"})
+			Message: "Cassandra runs, but not all its ports listen"})
 	}
 	n.addObservation(f)
 	f.HostId = n.inst.HostID(f.Ring)

@@ -11,7 +11,7 @@ import (
 // The values of Node.Liveness. Only Running is good.
 const (
 	Running = "running"
-	// Starting means that only some of Cassandra's ports listen. A node that drains or leaves looks the same.
+	// Starting means that Cassandra runs, but not all its ports listen. A node that drains or leaves looks the same.
 	Starting = "starting"
 	Stopped  = "stopped"
 	// Unreachable means that the agent should be connected and is not, so its last report may be outdated.
@@ -33,7 +33,7 @@ var (
 		Doc: "Cassandra has run on the node, and none of its ports listens now."})
 	cassandraStarting = health.Define(health.Kind{Type: "cassandra-starting", Scope: health.Node,
 		Severity: health.Info, Check: health.CheckAgents,
-		Doc: "Only some ports of Cassandra listen: it is starting, joining, draining or leaving."})
+		Doc: "Cassandra runs, but not all its ports listen: it is starting, joining, draining or leaving."})
 )
 
 // RemovalProposed is recorded by package removal.
@@ -50,10 +50,10 @@ func (n Node) Liveness() string {
 		return Unreachable
 	case !n.Running && !n.PortsKnown:
 		return Unknown
-	case !n.Running:
-		return Stopped
 	case slices.ContainsFunc(n.Findings, func(f Finding) bool { return f.Code == cassandraStarting.Type }):
 		return Starting
+	case !n.Running:
+		return Stopped
 	}
 	return Running
 }
@@ -74,7 +74,7 @@ func (n Node) livenessProblems(now time.Time) []problem {
 		return []problem{{Condition: c, expected: !hasRun}}
 
 	case Starting:
-		return []problem{{Condition: cassandraStarting.On(n.Name, "Cassandra is starting or shutting down: only some of its ports listen").
+		return []problem{{Condition: cassandraStarting.On(n.Name, "Cassandra is starting or shutting down: not all its ports listen").
 			Fix("wait; if this lasts, run {} on the node", "nodetool info")}}
 	}
 	return nil

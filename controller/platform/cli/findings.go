@@ -50,8 +50,10 @@ func CauseParagraphs(findings []api.DoctorFinding) (out []string) {
 	var roots []*cause
 	for _, k := range order {
 		c := causes[k]
+		cluster := resource.Cluster(resource.Segment(k.owner, "tenants"), resource.Segment(k.owner, "clusters"))
+
 		// A critical finding keeps its own paragraph, with its remedy.
-		if root := causes[key{owner: k.owner, kind: k.causedBy}]; root != nil && root != c && c.findings[0].Severity != "critical" {
+		if root := causes[key{owner: cluster, kind: k.causedBy}]; root != nil && root != c && c.findings[0].Severity != "critical" {
 			root.consequences = append(root.consequences, c)
 		} else {
 			roots = append(roots, c)

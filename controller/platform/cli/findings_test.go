@@ -28,3 +28,16 @@ warning  dev/n1: it is held
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
+
+func TestAStoppedClusterHidesTheRemediesOfItsConsequences(t *testing.T) {
+	const prod = "tenants/a/clusters/prod"
+	findings := []api.DoctorFinding{
+		{Severity: "warning", Resource: prod + "/nodes/n1", Type: "cassandra-stopped", Message: "stopped", Next: "start it"},
+		{Severity: "warning", Resource: prod + "/database", CausedBy: "cassandra-stopped", Message: "no login", Next: "new password"},
+	}
+
+	const want = "warning  stopped\n         thus: no login\n         next: start it\n"
+	if got := strings.Join(CauseParagraphs(findings), ""); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}

@@ -125,7 +125,7 @@ func (s *service) diagnose(ctx context.Context) (found []health.Condition, err e
 			return found, err
 		}
 		if v.State != stateReady && !s.awaitsTakeOver(ctx, g.Name) {
-			found = append(found, gatewayNotReady.On(g.Name, "%s", v.Problem).Do(v.Remedy))
+			found = append(found, gatewayNotReady.On(g.Name, "the gateway is not ready: %s", v.Problem).Do(v.Remedy))
 		}
 	}
 	return found, nil

@@ -90,6 +90,10 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 		findings = e.noAnswer()
 	}
 	code, text := nagiosOK, "all is well"
+	if away := e.diagnosis.Nodes - e.diagnosis.ConnectedNodes; away > 0 && slices.Contains(names, health.CheckAgents) {
+		text = fmt.Sprintf("no problem is known, but %d of %d agents are not connected", away, e.diagnosis.Nodes)
+	}
+
 	for _, x := range findings {
 		switch {
 		case x.Severity == doctor.Critical:

@@ -87,15 +87,15 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	for _, pr := range st.Problems {
 		p.Add("problem", "%s", pr)
 	}
-	for _, c := range st.Conditions {
-		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
-	}
 	for _, t := range st.Nodes {
 		text := troubleText(t)
 		if tenant := resource.Segment(t.Cluster, "tenants"); tenant != s.Target.Tenant {
 			text = "tenant " + tenant + ", " + text
 		}
 		p.Add(t.Severity, "%s\n%s", text, cli.Pick(t.First.Remedy, "csm doctor -c "+resource.Last(t.Cluster)))
+	}
+	for _, c := range st.Conditions { // after the nodes, whose problems can cause these
+		p.Add(c.Severity, "%s\n%s", c.Message, c.Remedy)
 	}
 	for _, w := range warnings {
 		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
