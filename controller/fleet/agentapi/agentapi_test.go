@@ -16,6 +16,7 @@ import (
 
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -75,7 +76,17 @@ func TestTwoAgentsJoinInstallAndProveEachOther(t *testing.T) {
 	if got.Generation <= tgt.Generation || !got.Stores[0].RenewAt.AsTime().Equal(issued.RenewAt.AsTime()) {
 		t.Errorf("target = %v", got)
 	}
+
+	// The stream holds back the report that Cassandra runs, because the test's clock stands still.
 	n, err := w.fleet.GetNode(t.Context(), one.node)
+	w.must(err)
+	s.State = agentv1.InstallState_INSTALL_STATE_PROVEN
+	running, err := fleet.Report{UID: n.UID, Incarnation: one.inc, Agent: one.hello.Agent, Instance: one.hello.Instance,
+		Stores: one.hello.Stores}.Encode()
+	w.must(err)
+	w.must(w.fleet.Reported(t.Context(), running))
+
+	n, err = w.fleet.GetNode(t.Context(), one.node)
 	if err != nil || n.Why != "as it should be" || n.Stores[0].State != "proven" {
 		t.Errorf("n1 is %q, %v", n.Why, err)
 	}
