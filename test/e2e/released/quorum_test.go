@@ -38,7 +38,7 @@ func replaceControllers(t *testing.T, release released.Release) {
 	m := &mixed{deployment: unpack(t, release.Whole(), before), of: map[string]string{}}
 	m.start()
 	if release != release.Whole() { // the release first upgrades the earlier fixture
-		m.csm("system", "finalize-upgrade", "--reason", "test", "--wait")
+		m.changed(m.leader())
 	}
 	m.issuers()
 	for _, c := range m.Controllers {
