@@ -17,7 +17,7 @@ import (
 const ExceptClosing = "closing"
 
 // From schemaRestartChoice on, a rotation accepts ExceptClosing. It changes no table.
-const schemaRestartChoice = 1470
+const schemaRestartChoice = 9861
 
 // timePerPair is about how long an agent takes to close the connections with one peer and see them return.
 const timePerPair = 1500 * time.Millisecond

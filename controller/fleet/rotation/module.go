@@ -60,7 +60,7 @@ type machine struct {
 	waves Waves
 }
 
-// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351 and 1470).
+// Module returns the tables and commands of this package (schema numbers 570 to 579, 800, 1351 and 9861).
 func Module(w Waves) state.Module { return machine{All(), w}.module() }
 
 // Guard returns the checks that fleet runs on each move: fleet.Module(rotation.Guard()).
