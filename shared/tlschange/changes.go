@@ -28,10 +28,7 @@ type KeyChange struct {
 
 // String describes the change in one line.
 func (c KeyChange) String() string {
-	key, to := c.Key, cmp.Or(c.To, "(remove the line)")
-	if c.Section != "" {
-		key = c.Section + "." + key
-	}
+	key, to := c.Path(), cmp.Or(c.To, "(remove the line)")
 	if c.Password {
 		to = "(the store password)"
 	}
