@@ -3278,7 +3278,9 @@ type Target struct {
 	// Absent unless a migration of the ring runs.
 	Migration *MigrationTarget `protobuf:"bytes,160,opt,name=migration,proto3" json:"migration,omitempty"`
 	// The latest observation of the permissions in use, which may have ended.
-	Usage         *UsageTarget `protobuf:"bytes,205,opt,name=usage,proto3" json:"usage,omitempty"`
+	Usage *UsageTarget `protobuf:"bytes,205,opt,name=usage,proto3" json:"usage,omitempty"`
+	// Absent if the cluster never declared protections. The agent then keeps those that it has saved.
+	Protection    *ProtectionTarget `protobuf:"bytes,210,opt,name=protection,proto3" json:"protection,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3414,6 +3416,13 @@ func (x *Target) GetMigration() *MigrationTarget {
 func (x *Target) GetUsage() *UsageTarget {
 	if x != nil {
 		return x.Usage
+	}
+	return nil
+}
+
+func (x *Target) GetProtection() *ProtectionTarget {
+	if x != nil {
+		return x.Protection
 	}
 	return nil
 }
@@ -5384,7 +5393,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\fproof_result\x18\x03 \x01(\v2\x19.csm.agent.v1.ProofResultH\x00R\vproofResult\x121\n" +
 	"\acontrol\x18\x04 \x01(\v2\x15.csm.agent.v1.ControlH\x00R\acontrol\x12>\n" +
 	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollersB\t\n" +
-	"\amessage\"\xed\x04\n" +
+	"\amessage\"\xae\x05\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -5404,7 +5413,10 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\twithdrawn\x18Z \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\twithdrawn\x12\x12\n" +
 	"\x04look\x18n \x01(\x04R\x04look\x12<\n" +
 	"\tmigration\x18\xa0\x01 \x01(\v2\x1d.csm.agent.v1.MigrationTargetR\tmigration\x120\n" +
-	"\x05usage\x18\xcd\x01 \x01(\v2\x19.csm.agent.v1.UsageTargetR\x05usage\"\xe3\x01\n" +
+	"\x05usage\x18\xcd\x01 \x01(\v2\x19.csm.agent.v1.UsageTargetR\x05usage\x12?\n" +
+	"\n" +
+	"protection\x18\xd2\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionTargetR\n" +
+	"protection\"\xe3\x01\n" +
 	"\x06Frozen\x12\x16\n" +
 	"\x06active\x18\x01 \x01(\bR\x06active\x12\x1d\n" +
 	"\x05scope\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05scope\x12\x1d\n" +
@@ -5705,16 +5717,17 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*Controllers)(nil),                  // 65: csm.agent.v1.Controllers
 	(*MigrationTarget)(nil),              // 66: csm.agent.v1.MigrationTarget
 	(*UsageTarget)(nil),                  // 67: csm.agent.v1.UsageTarget
-	(*ReportSecurityEventsRequest)(nil),  // 68: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 69: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 70: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 71: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 72: csm.agent.v1.GetRingLoginRequest
-	(*ReportSecurityEventsResponse)(nil), // 73: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 74: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 75: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 76: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 77: csm.agent.v1.GetRingLoginResponse
+	(*ProtectionTarget)(nil),             // 68: csm.agent.v1.ProtectionTarget
+	(*ReportSecurityEventsRequest)(nil),  // 69: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 70: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 71: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 72: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 73: csm.agent.v1.GetRingLoginRequest
+	(*ReportSecurityEventsResponse)(nil), // 74: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 75: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 76: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 77: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 78: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,  // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -5774,67 +5787,68 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	60, // 54: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
 	66, // 55: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
 	67, // 56: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	60, // 57: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	60, // 58: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	39, // 59: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	60, // 60: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	6,  // 61: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	60, // 62: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	6,  // 63: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	60, // 64: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	60, // 65: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	25, // 66: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	25, // 67: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	60, // 68: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	25, // 69: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,  // 70: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	64, // 71: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	60, // 72: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	50, // 73: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	50, // 74: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	7,  // 75: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	26, // 76: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	50, // 77: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	64, // 78: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	55, // 79: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	60, // 80: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	60, // 81: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	58, // 82: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	27, // 83: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	30, // 84: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	32, // 85: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	41, // 86: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	43, // 87: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	45, // 88: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	48, // 89: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	51, // 90: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	54, // 91: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	68, // 92: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	69, // 93: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	57, // 94: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	70, // 95: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	71, // 96: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	72, // 97: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	29, // 98: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	31, // 99: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	35, // 100: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	42, // 101: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	44, // 102: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	46, // 103: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	49, // 104: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	52, // 105: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	56, // 106: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	73, // 107: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	74, // 108: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	59, // 109: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	75, // 110: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	76, // 111: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	77, // 112: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	98, // [98:113] is the sub-list for method output_type
-	83, // [83:98] is the sub-list for method input_type
-	83, // [83:83] is the sub-list for extension type_name
-	83, // [83:83] is the sub-list for extension extendee
-	0,  // [0:83] is the sub-list for field type_name
+	68, // 57: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	60, // 58: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	60, // 59: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	39, // 60: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	60, // 61: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	6,  // 62: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	60, // 63: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	6,  // 64: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	60, // 65: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	60, // 66: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	25, // 67: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	25, // 68: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	60, // 69: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	25, // 70: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,  // 71: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	64, // 72: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	60, // 73: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	50, // 74: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	50, // 75: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	7,  // 76: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	26, // 77: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	50, // 78: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	64, // 79: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	55, // 80: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	60, // 81: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	60, // 82: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	58, // 83: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	27, // 84: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	30, // 85: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	32, // 86: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	41, // 87: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	43, // 88: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	45, // 89: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	48, // 90: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	51, // 91: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	54, // 92: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	69, // 93: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	70, // 94: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	57, // 95: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	71, // 96: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	72, // 97: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	73, // 98: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	29, // 99: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	31, // 100: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	35, // 101: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	42, // 102: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	44, // 103: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	46, // 104: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	49, // 105: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	52, // 106: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	56, // 107: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	74, // 108: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	75, // 109: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	59, // 110: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	76, // 111: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	77, // 112: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	78, // 113: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	99, // [99:114] is the sub-list for method output_type
+	84, // [84:99] is the sub-list for method input_type
+	84, // [84:84] is the sub-list for extension type_name
+	84, // [84:84] is the sub-list for extension extendee
+	0,  // [0:84] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }

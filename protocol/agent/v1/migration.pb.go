@@ -92,6 +92,57 @@ func (StepPhase) EnumDescriptor() ([]byte, []int) {
 	return file_agent_v1_migration_proto_rawDescGZIP(), []int{0}
 }
 
+// ProtectionResult is Cassandra's answer to an attempt.
+type ProtectionResult int32
+
+const (
+	// Cassandra did not answer, or the agent cannot make the attempt.
+	ProtectionResult_PROTECTION_RESULT_UNSPECIFIED ProtectionResult = 0
+	ProtectionResult_PROTECTION_RESULT_KEPT        ProtectionResult = 1
+	ProtectionResult_PROTECTION_RESULT_LOST        ProtectionResult = 2
+)
+
+// Enum value maps for ProtectionResult.
+var (
+	ProtectionResult_name = map[int32]string{
+		0: "PROTECTION_RESULT_UNSPECIFIED",
+		1: "PROTECTION_RESULT_KEPT",
+		2: "PROTECTION_RESULT_LOST",
+	}
+	ProtectionResult_value = map[string]int32{
+		"PROTECTION_RESULT_UNSPECIFIED": 0,
+		"PROTECTION_RESULT_KEPT":        1,
+		"PROTECTION_RESULT_LOST":        2,
+	}
+)
+
+func (x ProtectionResult) Enum() *ProtectionResult {
+	p := new(ProtectionResult)
+	*p = x
+	return p
+}
+
+func (x ProtectionResult) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ProtectionResult) Descriptor() protoreflect.EnumDescriptor {
+	return file_agent_v1_migration_proto_enumTypes[1].Descriptor()
+}
+
+func (ProtectionResult) Type() protoreflect.EnumType {
+	return &file_agent_v1_migration_proto_enumTypes[1]
+}
+
+func (x ProtectionResult) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ProtectionResult.Descriptor instead.
+func (ProtectionResult) EnumDescriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{1}
+}
+
 // TLSSettings are the options of cassandra.yaml that a migration changes, as Cassandra computes them. They hold no path and
 // no password: the node chooses those.
 type TLSSettings struct {
@@ -339,8 +390,11 @@ type MigrationFacts struct {
 	Links *LinkCheck `protobuf:"bytes,10,opt,name=links,proto3" json:"links,omitempty"`
 	// Truststore that client_encryption_options must name before it asks for certificates; empty if it already does.
 	ClientTruststore string `protobuf:"bytes,11,opt,name=client_truststore,json=clientTruststore,proto3" json:"client_truststore,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Both are absent from older agents, and while the node has no protections to keep.
+	Guard         *GuardFacts       `protobuf:"bytes,210,opt,name=guard,proto3" json:"guard,omitempty"`
+	Proofs        *ProtectionProofs `protobuf:"bytes,211,opt,name=proofs,proto3" json:"proofs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MigrationFacts) Reset() {
@@ -448,6 +502,20 @@ func (x *MigrationFacts) GetClientTruststore() string {
 		return x.ClientTruststore
 	}
 	return ""
+}
+
+func (x *MigrationFacts) GetGuard() *GuardFacts {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
+func (x *MigrationFacts) GetProofs() *ProtectionProofs {
+	if x != nil {
+		return x.Proofs
+	}
+	return nil
 }
 
 // LinkCheck describes the internode connections that other nodes have opened to this one.
@@ -644,6 +712,327 @@ func (x *AccessAttempt) GetDetail() string {
 	return ""
 }
 
+// ProtectionTarget is what every node of a cluster must keep. The agent saves it, and obeys it without a controller.
+type ProtectionTarget struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Names of package tlschange. An empty list ends all repairs and attempts. The agent ignores names that it does not know.
+	Required []string `protobuf:"bytes,1,rep,name=required,proto3" json:"required,omitempty"`
+	// The settings of the cluster when the list was declared. A file that lacks a protection takes it from here.
+	Model *TLSSettings `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
+	// The agent keeps a list that was declared later than this one, so that a restored backup lowers nothing.
+	DeclareTime *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=declare_time,json=declareTime,proto3" json:"declare_time,omitempty"`
+	// Raft index of the newest request to write the missing settings into cassandra.yaml, and when it expires.
+	Repair      uint64                 `protobuf:"varint,4,opt,name=repair,proto3" json:"repair,omitempty"`
+	RepairUntil *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=repair_until,json=repairUntil,proto3" json:"repair_until,omitempty"`
+	// Raft index of the newest request to try all protections now.
+	Prove         uint64 `protobuf:"varint,6,opt,name=prove,proto3" json:"prove,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProtectionTarget) Reset() {
+	*x = ProtectionTarget{}
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProtectionTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProtectionTarget) ProtoMessage() {}
+
+func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProtectionTarget.ProtoReflect.Descriptor instead.
+func (*ProtectionTarget) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ProtectionTarget) GetRequired() []string {
+	if x != nil {
+		return x.Required
+	}
+	return nil
+}
+
+func (x *ProtectionTarget) GetModel() *TLSSettings {
+	if x != nil {
+		return x.Model
+	}
+	return nil
+}
+
+func (x *ProtectionTarget) GetDeclareTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeclareTime
+	}
+	return nil
+}
+
+func (x *ProtectionTarget) GetRepair() uint64 {
+	if x != nil {
+		return x.Repair
+	}
+	return 0
+}
+
+func (x *ProtectionTarget) GetRepairUntil() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RepairUntil
+	}
+	return nil
+}
+
+func (x *ProtectionTarget) GetProve() uint64 {
+	if x != nil {
+		return x.Prove
+	}
+	return 0
+}
+
+// GuardFacts describe how the agent keeps the protections in cassandra.yaml.
+type GuardFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The list that the agent obeys, and its declare_time.
+	Required    []string               `protobuf:"bytes,1,rep,name=required,proto3" json:"required,omitempty"`
+	DeclareTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=declare_time,json=declareTime,proto3" json:"declare_time,omitempty"`
+	// agent.yaml lets the agent repair the file without a request.
+	Automatic bool `protobuf:"varint,3,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	// The newest ProtectionTarget.repair that the agent has answered. MigrationFacts.file is from after that attempt.
+	Repair uint64 `protobuf:"varint,4,opt,name=repair,proto3" json:"repair,omitempty"`
+	// Why the last repair failed or was not allowed; empty once the file has the protections.
+	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	// When the agent last repaired the file without a request, and the keys that were weaker. A new node's first write does not count.
+	RepairTime   *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=repair_time,json=repairTime,proto3" json:"repair_time,omitempty"`
+	RepairedKeys []string               `protobuf:"bytes,7,rep,name=repaired_keys,json=repairedKeys,proto3" json:"repaired_keys,omitempty"`
+	// Another program keeps undoing the repairs, so the agent now repairs only on request and before a start.
+	Contested     bool `protobuf:"varint,8,opt,name=contested,proto3" json:"contested,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GuardFacts) Reset() {
+	*x = GuardFacts{}
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GuardFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GuardFacts) ProtoMessage() {}
+
+func (x *GuardFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GuardFacts.ProtoReflect.Descriptor instead.
+func (*GuardFacts) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GuardFacts) GetRequired() []string {
+	if x != nil {
+		return x.Required
+	}
+	return nil
+}
+
+func (x *GuardFacts) GetDeclareTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.DeclareTime
+	}
+	return nil
+}
+
+func (x *GuardFacts) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
+}
+
+func (x *GuardFacts) GetRepair() uint64 {
+	if x != nil {
+		return x.Repair
+	}
+	return 0
+}
+
+func (x *GuardFacts) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *GuardFacts) GetRepairTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RepairTime
+	}
+	return nil
+}
+
+func (x *GuardFacts) GetRepairedKeys() []string {
+	if x != nil {
+		return x.RepairedKeys
+	}
+	return nil
+}
+
+func (x *GuardFacts) GetContested() bool {
+	if x != nil {
+		return x.Contested
+	}
+	return false
+}
+
+// ProtectionProofs are the agent's attempts on the Cassandra that runs now.
+type ProtectionProofs struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The newest ProtectionTarget.prove that these attempts answer.
+	Prove         uint64             `protobuf:"varint,1,opt,name=prove,proto3" json:"prove,omitempty"`
+	Proofs        []*ProtectionProof `protobuf:"bytes,2,rep,name=proofs,proto3" json:"proofs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProtectionProofs) Reset() {
+	*x = ProtectionProofs{}
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProtectionProofs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProtectionProofs) ProtoMessage() {}
+
+func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProtectionProofs.ProtoReflect.Descriptor instead.
+func (*ProtectionProofs) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ProtectionProofs) GetProve() uint64 {
+	if x != nil {
+		return x.Prove
+	}
+	return 0
+}
+
+func (x *ProtectionProofs) GetProofs() []*ProtectionProof {
+	if x != nil {
+		return x.Proofs
+	}
+	return nil
+}
+
+// ProtectionProof is the last attempt on one protection.
+type ProtectionProof struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Result ProtectionResult       `protobuf:"varint,2,opt,name=result,proto3,enum=csm.agent.v1.ProtectionResult" json:"result,omitempty"`
+	Time   *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// Why there is no result.
+	Detail        string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProtectionProof) Reset() {
+	*x = ProtectionProof{}
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProtectionProof) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProtectionProof) ProtoMessage() {}
+
+func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProtectionProof.ProtoReflect.Descriptor instead.
+func (*ProtectionProof) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ProtectionProof) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ProtectionProof) GetResult() ProtectionResult {
+	if x != nil {
+		return x.Result
+	}
+	return ProtectionResult_PROTECTION_RESULT_UNSPECIFIED
+}
+
+func (x *ProtectionProof) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *ProtectionProof) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 var File_agent_v1_migration_proto protoreflect.FileDescriptor
 
 const file_agent_v1_migration_proto_rawDesc = "" +
@@ -670,7 +1059,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12?\n" +
 	"\rrestart_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\frestartUntil\x12\x1c\n" +
 	"\thandshake\x18\x05 \x01(\bR\thandshake\x12%\n" +
-	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xc1\x03\n" +
+	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xab\x04\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
 	"\arunning\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\arunning\x12\x1f\n" +
@@ -684,7 +1073,9 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x06detail\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06detail\x12-\n" +
 	"\x05links\x18\n" +
 	" \x01(\v2\x17.csm.agent.v1.LinkCheckR\x05links\x124\n" +
-	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\"\xc8\x03\n" +
+	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
+	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
+	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\"\xc8\x03\n" +
 	"\tLinkCheck\x12\x12\n" +
 	"\x04look\x18\x01 \x01(\x04R\x04look\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x1c\n" +
@@ -700,7 +1091,33 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\rAccessAttempt\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x18\n" +
 	"\arefused\x18\x02 \x01(\bR\arefused\x12\x1f\n" +
-	"\x06detail\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06detail*\xd1\x01\n" +
+	"\x06detail\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06detail\"\x95\x02\n" +
+	"\x10ProtectionTarget\x12$\n" +
+	"\brequired\x18\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10 R\brequired\x12/\n" +
+	"\x05model\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x05model\x12=\n" +
+	"\fdeclare_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\vdeclareTime\x12\x16\n" +
+	"\x06repair\x18\x04 \x01(\x04R\x06repair\x12=\n" +
+	"\frepair_until\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vrepairUntil\x12\x14\n" +
+	"\x05prove\x18\x06 \x01(\x04R\x05prove\"\xd4\x02\n" +
+	"\n" +
+	"GuardFacts\x12$\n" +
+	"\brequired\x18\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10 R\brequired\x12=\n" +
+	"\fdeclare_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\vdeclareTime\x12\x1c\n" +
+	"\tautomatic\x18\x03 \x01(\bR\tautomatic\x12\x16\n" +
+	"\x06repair\x18\x04 \x01(\x04R\x06repair\x12!\n" +
+	"\aproblem\x18\x05 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\aproblem\x12;\n" +
+	"\vrepair_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"repairTime\x12-\n" +
+	"\rrepaired_keys\x18\a \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\frepairedKeys\x12\x1c\n" +
+	"\tcontested\x18\b \x01(\bR\tcontested\"g\n" +
+	"\x10ProtectionProofs\x12\x14\n" +
+	"\x05prove\x18\x01 \x01(\x04R\x05prove\x12=\n" +
+	"\x06proofs\x18\x02 \x03(\v2\x1d.csm.agent.v1.ProtectionProofB\x06\xea\xe0\x18\x02\x10 R\x06proofs\"\xb6\x01\n" +
+	"\x0fProtectionProof\x12\x1a\n" +
+	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x126\n" +
+	"\x06result\x18\x02 \x01(\x0e2\x1e.csm.agent.v1.ProtectionResultR\x06result\x12.\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x1f\n" +
+	"\x06detail\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\xc8\x01R\x06detail*\xd1\x01\n" +
 	"\tStepPhase\x12\x1a\n" +
 	"\x16STEP_PHASE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12STEP_PHASE_EDITING\x10\x01\x12\x19\n" +
@@ -709,7 +1126,11 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x15STEP_PHASE_RESTARTING\x10\x04\x12\x18\n" +
 	"\x14STEP_PHASE_RESTORING\x10\x05\x12\x13\n" +
 	"\x0fSTEP_PHASE_DONE\x10\x06\x12\x15\n" +
-	"\x11STEP_PHASE_FAILED\x10\aBEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
+	"\x11STEP_PHASE_FAILED\x10\a*m\n" +
+	"\x10ProtectionResult\x12!\n" +
+	"\x1dPROTECTION_RESULT_UNSPECIFIED\x10\x00\x12\x1a\n" +
+	"\x16PROTECTION_RESULT_KEPT\x10\x01\x12\x1a\n" +
+	"\x16PROTECTION_RESULT_LOST\x10\x02BEZCgithub.com/cassandra-security-manager/csm/protocol/agent/v1;agentv1b\x06proto3"
 
 var (
 	file_agent_v1_migration_proto_rawDescOnce sync.Once
@@ -723,30 +1144,45 @@ func file_agent_v1_migration_proto_rawDescGZIP() []byte {
 	return file_agent_v1_migration_proto_rawDescData
 }
 
-var file_agent_v1_migration_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_agent_v1_migration_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_agent_v1_migration_proto_goTypes = []any{
 	(StepPhase)(0),                // 0: csm.agent.v1.StepPhase
-	(*TLSSettings)(nil),           // 1: csm.agent.v1.TLSSettings
-	(*MigrationTarget)(nil),       // 2: csm.agent.v1.MigrationTarget
-	(*MigrationFacts)(nil),        // 3: csm.agent.v1.MigrationFacts
-	(*LinkCheck)(nil),             // 4: csm.agent.v1.LinkCheck
-	(*AccessAttempt)(nil),         // 5: csm.agent.v1.AccessAttempt
-	(*timestamppb.Timestamp)(nil), // 6: google.protobuf.Timestamp
+	(ProtectionResult)(0),         // 1: csm.agent.v1.ProtectionResult
+	(*TLSSettings)(nil),           // 2: csm.agent.v1.TLSSettings
+	(*MigrationTarget)(nil),       // 3: csm.agent.v1.MigrationTarget
+	(*MigrationFacts)(nil),        // 4: csm.agent.v1.MigrationFacts
+	(*LinkCheck)(nil),             // 5: csm.agent.v1.LinkCheck
+	(*AccessAttempt)(nil),         // 6: csm.agent.v1.AccessAttempt
+	(*ProtectionTarget)(nil),      // 7: csm.agent.v1.ProtectionTarget
+	(*GuardFacts)(nil),            // 8: csm.agent.v1.GuardFacts
+	(*ProtectionProofs)(nil),      // 9: csm.agent.v1.ProtectionProofs
+	(*ProtectionProof)(nil),       // 10: csm.agent.v1.ProtectionProof
+	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
 }
 var file_agent_v1_migration_proto_depIdxs = []int32{
-	1, // 0: csm.agent.v1.MigrationTarget.settings:type_name -> csm.agent.v1.TLSSettings
-	6, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
-	1, // 2: csm.agent.v1.MigrationFacts.file:type_name -> csm.agent.v1.TLSSettings
-	1, // 3: csm.agent.v1.MigrationFacts.running:type_name -> csm.agent.v1.TLSSettings
-	0, // 4: csm.agent.v1.MigrationFacts.phase:type_name -> csm.agent.v1.StepPhase
-	4, // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
-	5, // 6: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	2,  // 0: csm.agent.v1.MigrationTarget.settings:type_name -> csm.agent.v1.TLSSettings
+	11, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
+	2,  // 2: csm.agent.v1.MigrationFacts.file:type_name -> csm.agent.v1.TLSSettings
+	2,  // 3: csm.agent.v1.MigrationFacts.running:type_name -> csm.agent.v1.TLSSettings
+	0,  // 4: csm.agent.v1.MigrationFacts.phase:type_name -> csm.agent.v1.StepPhase
+	5,  // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
+	8,  // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
+	9,  // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
+	6,  // 8: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
+	2,  // 9: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
+	11, // 10: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
+	11, // 11: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
+	11, // 12: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
+	11, // 13: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
+	10, // 14: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
+	1,  // 15: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
+	11, // 16: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_migration_proto_init() }
@@ -759,8 +1195,8 @@ func file_agent_v1_migration_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_migration_proto_rawDesc), len(file_agent_v1_migration_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   5,
+			NumEnums:      2,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

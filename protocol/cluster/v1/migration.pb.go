@@ -39,7 +39,9 @@ type MigrationSpec struct {
 	// When nodes may restart, "Mon-Fri 01:00-05:00" in UTC; none: always.
 	Windows []string `protobuf:"bytes,6,rep,name=windows,proto3" json:"windows,omitempty"`
 	// Stages that the goal "secure" leaves out.
-	Skip          []string `protobuf:"bytes,195,rep,name=skip,proto3" json:"skip,omitempty"`
+	Skip []string `protobuf:"bytes,195,rep,name=skip,proto3" json:"skip,omitempty"`
+	// Stages of the goal "secure" whose results the proposing controller has seen in system_auth.
+	Seen          []string `protobuf:"bytes,210,rep,name=seen,proto3" json:"seen,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -119,6 +121,13 @@ func (x *MigrationSpec) GetWindows() []string {
 func (x *MigrationSpec) GetSkip() []string {
 	if x != nil {
 		return x.Skip
+	}
+	return nil
+}
+
+func (x *MigrationSpec) GetSeen() []string {
+	if x != nil {
+		return x.Seen
 	}
 	return nil
 }
@@ -418,11 +427,101 @@ func (x *RecordMigrationRoles) GetFinished() bool {
 	return false
 }
 
+// TakeOverMigration lets the actor send the passwords of a migration that another person began.
+type TakeOverMigration struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Migration     string                 `protobuf:"bytes,1,opt,name=migration,proto3" json:"migration,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeOverMigration) Reset() {
+	*x = TakeOverMigration{}
+	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeOverMigration) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeOverMigration) ProtoMessage() {}
+
+func (x *TakeOverMigration) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_migration_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeOverMigration.ProtoReflect.Descriptor instead.
+func (*TakeOverMigration) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *TakeOverMigration) GetMigration() string {
+	if x != nil {
+		return x.Migration
+	}
+	return ""
+}
+
+// InheritProtections declares the protections of a cluster that an earlier release secured.
+type InheritProtections struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InheritProtections) Reset() {
+	*x = InheritProtections{}
+	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InheritProtections) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InheritProtections) ProtoMessage() {}
+
+func (x *InheritProtections) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_migration_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InheritProtections.ProtoReflect.Descriptor instead.
+func (*InheritProtections) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_migration_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *InheritProtections) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
 var File_cluster_v1_migration_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\n" +
-	"\x1acluster/v1/migration.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xf0\x01\n" +
+	"\x1acluster/v1/migration.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\x8f\x02\n" +
 	"\rMigrationSpec\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\x12\x1a\n" +
 	"\x04goal\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x04goal\x12)\n" +
@@ -430,7 +529,8 @@ const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\aby_rack\x18\x04 \x01(\bR\x06byRack\x12\x19\n" +
 	"\bquiet_ms\x18\x05 \x01(\x03R\aquietMs\x12\"\n" +
 	"\awindows\x18\x06 \x03(\tB\b\xea\xe0\x18\x04\b@\x10 R\awindows\x12\x1d\n" +
-	"\x04skip\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04skip\"h\n" +
+	"\x04skip\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04skip\x12\x1d\n" +
+	"\x04seen\x18\xd2\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04seen\"h\n" +
 	"\x0eStartMigration\x121\n" +
 	"\x04spec\x18\x01 \x01(\v2\x1d.csm.cluster.v1.MigrationSpecR\x04spec\x12#\n" +
 	"\tplan_hash\x18\x02 \x01(\fB\x06\xea\xe0\x18\x02\b R\bplanHash\"7\n" +
@@ -450,7 +550,11 @@ const file_cluster_v1_migration_proto_rawDesc = "" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\x80\x02R\acreated\x12$\n" +
 	"\acovered\x18\x03 \x03(\tB\n" +
 	"\xea\xe0\x18\x06\b\x80\x01\x10\xe8\aR\acovered\x12\x1a\n" +
-	"\bfinished\x18\x04 \x01(\bR\bfinishedBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\bfinished\x18\x04 \x01(\bR\bfinished\":\n" +
+	"\x11TakeOverMigration\x12%\n" +
+	"\tmigration\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tmigration\"7\n" +
+	"\x12InheritProtections\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\aclusterBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_migration_proto_rawDescOnce sync.Once
@@ -464,7 +568,7 @@ func file_cluster_v1_migration_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_migration_proto_rawDescData
 }
 
-var file_cluster_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_cluster_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_cluster_v1_migration_proto_goTypes = []any{
 	(*MigrationSpec)(nil),        // 0: csm.cluster.v1.MigrationSpec
 	(*StartMigration)(nil),       // 1: csm.cluster.v1.StartMigration
@@ -472,6 +576,8 @@ var file_cluster_v1_migration_proto_goTypes = []any{
 	(*AdvanceMigration)(nil),     // 3: csm.cluster.v1.AdvanceMigration
 	(*SetMigration)(nil),         // 4: csm.cluster.v1.SetMigration
 	(*RecordMigrationRoles)(nil), // 5: csm.cluster.v1.RecordMigrationRoles
+	(*TakeOverMigration)(nil),    // 6: csm.cluster.v1.TakeOverMigration
+	(*InheritProtections)(nil),   // 7: csm.cluster.v1.InheritProtections
 }
 var file_cluster_v1_migration_proto_depIdxs = []int32{
 	0, // 0: csm.cluster.v1.StartMigration.spec:type_name -> csm.cluster.v1.MigrationSpec
@@ -493,7 +599,7 @@ func file_cluster_v1_migration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_migration_proto_rawDesc), len(file_cluster_v1_migration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
