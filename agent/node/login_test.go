@@ -18,8 +18,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
 	"github.com/cassandra-security-manager/csm/agent/config"
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
 )
 

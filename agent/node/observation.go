@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

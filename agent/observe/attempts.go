@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

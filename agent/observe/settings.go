@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	proof "github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"

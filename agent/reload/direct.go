@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/jmx"
+	"github.com/cassandra-security-manager/csm/internal/jmx"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 

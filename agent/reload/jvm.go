@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/jmx"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/jmx"
 )
 
 // JVMReader is a Reloader that can also ask Cassandra to describe its process. That needs JMX without TLS.

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/cassandra-security-manager/csm/agent/jmx"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/jmx"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 )
 
 // Each node probes the members that follow it, ordered by data centre and host ID. It takes the next probed of the

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 )
 
 // questions chooses the reads for a keyspace. It includes only reads that a healthy ring can answer.

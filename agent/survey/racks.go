@@ -3,8 +3,8 @@ package survey
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/agent/survey"
+	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )

@@ -18,9 +18,9 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault"
 	"github.com/cassandra-security-manager/csm/controller/keys/vault/vaulttest"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/port"

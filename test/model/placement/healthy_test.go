@@ -11,9 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
 	"github.com/cassandra-security-manager/csm/agent/survey"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/test/model/placement"
 )
 

@@ -10,7 +10,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 )
 
 // Strategies, by the names of their classes.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 )
 
 // Table is the only one that there is.

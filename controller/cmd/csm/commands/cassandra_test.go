@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 

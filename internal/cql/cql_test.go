@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/agent/cql"
-	"github.com/cassandra-security-manager/csm/agent/cql/cqltest"
+	"github.com/cassandra-security-manager/csm/internal/cql"
+	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
