@@ -35,6 +35,8 @@ type Options struct {
 	// Call reaches a controller.
 	Call    func(context.Context, func(context.Context, agentv1.AgentServiceClient) error) error
 	Auditor reload.Auditor
+	// Own may be nil.
+	Own *OwnAttempts
 }
 
 // View is what the node shows now.
@@ -90,7 +92,7 @@ func (w *Watcher) Poll(ctx context.Context, v View) error {
 	caughtUp, err := m.Position.read(v.Dir, func(message string) {
 		if e, ok := parseEntry(message); !ok {
 			unparsed = errors.New("an entry has an unknown format")
-		} else if !e.time.Before(m.Since) {
+		} else if !e.time.Before(m.Since) && !w.Own.excuses(e) {
 			m.Events.add(e)
 			m.Usage.add(e)
 		}

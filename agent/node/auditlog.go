@@ -29,7 +29,8 @@ func (n *Node) watchAuditLog(ctx context.Context) {
 	if !ok || !n.o.Examine {
 		return
 	}
-	w := auditlog.Open(auditlog.Options{File: filepath.Join(n.folder.Dir(), "audit-log.json"), Call: n.client.Call, Auditor: auditor})
+	w := auditlog.Open(auditlog.Options{File: filepath.Join(n.folder.Dir(), "audit-log.json"), Call: n.client.Call, Auditor: auditor,
+		Own: &n.protections.own})
 	for ctx.Err() == nil {
 		n.pollAuditLog(ctx, w)
 		select {

@@ -59,15 +59,28 @@ func (n *Node) watchHealth(ctx context.Context) {
 	every := cmp.Or(n.o.Instance.CQL.Every, healthEvery)
 	due := n.o.Clock.Now().Add(time.Duration(float64(healthFirst) * (0.5 + n.o.Jitter())))
 	for {
+		n.proveProtections(ctx)
+
 		wake := due
 		if next := n.lent.Next(); !next.IsZero() && next.Before(due) {
 			wake = next
 		}
 		timer := n.o.Clock.NewTimer(wake.Sub(n.o.Clock.Now()))
+		var proofsDue <-chan time.Time
+		if len(n.requiredProtections()) > 0 {
+			proofsDue = n.o.Clock.After(proofTick)
+		}
+
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return
+		case <-proofsDue:
+			timer.Stop()
+			continue
+		case <-n.protections.asked:
+			timer.Stop()
+			continue
 		case <-timer.Chan():
 			if wake.Before(due) && !n.lent.Tend(ctx) {
 				continue
@@ -94,6 +107,9 @@ func (n *Node) restBeforeLook(ctx context.Context) bool {
 			return false
 		case <-timer.Chan():
 			return true
+		case <-n.protections.asked:
+			timer.Stop()
+			n.proveProtections(ctx)
 		case <-n.health.soon:
 			timer.Stop()
 			if sooner := n.o.Clock.Now().Add(n.untilLook()); sooner.Before(due) {

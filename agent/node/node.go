@@ -185,6 +185,8 @@ type Node struct {
 	lent      *lease.Keeper
 	// examined is when that goroutine last examined Cassandra.
 	examined time.Time
+
+	protections protectionProofs
 }
 
 // Open opens the node's state folder and builds the node. Close must be called.
@@ -239,6 +241,7 @@ func Open(o Options) (*Node, error) {
 		n.watch = watch.New(n.log)
 	}
 	n.inventory = inventory{every: o.Config.Scan.Every}
+	n.protections.asked = make(chan struct{}, 1)
 	return n, nil
 }
 
@@ -505,6 +508,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	f.Migration = n.migration.runner.Facts()
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
+	f.Migration.Proofs = n.proofFacts()
 	for _, finding := range []*agentv1.Finding{n.health.finding, n.auditFinding} {
 		if finding != nil && len(f.Findings) < 99 {
 			f.Findings = append(f.Findings, finding)

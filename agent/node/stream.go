@@ -62,6 +62,9 @@ func (n *Node) Target(t *agentv1.Target) {
 	n.online.LastContact = n.o.Clock.Now()
 	n.askHealth(t.Look)
 	n.mu.Unlock()
+	if t.Protection != nil {
+		n.protections.wake()
+	}
 	n.log.Info("target", "generation", t.Generation, "stores", len(t.Stores), "frozen", t.Frozen.GetActive())
 	if news {
 		n.poke()

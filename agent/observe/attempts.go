@@ -3,13 +3,10 @@ package observe
 import (
 	"cmp"
 	"context"
-	"errors"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
-	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -25,9 +22,9 @@ func (n Node) Attempt(ctx context.Context, r Result, name string) *agentv1.Acces
 	case n.Login == nil:
 		detail = "cql.off is set in agent.yaml"
 	case name == tlschange.TryNoLogin:
-		detail = n.tryLogin(ctx, r.cql.Result, "")
+		detail = n.tryLogin(ctx, r.cql.Result, "").whyNotRefused()
 	case name == tlschange.TryDefaultPassword:
-		detail = n.tryLogin(ctx, r.cql.Result, tlschange.DefaultRole)
+		detail = n.tryLogin(ctx, r.cql.Result, tlschange.DefaultRole).whyNotRefused()
 	}
 	return &agentv1.AccessAttempt{Name: name, Refused: detail == "", Detail: clip.Bytes(detail, 500)}
 }
@@ -40,21 +37,10 @@ func whyOpen(port string, r probe.Result, attempt string) string {
 	return "the " + port + " port: " + cmp.Or(r.Problem, "accepted")
 }
 
-// tryLogin returns "" if Cassandra refuses a session for the role, whose name is also the password.
-func (n Node) tryLogin(ctx context.Context, port probe.Result, role string) string {
-	ctx, cancel := context.WithTimeout(ctx, 2*connectionTimeout)
-	defer cancel()
-	o := n.anonymousOptions(port)
-	o.Username, o.Password = role, []byte(role)
-	conn, err := cql.Open(ctx, o)
-	if err == nil {
-		conn.Close()
+// whyNotRefused returns "" if the protection held.
+func (o Outcome) whyNotRefused() string {
+	if o == lost {
 		return "accepted"
 	}
-	// Cassandra uses the same error code when it cannot read system_auth.
-	answer, answered := errors.AsType[*cql.Error](err)
-	if fault.HasReason(err, "cql-no-login") || answered && tlschange.RefusesLogin(answer.Message) {
-		return ""
-	}
-	return err.Error()
+	return o.Detail
 }

@@ -58,7 +58,7 @@ func (n Node) examinePort(ctx context.Context, p cassandra.Port, t *trial, now t
 		due = len(served) > 0 && served[0].PublicKeyAlgorithm != t.Key
 	}
 	if due {
-		r, err := n.tryPort(ctx, p)
+		r, err := n.tryPort(ctx, p, true)
 		if err != nil {
 			return nil
 		}
@@ -89,8 +89,8 @@ func (t *trial) next(r probe.Result, now time.Time) trial {
 	return out
 }
 
-func (n Node) tryPort(ctx context.Context, p cassandra.Port) (probe.Result, error) {
-	t := probe.Target{Service: probe.CQL, Deep: true, Timeout: connectionTimeout,
+func (n Node) tryPort(ctx context.Context, p cassandra.Port, deep bool) (probe.Result, error) {
+	t := probe.Target{Service: probe.CQL, Deep: deep, Timeout: connectionTimeout,
 		Dial: func(ctx context.Context) (net.Conn, error) { return dial(ctx, p) }}
 	if p.Kind == agentv1.PortKind_PORT_KIND_INTERNODE {
 		t.Service = probe.Internode

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -92,6 +93,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 		return err
 	}
 	if err := deleteRows(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
+		return err
+	}
+	if err := protection.Forget(a, name); err != nil {
 		return err
 	}
 	return deleteResource(a, "clusters", name)

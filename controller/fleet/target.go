@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -90,6 +91,11 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
+		declared, err := protection.Read(ctx, q, cluster)
+		if err != nil {
+			return nil, err
+		}
+		t.Protection = declared.Target()
 		if err := withholdAfterRestore(ctx, q, t); err != nil {
 			return nil, err
 		}

@@ -33,6 +33,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podsapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectionapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
@@ -102,7 +104,10 @@ var features = []struct {
 	{rollout.Module(), Services.rollout},
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
-	{migration.Module(), func(s Services) feature.Feature { return migrationapi.Feature(s.Env, firstroles.Writer(s.Database)) }},
+	{migration.Module(), func(s Services) feature.Feature {
+		return migrationapi.Feature(s.Env, nil, firstroles.Writer(s.Database))
+	}},
+	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins

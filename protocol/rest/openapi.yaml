@@ -4030,6 +4030,63 @@ components:
           type: string
           x-csm-zero-differs: true
       type: object
+    ClusterProtections:
+      additionalProperties: false
+      properties:
+        actor:
+          type: string
+        cluster:
+          type: string
+        conditions:
+          description: what differs, with its remedy
+          items:
+            $ref: '#/components/schemas/Condition'
+          type:
+            - array
+            - "null"
+        declareTime:
+          format: date-time
+          type: string
+        nodes:
+          format: int64
+          type: integer
+        protections:
+          items:
+            $ref: '#/components/schemas/Protection'
+          type:
+            - array
+            - "null"
+        proving:
+          description: running nodes that have yet to answer the newest prove
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        reason:
+          type: string
+        repairing:
+          description: connected nodes that have yet to answer the newest repair
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        weakerFiles:
+          items:
+            $ref: '#/components/schemas/WeakerFile'
+          type:
+            - array
+            - "null"
+      required:
+        - cluster
+        - nodes
+        - protections
+        - conditions
+        - weakerFiles
+        - proving
+        - repairing
+      type: object
     ClusterSummary:
       additionalProperties: false
       properties:
@@ -10360,6 +10417,21 @@ components:
         - local
         - running
       type: object
+    NodeSettings:
+      additionalProperties: false
+      properties:
+        keys:
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
+        node:
+          type: string
+      required:
+        - node
+        - keys
+      type: object
     NodeView:
       additionalProperties: false
       properties:
@@ -12804,8 +12876,27 @@ components:
         hook:
           description: a hook restarts the node; otherwise the operator does
           type: boolean
+        loads:
+          description: how the restart changes the running node; only for pass 0 and the goal restart
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
+        loses:
+          description: the protections that the restart turns off
+          examples:
+            - - logins
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         manageYaml:
           description: the agent edits cassandra.yaml; otherwise the operator does
+          type: boolean
+        noRestart:
+          description: only the file changes
           type: boolean
         node:
           type: string
@@ -13204,8 +13295,16 @@ components:
           description: nodes that run with it
           format: int64
           type: integer
+        proof:
+          description: absent if the controllers keep it
+          examples:
+            - refused a session without a login
+          type: string
+        required:
+          description: CSM tries it continuously, and pages if it is lost
+          type: boolean
         state:
-          description: by the settings that Cassandra runs with; on needs a report of every node
+          description: on needs a current report of every node
           enum:
             - "on"
             - partly
@@ -13213,18 +13312,63 @@ components:
             - unknown
           type: string
         testTime:
-          description: when every node last refused an attempt without it
+          description: the oldest of the nodes' last reported attempts; absent unless all passed
           format: date-time
           type: string
         title:
           examples:
             - logins
           type: string
+        untested:
+          description: the first node without a result, and why
+          examples:
+            - 'n2: Cassandra is not running'
+          type: string
       required:
         - name
         - title
+        - required
         - state
         - nodes
+      type: object
+    ProtectionsToKeep:
+      additionalProperties: false
+      properties:
+        names:
+          description: 'default: those that all nodes run with'
+          examples:
+            - - logins
+          items:
+            type: string
+          maxItems: 32
+          type:
+            - array
+            - "null"
+        reason:
+          maxLength: 1024
+          type: string
+      type: object
+    ProtectionsToLower:
+      additionalProperties: false
+      properties:
+        names:
+          description: those that need them end too
+          examples:
+            - - audit-log
+          items:
+            type: string
+          maxItems: 32
+          minItems: 1
+          type:
+            - array
+            - "null"
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+      required:
+        - names
+        - reason
       type: object
     ProviderCheck:
       additionalProperties: false
@@ -17083,6 +17227,13 @@ components:
           description: of single nodes, in all passes
           format: int64
           type: integer
+        roles:
+          description: the roles that the ring has, if CSM can read them
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         securedBy:
           description: the migration that has already done all these stages
           type: string
@@ -17230,6 +17381,22 @@ components:
       required:
         - planHash
         - reason
+      type: object
+    SecuredSettings:
+      additionalProperties: false
+      properties:
+        inForce:
+          description: if false, a node must get them only through the passes of a migration
+          type: boolean
+        nodes:
+          items:
+            $ref: '#/components/schemas/NodeSettings'
+          type:
+            - array
+            - "null"
+      required:
+        - inForce
+        - nodes
       type: object
     SelfRenewal:
       additionalProperties: false
@@ -19650,6 +19817,25 @@ components:
         - why
         - state
         - nodes
+      type: object
+    WeakerFile:
+      additionalProperties: false
+      properties:
+        changes:
+          description: the options that a repair sets
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
+        node:
+          type: string
+        problem:
+          description: why the agent cannot repair it
+          type: string
+      required:
+        - node
+        - changes
       type: object
     WebAuthnOptions:
       additionalProperties: false
@@ -34527,6 +34713,65 @@ paths:
       tags:
         - migrations
       x-csm-permission: migration:secure
+  /v1/tenants/{tenant}/clusters/{cluster}/migrations/{migration}:takeOver:
+    post:
+      operationId: takeOverMigration
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/migration'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/MigrationControl'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Migration'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Become the person who sends the passwords of a ring that is being secured
+      tags:
+        - migrations
+      x-csm-permission: migration:secure
   /v1/tenants/{tenant}/clusters/{cluster}/migrations:plan:
     post:
       operationId: planMigration
@@ -35843,6 +36088,41 @@ paths:
       tags:
         - clusters
       x-csm-permission: podRule:get
+  /v1/tenants/{tenant}/clusters/{cluster}/protections:
+    get:
+      operationId: getProtections
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Compare the required protections of a cluster with its nodes
+      tags:
+        - protections
+      x-csm-permission: protection:get
   /v1/tenants/{tenant}/clusters/{cluster}/pushSettings:
     delete:
       operationId: deletePushSettings
@@ -36942,6 +37222,41 @@ paths:
       tags:
         - rollouts
       x-csm-permission: rollout:start
+  /v1/tenants/{tenant}/clusters/{cluster}/securedSettings:
+    get:
+      operationId: getSecuredSettings
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SecuredSettings'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the security settings that each node's cassandra.yaml must have
+      tags:
+        - migrations
+      x-csm-permission: migration:get
   /v1/tenants/{tenant}/clusters/{cluster}:askHealth:
     post:
       operationId: askClusterHealth
@@ -37234,6 +37549,118 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:growTrust
+  /v1/tenants/{tenant}/clusters/{cluster}:keepProtections:
+    post:
+      operationId: keepProtections
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/ProtectionsToKeep'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Require protections that the nodes already run with
+      tags:
+        - protections
+      x-csm-permission: protection:keep
+  /v1/tenants/{tenant}/clusters/{cluster}:lowerProtections:
+    post:
+      operationId: lowerProtections
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              names:
+                - audit-log
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/ProtectionsToLower'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Stop requiring protections; no node changes
+      tags:
+        - protections
+      x-csm-permission: protection:lower
   /v1/tenants/{tenant}/clusters/{cluster}:onboard:
     post:
       operationId: onboardCluster
@@ -37296,6 +37723,51 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:onboard
+  /v1/tenants/{tenant}/clusters/{cluster}:proveProtections:
+    post:
+      operationId: proveProtections
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Ask the agents to try each required protection now
+      tags:
+        - protections
+      x-csm-permission: protection:prove
   /v1/tenants/{tenant}/clusters/{cluster}:release:
     post:
       operationId: releaseCluster
@@ -37358,6 +37830,51 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:release
+  /v1/tenants/{tenant}/clusters/{cluster}:repairProtections:
+    post:
+      operationId: repairProtections
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Ask the agents to write the required protections into cassandra.yaml; no node restarts
+      tags:
+        - protections
+      x-csm-permission: protection:repair
   /v1/tenants/{tenant}/clusters/{cluster}:unfreeze:
     post:
       operationId: unfreezeCluster

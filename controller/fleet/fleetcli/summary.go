@@ -115,6 +115,8 @@ func describeProtection(s *cli.Session, p api.Protection, nodes int) string {
 		return "required, tested " + s.Ago(p.TestTime)
 	case p.State == "on":
 		return "required by the settings, not tested"
+	case p.Required && p.State != "unknown":
+		return fmt.Sprintf("LOST: in force on %d of %d nodes", p.Nodes, nodes)
 	case p.State == "off":
 		return "not required"
 	case p.State == "partly":

@@ -83,6 +83,11 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
 		return nil, err
 	}
+	if c.Verb == Back && r.Ended != 0 {
+		if superseded, err = r.judgeWayBack(a, superseded); err != nil {
+			return nil, err
+		}
+	}
 	if superseded && r.Ended != 0 {
 		return nil, r.errWrongState(c.Verb, "it is not the newest migration of the cluster")
 	}
@@ -206,6 +211,7 @@ func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*cluste
 		return nil, err
 	}
 	f.index = a.Index
+	reached := r.milestones()
 	if err := change(f); err != nil {
 		return nil, err
 	}
@@ -221,6 +227,9 @@ func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*cluste
 		if m.Until > leave[m.node] {
 			a.Record(restarted.On(m.node).With("migration", r.name))
 		}
+	}
+	if err := r.declare(a, f, reached); err != nil {
+		return nil, err
 	}
 	if r.Look == a.Index {
 		if _, err := fleet.AskHealth(a, r.Spec.Cluster); err != nil && r.Ended == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
@@ -43,11 +44,20 @@ type facts struct {
 	whyNarrow string
 	// checksPeers is true once schemaPeerGates is in force.
 	checksPeers bool
+	// keepsProtections is true once protection.Schema is in force. required and model are those of the cluster.
+	keepsProtections bool
+	required         []string
+	model            tlschange.Settings
+	// isForgotten is true if only the agents know some of them, after a restore.
+	isForgotten bool
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
 	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}}
 	if f.checksPeers, err = state.InForce(ctx, q, schemaPeerGates); err != nil {
+		return f, err
+	}
+	if err := f.readProtections(ctx, q, s.Cluster); err != nil {
 		return f, err
 	}
 	if f.nodes, err = move.Standings(ctx, q, s.Cluster, now); err != nil {
@@ -67,6 +77,17 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
 	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, placement)
 	return f, err
+}
+
+func (f *facts) readProtections(ctx context.Context, q state.Querier, cluster string) (err error) {
+	if f.keepsProtections, err = state.InForce(ctx, q, protection.Schema); !f.keepsProtections {
+		return err
+	}
+
+	c, err := protection.ReadCluster(ctx, q, cluster, f.now)
+	f.required, f.model = c.Required(), c.Model()
+	f.isForgotten = len(f.required) > len(c.Declared.Required)
+	return err
 }
 
 func (f *facts) readGates(ctx context.Context, q state.Querier, s Spec) (err error) {

@@ -42,7 +42,8 @@ func (r *run) finishSecuring(f facts) []Reason {
 
 // defaultRoleUsers returns why the role cassandra must not be retired yet.
 func (r *run) defaultRoleUsers(f facts) (out []Reason) {
-	if !r.Secure.runs(StageRetire) || slices.Contains(r.Allowed, allClients) {
+	// If the role has come back, its sessions may be an intruder's, and must not hold the door open.
+	if !r.Secure.runs(StageRetire) || slices.Contains(r.Allowed, allClients) || r.Secure.RetiresAgain {
 		return nil
 	}
 	const code = "default-role-in-use"
@@ -93,7 +94,8 @@ func (r *run) missingRefusals(f facts) (out []Reason) {
 			case at >= 0 && !results[at].Refused:
 				out = append(out, Reason{Code: "not-refused", Node: n.Node,
 					Message: fmt.Sprintf("%s has not refused %s (%s)", resource.Last(n.Node), attemptTitles[name], results[at].Detail),
-					Remedy:  "the agent tries again; Cassandra may cache a login for credentials_validity"})
+					Remedy: "the agent tries again; Cassandra may cache a login for credentials_validity. " +
+						"If this lasts, run `csm migration abort --reason ...`, then " + r.secureCommand()})
 			case at < 0 || n.Migration.Links.Look < r.Look || !r.hasRecentRequest(f):
 				if !slices.Contains(out, checkingReason) {
 					out = append(out, checkingReason)

@@ -65,6 +65,8 @@ type Spec struct {
 	Windows []string
 	// Skip names the stages that the goal Secure leaves out.
 	Skip []string `json:",omitempty"`
+	// Seen names the stages whose results the ring's roles already show. Plan and Start set it.
+	Seen []string `json:",omitempty"`
 }
 
 // check validates s. canSecure says whether schemaSecure is in force.
@@ -90,14 +92,14 @@ func (r *run) passTitle(pass int) string {
 	if r.Spec.Goal == Restart {
 		return "restart"
 	}
-	return []string{"prepare", "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass]
+	return []string{restoringTitle, "accept TLS", "encrypt links", "refuse plaintext", "log in by certificate"}[pass]
 }
 
 func specOf(w *clusterv1.MigrationSpec) Spec {
 	s := Spec{w.GetCluster(), w.GetGoal(), w.GetVerifyEndpoints(), w.GetByRack(),
-		time.Duration(w.GetQuietMs()) * time.Millisecond, w.GetWindows(), nil}
+		time.Duration(w.GetQuietMs()) * time.Millisecond, w.GetWindows(), nil, nil}
 	if s.Goal == Secure {
-		s.Skip = w.Skip
+		s.Skip, s.Seen = w.Skip, w.Seen
 	}
 	return s
 }
@@ -107,6 +109,8 @@ type Migrations struct {
 	Store *state.Store
 	Log   state.Log
 	Clock clockwork.Clock
+	// ReadRoles may be nil.
+	ReadRoles RoleReader
 }
 
 func (m Migrations) propose(ctx context.Context, name, actor, reason string, c proto.Message) (string, error) {
@@ -120,6 +124,10 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 	if err := m.checkUpgraded(s); err != nil {
 		return "", err
 	}
+	s, _, err := m.withSeenStages(ctx, s)
+	if err != nil {
+		return "", err
+	}
 	later, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]Reason, error) { return laterBlockers(ctx, q, s) })
 	if err != nil {
 		return "", err
@@ -129,7 +137,7 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 	}
 	return m.propose(ctx, s.Cluster, actor, reason, &clusterv1.StartMigration{PlanHash: hash,
 		Spec: &clusterv1.MigrationSpec{Cluster: s.Cluster, Goal: s.Goal, VerifyEndpoints: s.VerifyEndpoints, ByRack: s.ByRack,
-			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip}})
+			QuietMs: s.Quiet.Milliseconds(), Windows: s.Windows, Skip: s.Skip, Seen: s.Seen}})
 }
 
 // Set pauses, resumes, rolls back or aborts a migration.

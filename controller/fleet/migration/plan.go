@@ -43,6 +43,9 @@ type PlannedNode struct {
 	ManageYAML bool                  `json:"manageYaml" doc:"the agent edits cassandra.yaml; otherwise the operator does"`
 	Hook       bool                  `json:"hook" doc:"a hook restarts the node; otherwise the operator does"`
 	Changes    []tlschange.KeyChange `json:"changes,omitempty"`
+	Loads      []tlschange.KeyChange `json:"loads,omitempty" doc:"how the restart changes the running node; only for pass 0 and the goal restart"`
+	Loses      []string              `json:"loses,omitempty" example:"logins" doc:"the protections that the restart turns off"`
+	NoRestart  bool                  `json:"noRestart,omitempty" doc:"only the file changes"`
 }
 
 // safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
@@ -53,10 +56,15 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 	if err := m.checkUpgraded(s); err != nil {
 		return MigrationPlan{}, err
 	}
+	s, roles, err := m.withSeenStages(ctx, s)
+	if err != nil {
+		return MigrationPlan{}, err
+	}
+
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (MigrationPlan, error) {
 		r, p, err := planFromState(ctx, q, s, m.Clock.Now())
 		if err == nil && r.Secure != nil {
-			p.Secure, err = r.securePlan(ctx, q, &p, m.Clock.Now())
+			p.Secure, err = r.securePlan(ctx, q, &p, roles, m.Clock.Now())
 		}
 		if err != nil {
 			return p, err
@@ -97,22 +105,35 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 		if settings := fileSettings(&f.nodes[i]); settings != nil {
 			m.Origin = *settings
 		}
-		if s.Goal != Secure { // the other goals must store and decide what older controllers do
+		if s.Goal != Secure && (s.Goal != Restart || !f.keepsProtections) { // the other goals must store and decide what older controllers do
 			m.Origin.Access = tlschange.Access{}
 		}
 		r.members = append(r.members, m)
 	}
-	blockers := startBlockers(s, f)
+	if s.Goal == Secure {
+		r.markWeakened(f)
+	}
+	blockers := r.startBlockers(f)
 	if s.Goal == Secure {
 		if r.chooseStages(); len(blockers) == 0 {
 			blockers = r.secureBlockers(f)
+		}
+		if slices.Contains(f.required, tlschange.NoDefaultPassword) && r.Secure.runs(StageRetire) {
+			earlier, err := endedRuns(ctx, q, s.Cluster)
+			if err != nil {
+				return nil, MigrationPlan{}, err
+			}
+			r.Secure.RetiresAgain = slices.ContainsFunc(earlier, func(x *run) bool {
+				return x.State == Done && slices.Contains(x.promised(), tlschange.NoDefaultPassword)
+			})
 		}
 	}
 	return r, r.buildPlan(f, blockers), nil
 }
 
 // startBlockers returns why a migration cannot start.
-func startBlockers(s Spec, f facts) []Reason {
+func (r *run) startBlockers(f facts) []Reason {
+	s := r.Spec
 	if len(f.nodes) == 0 {
 		return []Reason{{Code: "no-nodes", Message: "no agent has joined the cluster", Remedy: "see `csm cluster join-command`"}}
 	}
@@ -121,7 +142,9 @@ func startBlockers(s Spec, f facts) []Reason {
 		n := &f.nodes[i]
 		if why := unfitReasons(n); why != nil {
 			out = append(out, why...)
-		} else if message, remedy := whyUnsuited(s, n); message != "" {
+		} else if why := r.weakeningReasons(f, r.member(n.Node)); why != nil {
+			out = append(out, why...)
+		} else if message, remedy := whyUnsuited(s, n, r.member(n.Node).Weakened); message != "" {
 			out = append(out, Reason{Code: "node-problem", Node: n.Node, Message: resource.Last(n.Node) + ": " + message, Remedy: remedy})
 		}
 	}
@@ -133,12 +156,12 @@ func startBlockers(s Spec, f facts) []Reason {
 }
 
 // whyUnsuited says why a healthy node cannot start towards the goal. message is empty if it can.
-func whyUnsuited(s Spec, n *move.Standing) (message, remedy string) {
+func whyUnsuited(s Spec, n *move.Standing, weakened bool) (message, remedy string) {
 	version, known := release.Parse(n.Version)
 	switch file := fileSettings(n); {
 	case n.Version == "" && runningSettings(n) == nil:
 		return "its agent cannot see the Cassandra process", "run the agent as Cassandra's user, in its process namespace"
-	case s.Goal == Restart:
+	case s.Goal == Restart || weakened:
 	case !tlschange.Same(file, runningSettings(n)):
 		return "cassandra.yaml was changed after Cassandra started, so a restart may do more than the plan shows",
 			"check the file, then restart the node; `csm migration plan --goal restart` does it for the ring"
@@ -154,11 +177,11 @@ func whyUnsuited(s Spec, n *move.Standing) (message, remedy string) {
 func (r *run) buildPlan(f facts, blockers []Reason) MigrationPlan {
 	p := MigrationPlan{Cluster: r.Spec.Cluster, Goal: r.Spec.Goal, Passes: []PlannedPass{}, Blockers: blockers}
 	waves := rollout.Waves(f.nodes)
-	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
+	for pass := r.firstPass(); pass <= r.Spec.lastPass(); pass++ {
 		planned := PlannedPass{Number: pass, Title: r.passTitle(pass), Gates: r.describeGates(pass)}
 		for _, w := range waves {
 			for _, x := range w.Nodes {
-				if n, takesPart := r.planNode(f.node(x.Node), pass); takesPart {
+				if n, takesPart := r.planNode(f, f.node(x.Node), pass); takesPart {
 					planned.Nodes = append(planned.Nodes, n)
 				}
 			}
@@ -172,11 +195,17 @@ func (r *run) buildPlan(f facts, blockers []Reason) MigrationPlan {
 	return p
 }
 
-func (r *run) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart bool) {
+func (r *run) planNode(f facts, n *move.Standing, pass int) (p PlannedNode, takesPart bool) {
 	p = PlannedNode{Node: n.Node, ManageYAML: n.Migration.GetManageYaml(), Hook: n.Migration.GetHook()}
 	m := r.member(n.Node)
+	if file, running := fileSettings(n), runningSettings(n); r.Spec.Goal == Restart && f.keepsProtections && file != nil && running != nil {
+		p.Loads, p.Loses = tlschange.Differences(*running, *file), file.Lacks(running.Protections())
+	}
 	if r.Spec.Goal == Restart || m == nil || m.Origin == (tlschange.Settings{}) {
 		return p, r.Spec.Goal == Restart
+	}
+	if pass == 0 {
+		return planRestoring(p, m, n), m.Weakened
 	}
 	p.Changes = tlschange.Changes(*r.settingsAt(m, pass-1), *r.settingsAt(m, pass), pathsOf(n))
 	return p, len(p.Changes) > 0
@@ -185,7 +214,7 @@ func (r *run) planNode(n *move.Standing, pass int) (p PlannedNode, takesPart boo
 // describeGates describes, for the plan, what gateReasons checks before a pass. The texts are a part of the plan's hash, which
 // Apply compares, so they must not change.
 func (r *run) describeGates(pass int) (out []string) {
-	if r.Spec.Goal == Restart {
+	if r.Spec.Goal == Restart || pass == 0 {
 		return nil
 	}
 	internode := r.changesLinks(pass-1, pass)

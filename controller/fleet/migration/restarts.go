@@ -32,10 +32,7 @@ func (r *run) restartNext(f facts) []Reason {
 	for _, m := range next {
 		waits = append(waits, r.unpreparedReasons(f, m)...)
 	}
-	if waits = slices.Concat(waits, r.lostLinks(f, next, r.Level), f.withoutAgent, f.rolloutGates); len(waits) > 0 {
-		return waits
-	}
-	if waits := r.healthReasons(f, next); len(waits) > 0 {
+	if waits = r.ringReasons(f, next, waits); len(waits) > 0 {
 		return waits
 	}
 	for _, m := range next {
@@ -49,8 +46,23 @@ func (r *run) restartNext(f facts) []Reason {
 	return append(waits, r.restartReasons(f)...)
 }
 
+// ringReasons adds to waits why the ring cannot spare these members now. It can always spare one that is cut off.
+func (r *run) ringReasons(f facts, next []*member, waits []Reason) []Reason {
+	if r.isCutOff(f, next[0]) {
+		return append(waits, slices.DeleteFunc(slices.Clone(f.rolloutGates), func(x Reason) bool { return x.Code != "window" })...)
+	}
+
+	if waits = slices.Concat(waits, r.lostLinks(f, next, r.Level), f.withoutAgent, f.rolloutGates); len(waits) > 0 {
+		return waits
+	}
+	return r.healthReasons(f, next)
+}
+
 // nextMembers returns the members that restart next: up to f.width nodes of the first unfinished wave.
 func (r *run) nextMembers(f facts) (next []*member) {
+	if i := slices.IndexFunc(r.members, func(m *member) bool { return r.isCutOff(f, m) }); i >= 0 {
+		return []*member{r.members[i]}
+	}
 	for _, w := range rollout.Waves(f.nodes) {
 		for _, n := range w.Nodes {
 			if m := r.member(n.Node); !m.Done && len(next) < f.width {
@@ -68,6 +80,9 @@ func (r *run) nextMembers(f facts) (next []*member) {
 func (r *run) unpreparedReasons(f facts, m *member) []Reason {
 	n, name := f.node(m.node), resource.Last(m.node)
 	if why := unfitReasons(n); why != nil {
+		return why
+	}
+	if why := r.weakeningReasons(f, m); why != nil {
 		return why
 	}
 	switch phase := phaseOf(m, n); {

@@ -13,6 +13,7 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // PasswordsNeeded is the code of the reason that SetLogins resolves.
@@ -114,14 +115,14 @@ func (r *run) roleWork(f facts, logins RingLogins, actor string) (w RoleWork, er
 		return w, r.errWrongState(verb, "it is "+r.State)
 	case actor != r.Creator: // the caller becomes a superuser, which a second person may have approved for the creator
 		return w, fault.New(fault.Refused, "not-creator", "only %s, who began this migration, can set its passwords", r.Creator).
-			Do("to take over, run `csm migration abort --reason ...`, then %s; the finished stages stay", r.secureCommand())
+			Do("%s takes it over; until an upgrade is finalized, run `csm migration abort --reason ...` first", r.secureCommand())
 	case !s.RolesWritten && !r.rolesDue():
 		return w, r.errWrongState(verb, "not all nodes accept TLS yet")
 	case len(f.frozen) > 0:
 		return w, fault.New(fault.Refused, "frozen", "%s", slices.Min(slices.Collect(maps.Values(f.frozen))))
 	case s.skips(StageSuperuser):
 		logins.Superuser = nil
-	case logins.Superuser == nil:
+	case logins.Superuser == nil && (logins.Current == nil || logins.Current.Role == tlschange.DefaultRole):
 		return w, fault.New(fault.Invalid, "bad-login", "the new superuser is missing").Do("send its role and password")
 	}
 	asked := slices.ContainsFunc(r.advance(f), func(x Reason) bool { return x.Code == PasswordsNeeded })
@@ -146,6 +147,27 @@ func applyRoles(a *state.Apply, c *clusterv1.RecordMigrationRoles) (*clusterv1.M
 	s.RolesWritten, s.RolesFinished, r.Progress = true, s.RolesFinished || c.Finished, a.Now.UnixMilli()
 	s.Created, s.Covered = union(s.Created, c.Created, maxCreated), union(s.Covered, c.Covered, maxCovered)
 	return r.advanceAndStore(a, func(facts) error { return nil })
+}
+
+// TakeOver lets the actor send the passwords from now on.
+func (m Migrations) TakeOver(ctx context.Context, name, reason, actor string) error {
+	_, err := m.propose(ctx, name, actor, reason, &clusterv1.TakeOverMigration{Migration: name})
+	return err
+}
+
+func applyTakeOver(a *state.Apply, c *clusterv1.TakeOverMigration) (*clusterv1.MigrationReply, error) {
+	r, err := readRun(a.Context(), a.Querier(), c.Migration)
+	if err != nil {
+		return nil, err
+	}
+	if r.Secure == nil || r.Back || r.Ended != 0 {
+		return nil, r.errWrongState("takeOver", "it needs no passwords")
+	}
+
+	a.Touch(state.Updated, r.name)
+	a.Record(controlled.On(r.name).With("verb", "takeOver").With("from", r.Creator))
+	r.Creator = a.Envelope.GetActor()
+	return &clusterv1.MigrationReply{Migration: r.name}, r.write(a)
 }
 
 // union adds role names up to a limit. A role that does not fit blocks its clients' gate, which is the safe side.

@@ -57,6 +57,8 @@ type member struct {
 	Done  bool
 	// Until is when the node's permission to call its restart hook expires. It stays non-zero while the node may be restarting.
 	Until int64
+	// Weakened is true if the node lacked required protections at the start. Origin has them.
+	Weakened bool `json:",omitempty"`
 }
 
 func (r *run) member(node string) *member {
@@ -86,6 +88,11 @@ func (r *run) anyDiffers(from, to int, differ func(a, b tlschange.Settings) bool
 // needsPass reports whether a pass restarts any node.
 func (r *run) needsPass(pass int) bool {
 	return r.Spec.Goal == Restart || r.anyDiffers(pass-1, pass, func(a, b tlschange.Settings) bool { return a != b })
+}
+
+// changesSettings reports whether the run has a pass that a rollback can undo.
+func (r *run) changesSettings() bool {
+	return r.anyDiffers(0, r.Spec.lastPass(), func(a, b tlschange.Settings) bool { return a != b })
 }
 
 // nextLevel returns the level after the current one. It skips passes that change nothing, and reports false at the end.

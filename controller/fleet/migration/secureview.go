@@ -20,6 +20,7 @@ type SecurePlan struct {
 	Warnings  []string       `json:"warnings"`
 	Clients   []SecureClient `json:"clients" doc:"seen in the last 30 days"`
 	SecuredBy string         `json:"securedBy,omitempty" doc:"the migration that has already done all these stages"`
+	Roles     []string       `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 }
 
 // SecureStage is one result of securing a ring.
@@ -75,7 +76,7 @@ func (r *run) describeStages() (out []SecureStage) {
 		case s.skips(x.name):
 			v.State = "skipped"
 		case r.allShow(x, func(m *member) tlschange.Settings { return *r.settingsAt(m, level) }),
-			x.shownBy == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished):
+			slices.Contains(r.Spec.Seen, x.name), x.shownBy == nil && s.RolesWritten && (x.name != StageRetire || s.RolesFinished):
 			v.State = "done"
 		}
 		out = append(out, v)
@@ -98,7 +99,7 @@ func (r *run) secureProgress() *SecureProgress {
 }
 
 // securePlan also blocks p while an agent has yet to list its clients for the first time.
-func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan, now time.Time) (*SecurePlan, error) {
+func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan, roles *RingRoles, now time.Time) (*SecurePlan, error) {
 	f, err := readFacts(ctx, q, r.Spec, now)
 	if err != nil {
 		return nil, err
@@ -108,7 +109,11 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 	}
 	v := &SecurePlan{Stages: r.describeStages(), Quiet: r.Spec.Quiet.String(), Clients: []SecureClient{}}
 	for _, pass := range p.Passes {
-		v.Restarts += len(pass.Nodes)
+		for _, n := range pass.Nodes {
+			if !n.NoRestart {
+				v.Restarts++
+			}
+		}
 	}
 	v.Warnings = append([]string{}, r.warnings(f, v.Restarts)...)
 	impact := r.impactOnClients(tlschange.Encrypt, tlschange.Require)
@@ -117,13 +122,33 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 			v.Clients = append(v.Clients, SecureClient{c.Address, c.User, driverOf(c), r.needsOf(c, impact)})
 		}
 	}
-	earlier, err := readRuns(ctx, q, `cluster = ?1 AND end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1)`, r.Spec.Cluster)
-	if i := slices.IndexFunc(earlier, func(x *run) bool { return x.Secure != nil }); i >= 0 && v.Restarts+len(p.Blockers) == 0 {
-		if x := earlier[i]; x.State == Done && len(x.members) == len(r.members) && !slices.ContainsFunc(x.Secure.Skipped, r.Secure.runs) {
-			v.SecuredBy, v.Stages = x.name, x.describeStages()
-		}
+
+	if roles != nil {
+		v.Roles = roles.Names
+	} else if len(r.Spec.Seen) > 0 {
+		v.Warnings = append(v.Warnings, "CSM cannot read the roles now, so it relies on the agents' last attempts to log in")
+	}
+
+	earlier, err := endedRuns(ctx, q, r.Spec.Cluster)
+	i := slices.IndexFunc(earlier, func(x *run) bool { return x.Secure != nil })
+	if i >= 0 && len(p.Passes)+len(p.Blockers) == 0 && r.addsNothing(f, earlier[i], roles != nil) {
+		v.SecuredBy, v.Stages = earlier[i].name, earlier[i].describeStages()
 	}
 	return v, err
+}
+
+// addsNothing reports whether a run without passes would leave roles and required protections as an earlier run did.
+func (r *run) addsNothing(f facts, earlier *run, rolesKnown bool) bool {
+	if earlier.State != Done || slices.ContainsFunc(earlier.Secure.Skipped, r.Secure.runs) {
+		return false
+	}
+	if !f.keepsProtections {
+		return len(earlier.members) == len(r.members)
+	}
+
+	isNew := func(name string) bool { return !slices.Contains(f.required, name) }
+	rolesDiffer := rolesKnown && len(r.Secure.roleStages()) > 0 || r.Secure.runs(StageRetire)
+	return !rolesDiffer && !slices.ContainsFunc(r.promised(), isNew) && !f.isForgotten
 }
 
 func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
@@ -151,12 +176,14 @@ func (r *run) warnings(f facts, restarts int) (out []string) {
 		sizes[n.Datacenter]++
 	}
 	warn(s.Alone && restarts > 0, "the ring has one node, so each restart is an outage")
+	warn(r.firstPass() == 0 && restarts > 0, "pass 0 does not wait for clients: any that rely on a weakened node lose their access")
+	warn(s.RetiresAgain, "the role cassandra is retired again at once: any client that uses it loses its access")
 	warn(!s.Alone && s.runs(StageLogins) && s.skips(StageReplication),
 		"unless system_auth has three replicas, logins fail while a node restarts")
 	for _, m := range r.members {
 		n := f.node(m.node)
 		warn(!s.Alone && restarts > 0 && sizes[n.Datacenter] < 3,
-			"%s has fewer than three nodes, so logins and quorum queries there can fail while one restarts", n.Datacenter)
+			"%s has fewer than three nodes, so logins and quorum queries there can fail while one restarts or is down", n.Datacenter)
 		warn(!s.Alone && s.runs(StageCertificates) && m.Origin.HasLogins() && !m.Origin.Client.AcceptsTLS(),
 			"CSM can replicate system_auth only after pass 1; with fewer than three replicas, logins fail during that pass")
 		warn(s.runs(StagePermissions) && exposesSystemAuth(n.Version),

@@ -72,6 +72,8 @@ type securing struct {
 	Canaries, Cleared []string
 	// These turn true in this order. Finishing begins after the last restart.
 	RolesWritten, Finishing, RolesFinished, Proving bool
+	// RetiresAgain is true if an earlier run retired the role cassandra, and the cluster still requires that.
+	RetiresAgain bool `json:",omitempty"`
 }
 
 func checkStages(names []string) error {
@@ -99,7 +101,7 @@ func (r *run) chooseStages() {
 	s := &securing{Alone: len(r.members) == 1}
 	for _, x := range stages {
 		switch {
-		case r.allShow(x, func(m *member) tlschange.Settings { return m.Origin }):
+		case r.allShow(x, func(m *member) tlschange.Settings { return m.Origin }), slices.Contains(r.Spec.Seen, x.name):
 			s.Had = append(s.Had, x.name)
 		case slices.Contains(r.Spec.Skip, x.name) || slices.ContainsFunc(x.needs, s.skips):
 			s.Skipped = append(s.Skipped, x.name)
@@ -167,9 +169,9 @@ func (r *run) secureBlockers(f facts) (out []Reason) {
 		switch file := fileSettings(n); {
 		case !file.Access.Known():
 			block("agent", "its agent is too old to turn on logins", "upgrade the agent")
-		case !runningSettings(n).Access.Known():
+		case !r.member(n.Node).Weakened && !runningSettings(n).Access.Known():
 			block("node-problem", "its running authorizer is unknown", "restart the node")
-		case foreign && !slices.Contains(r.Spec.Skip, StageCertificates):
+		case foreign && !slices.Contains(r.Spec.Skip, StageCertificates) && (len(f.required) == 0 || r.changesSettings()):
 			block("not-adopted", "it has a certificate of another CA", "run `csm cluster adopt "+resource.Last(r.Spec.Cluster)+"` first")
 		case len(roleStages) == 0:
 		case file.HasLogins() && file.Authenticator != tlschange.Passwords:

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -46,6 +47,8 @@ func Module() state.Module {
 			state.HandleSince(r, nodetarget.Since, applyAdvance)
 			state.HandleSince(r, nodetarget.Since, applySet)
 			state.HandleSince(r, schemaSecure, applyRoles)
+			state.HandleSince(r, protection.Schema, applyInherit)
+			state.HandleSince(r, protection.Schema, applyTakeOver)
 		},
 		TenantData: []state.TenantData{{Tables: "ring_migrations.name migration_members.node migration_targets.node",
 			Readable: "Migrations to mutual TLS, with their reasons"}},

@@ -117,10 +117,10 @@ func (r *run) toMigration() Migration {
 		CreateTime: state.Time(r.Created), StateTime: state.Time(r.Since), EndTime: state.Time(r.Ended), Revision: r.revision,
 		Secure: r.secureProgress(), progressTime: state.Time(max(r.Since, r.Progress))}
 	next, more := r.nextLevel()
-	for pass := 1; pass <= r.Spec.lastPass(); pass++ {
+	for pass := r.firstPass(); pass <= r.Spec.lastPass(); pass++ {
 		p := MigrationPass{pass, r.passTitle(pass), "pending"}
 		switch {
-		case !r.needsPass(pass):
+		case pass > 0 && !r.needsPass(pass):
 			continue
 		case r.passInProgress() && pass == r.passTo(r.Level):
 			p.State = "running"

@@ -29,10 +29,10 @@ var (
 		Causes: []*health.Kind{health.LeafExpires}, Doc: "No controller has heard the agent for 40 seconds."})
 	// CassandraStopped is the cause of the kinds that need Cassandra.
 	CassandraStopped = health.Define(health.Kind{Type: "cassandra-stopped", Scope: health.Node,
-		Severity: health.Warning, Check: health.CheckAgents, Advice: true, Outage: true,
+		Severity: health.Warning, Check: health.CheckCassandra, Advice: true, Outage: true,
 		Doc: "Cassandra has run on the node, and none of its ports listens now."})
 	cassandraStarting = health.Define(health.Kind{Type: "cassandra-starting", Scope: health.Node,
-		Severity: health.Info, Check: health.CheckAgents,
+		Severity: health.Info, Check: health.CheckCassandra,
 		Doc: "Cassandra runs, but not all its ports listen: it is starting, joining, draining or leaving."})
 )
 

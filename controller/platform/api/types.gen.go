@@ -873,6 +873,19 @@ type ClusterChange struct {
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
 }
 
+type ClusterProtections struct {
+	Actor       string       `json:"actor,omitzero"`
+	Cluster     string       `json:"cluster"`
+	Conditions  []Condition  `json:"conditions"` // what differs, with its remedy
+	DeclareTime time.Time    `json:"declareTime,omitzero"`
+	Nodes       int          `json:"nodes"`
+	Protections []Protection `json:"protections"`
+	Proving     []string     `json:"proving"` // running nodes that have yet to answer the newest prove
+	Reason      string       `json:"reason,omitzero"`
+	Repairing   []string     `json:"repairing"` // connected nodes that have yet to answer the newest repair
+	WeakerFiles []WeakerFile `json:"weakerFiles"`
+}
+
 type ClusterSummary struct {
 	Cluster        string          `json:"cluster"`
 	Findings       []DoctorFinding `json:"findings,omitzero"`   // of the cluster and its CA; only if the request names the cluster
@@ -2550,6 +2563,11 @@ type NodeRoute struct {
 	Running   bool   `json:"running"`
 }
 
+type NodeSettings struct {
+	Keys []KeyChange `json:"keys"`
+	Node string      `json:"node"`
+}
+
 type NodeView struct {
 	Datacenter string    `json:"datacenter,omitzero"`
 	Detail     string    `json:"detail,omitzero"`
@@ -2661,8 +2679,11 @@ type PlanMember struct {
 
 type PlannedNode struct {
 	Changes    []KeyChange `json:"changes,omitzero"`
-	Hook       bool        `json:"hook"`       // a hook restarts the node; otherwise the operator does
-	ManageYaml bool        `json:"manageYaml"` // the agent edits cassandra.yaml; otherwise the operator does
+	Hook       bool        `json:"hook"`               // a hook restarts the node; otherwise the operator does
+	Loads      []KeyChange `json:"loads,omitzero"`     // how the restart changes the running node; only for pass 0 and the goal restart
+	Loses      []string    `json:"loses,omitzero"`     // the protections that the restart turns off
+	ManageYaml bool        `json:"manageYaml"`         // the agent edits cassandra.yaml; otherwise the operator does
+	NoRestart  bool        `json:"noRestart,omitzero"` // only the file changes
 	Node       string      `json:"node"`
 }
 
@@ -2763,9 +2784,22 @@ type ProposedStep struct {
 type Protection struct {
 	Name     string    `json:"name"`
 	Nodes    int       `json:"nodes"`             // nodes that run with it
-	State    string    `json:"state"`             // by the settings that Cassandra runs with; on needs a report of every node (known values: on, partly, off, unknown)
-	TestTime time.Time `json:"testTime,omitzero"` // when every node last refused an attempt without it
+	Proof    string    `json:"proof,omitzero"`    // absent if the controllers keep it
+	Required bool      `json:"required"`          // CSM tries it continuously, and pages if it is lost
+	State    string    `json:"state"`             // on needs a current report of every node (known values: on, partly, off, unknown)
+	TestTime time.Time `json:"testTime,omitzero"` // the oldest of the nodes' last reported attempts; absent unless all passed
 	Title    string    `json:"title"`
+	Untested string    `json:"untested,omitzero"` // the first node without a result, and why
+}
+
+type ProtectionsToKeep struct {
+	Names  []string `json:"names,omitzero"` // default: those that all nodes run with
+	Reason string   `json:"reason,omitzero"`
+}
+
+type ProtectionsToLower struct {
+	Names  []string `json:"names"` // those that need them end too
+	Reason string   `json:"reason"`
 }
 
 type ProviderCheck struct {
@@ -3772,6 +3806,7 @@ type SecurePlan struct {
 	Clients   []SecureClient `json:"clients"`            // seen in the last 30 days
 	Quiet     string         `json:"quiet"`              // how long clients are watched before each step that could cut them off
 	Restarts  int            `json:"restarts"`           // of single nodes, in all passes
+	Roles     []string       `json:"roles,omitzero"`     // the roles that the ring has, if CSM can read them
 	SecuredBy string         `json:"securedBy,omitzero"` // the migration that has already done all these stages
 	Stages    []SecureStage  `json:"stages"`
 	Warnings  []string       `json:"warnings"`
@@ -3805,6 +3840,11 @@ type SecureStart struct {
 	Reason   string   `json:"reason"`
 	Skip     []string `json:"skip,omitzero"`    // stages to leave out, with those that need them
 	Windows  []string `json:"windows,omitzero"` // nodes restart only then, UTC
+}
+
+type SecuredSettings struct {
+	InForce bool           `json:"inForce"` // if false, a node must get them only through the passes of a migration
+	Nodes   []NodeSettings `json:"nodes"`
 }
 
 type SelfRenewal struct {
@@ -4473,6 +4513,12 @@ type WaveView struct {
 	State string     `json:"state"` // (known values: pending, open, done)
 	Title string     `json:"title"`
 	Why   string     `json:"why"`
+}
+
+type WeakerFile struct {
+	Changes []KeyChange `json:"changes"` // the options that a repair sets
+	Node    string      `json:"node"`
+	Problem string      `json:"problem,omitzero"` // why the agent cannot repair it
 }
 
 type WebAuthnOptions struct {

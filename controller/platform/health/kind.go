@@ -63,13 +63,14 @@ const (
 	CheckControllers = "controllers"
 	CheckExpiry      = "expiry"
 	CheckAgents      = "agents"
+	CheckCassandra   = "cassandra"
 	CheckFreeze      = "freeze"
 	CheckAddresses   = "addresses"
 	CheckRules       = "rules"
 )
 
 // Checks lists the parts of `csm check`, the most urgent first.
-var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckFreeze, CheckAddresses, CheckRules}
+var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckCassandra, CheckFreeze, CheckAddresses, CheckRules}
 
 // Alerting says how a condition becomes an alert.
 type Alerting int

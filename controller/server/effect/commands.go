@@ -112,6 +112,8 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 		// Reaching a ring's data.
 	case *clusterv1.StartMigration:
 		return when(c.Spec.GetGoal() == migration.Secure, plan.ReachData, c.Spec.GetCluster(), "migration:secure"), nil
+	case *clusterv1.TakeOverMigration:
+		return always(plan.ReachData, resource.Parent(c.Migration), "migration:secure"), nil
 	case *clusterv1.BeginBundleVersion:
 		return always(plan.ReachData, tenantOf(c.Name), makeBundle), nil
 	case *clusterv1.ExtendBundleVersion:

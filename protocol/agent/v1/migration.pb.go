@@ -390,8 +390,9 @@ type MigrationFacts struct {
 	Links *LinkCheck `protobuf:"bytes,10,opt,name=links,proto3" json:"links,omitempty"`
 	// Truststore that client_encryption_options must name before it asks for certificates; empty if it already does.
 	ClientTruststore string `protobuf:"bytes,11,opt,name=client_truststore,json=clientTruststore,proto3" json:"client_truststore,omitempty"`
-	// Both are absent from older agents, and while the node has no protections to keep.
-	Guard         *GuardFacts       `protobuf:"bytes,210,opt,name=guard,proto3" json:"guard,omitempty"`
+	// Absent from older agents, and while the node has no protections to keep.
+	Guard *GuardFacts `protobuf:"bytes,210,opt,name=guard,proto3" json:"guard,omitempty"`
+	// Absent from older agents.
 	Proofs        *ProtectionProofs `protobuf:"bytes,211,opt,name=proofs,proto3" json:"proofs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podscli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationcli"
@@ -73,6 +74,7 @@ func Root() *cobra.Command {
 		rolloutcli.Command,
 		rotationcli.Command,
 		migrationcli.Command,
+		under(protectioncli.Command, migrationcli.Export),
 		under(issuancecli.Command, rulescli.Template, rulescli.Policy, offlinecli.Command),
 		acmecli.Command,
 		under(authoritycli.Command, ceremonycli.Command),
@@ -99,7 +101,7 @@ func Root() *cobra.Command {
 // aboutCluster lists the commands and groups that act on one cluster.
 var aboutCluster = []string{"status", "doctor", "cluster", "node list", "node push", "gateway list", "rollout", "rotation", "migration",
 	"db apply", "db check", "db connect", "db disconnect", "db export", "db observe", "db plan", "db status", "db access list",
-	"db review list"}
+	"db review list", "protection"}
 
 // aboutTenant lists the exceptions within those groups.
 var aboutTenant = []string{"cluster list", "cluster trust list"}

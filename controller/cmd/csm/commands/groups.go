@@ -12,7 +12,7 @@ import (
 
 // groups sorts the top-level commands for `csm --help`.
 var groups = []struct{ title, commands string }{
-	{"Clusters", "cluster node migration rollout rotation"},
+	{"Clusters", "cluster node protection migration rollout rotation"},
 	{"Applications", "app db bundle gateway pipeline"},
 	{"Certificates", "certificate ca acme inventory"},
 	{"People", "user access approval tenant account context"},

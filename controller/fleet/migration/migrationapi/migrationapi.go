@@ -24,15 +24,16 @@ var permissions = rest.Permissions{
 }
 
 // Feature returns the routes, the loop, the condition and the metrics of migrations.
-func Feature(env feature.Env, writeRoles migration.RoleWriter) feature.Feature {
-	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock}
+func Feature(env feature.Env, readRoles migration.RoleReader, writeRoles migration.RoleWriter) feature.Feature {
+	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles}
 	return feature.Feature{Permissions: permissions, Events: migration.Events, Diagnose: m.Waits,
 		Routes:     func(a *rest.API) { api{a, m, writeRoles}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },
 		Metrics:    []feature.Metrics{metrics(m)},
 		Loops: []feature.Loop{{Name: "carry on migrations", AfterRestore: feature.Held, Leader: true, Every: time.Second,
 			Rest: 50 * time.Millisecond, Sparing: true,
-			Wake: []string{ring.HealthSignal, nodetarget.ReportSignal}, Run: m.Watch}}}
+			Wake: []string{ring.HealthSignal, nodetarget.ReportSignal}, Run: m.Watch},
+			{Name: "inherit protections", AfterRestore: feature.Held, Leader: true, Every: 10 * time.Second, Run: m.InheritProtections}}}
 }
 
 var migrationHalted = health.Define(health.Kind{Type: "migration-halted", Scope: health.Cluster,

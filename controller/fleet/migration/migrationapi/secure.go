@@ -34,6 +34,33 @@ func (s api) secureRoutes() {
 		"secureMigration")
 	rest.Handle(s.API, operation("setMigrationLogins", http.MethodPost, "/{migration}:setLogins",
 		"Write the roles of a ring that is being secured; the passwords are not stored"), "migration:secure", s.setLogins)
+
+	rest.Handle(s.API, operation("takeOverMigration", http.MethodPost, "/{migration}:takeOver",
+		"Become the person who sends the passwords of a ring that is being secured"), "migration:secure", s.takeOver)
+	s.Dangerous(rest.Approvable(plan.ReachData, "take over", "the requester becomes a superuser of the ring"), "takeOverMigration")
+
+	export := operation("getSecuredSettings", http.MethodGet, "", "Get the security settings that each node's cassandra.yaml must have")
+	export.Path = "/v1/tenants/{tenant}/clusters/{cluster}/securedSettings"
+	rest.Handle(s.API, export, "migration:get", s.securedSettings)
+}
+
+func (s api) takeOver(ctx context.Context, in *struct {
+	MigrationPath
+	rest.Created
+	Body MigrationControl
+}) (*rest.One[Migration], error) {
+	if err := rest.Effect(s.migrations.TakeOver(ctx, in.name(), in.Body.Reason, rest.Actor(ctx))); err != nil {
+		return nil, err
+	}
+	return s.one(ctx, in.name())
+}
+
+func (s api) securedSettings(ctx context.Context, in *struct {
+	rest.ClusterPath
+	rest.Read
+}) (*rest.Body[migration.SecuredSettings], error) {
+	settings, err := s.migrations.SecuredSettings(ctx, in.Name())
+	return &rest.Body[migration.SecuredSettings]{Body: settings}, err
 }
 
 func (s api) secureSpec(ctx context.Context, cluster string, b SecureBody) (migration.Spec, error) {

@@ -1,6 +1,8 @@
 package migrationcli
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
@@ -8,7 +10,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -36,6 +43,91 @@ func (f format) value(c api.KeyChange) string {
 	return c.To
 }
 
+// destination holds the flags that say where and how settings are exported.
+type destination struct{ dir, format string }
+
+func (d *destination) addFlags(c *cobra.Command, what string) {
+	c.Flags().StringVar(&d.dir, "out-dir", "", "write the settings of "+what+" into this folder, for configuration management")
+	c.Flags().StringVar(&d.format, "format", "ansible", "format of those files: ansible (host variables) or puppet (Hiera data)")
+}
+
+func (d destination) check() error {
+	if _, known := formats[d.format]; !known {
+		return fault.New(fault.Invalid, "bad-format", "--format %.40q is not known", d.format).Do("use ansible or puppet")
+	}
+	return nil
+}
+
+// writePasses exports a plan if a folder was named.
+func (d destination) writePasses(s *cli.Session, p api.MigrationPlan) error {
+	if d.dir == "" {
+		return nil
+	}
+
+	p.Passes = slices.DeleteFunc(slices.Clone(p.Passes), func(pass api.PlannedPass) bool { return pass.Number == 0 })
+	if err := export(p, d.dir, formats[d.format]); err != nil {
+		return err
+	}
+	if p.Secure == nil {
+		s.Say("wrote %d passes into %s", len(p.Passes), d.dir)
+		return nil
+	}
+
+	if len(p.Passes) > 0 {
+		s.Say("wrote %d passes into %s; apply each only when the migration asks for it", len(p.Passes), d.dir)
+		return nil
+	}
+	_, err := d.writeSecured(s, p.Cluster)
+	return err
+}
+
+// writeSecured writes DIR/NODE.yaml.
+func (d destination) writeSecured(s *cli.Session, cluster string) (json.RawMessage, error) {
+	settings, raw, err := cli.Get(s, op.GetSecuredSettings(cluster))
+	if err != nil {
+		return nil, err
+	}
+
+	for _, n := range settings.Nodes {
+		if err := formats[d.format].write(d.dir, n.Node, n.Keys); err != nil {
+			return nil, err
+		}
+	}
+	s.Say("wrote the secured settings into %s, one file for each node (%d)", d.dir, len(settings.Nodes))
+
+	if !settings.InForce {
+		s.Say("warning: %s is not secured yet, and a node that starts with these settings is cut off. "+
+			"`csm cluster secure %[1]s --out-dir DIR` writes the passes that lead there.", resource.Last(cluster))
+	}
+	return raw, nil
+}
+
+// Export is the verb export of the noun protection.
+func Export(a *cli.App) *cobra.Command {
+	var d destination
+	c := &cobra.Command{Use: "export", Short: "Write the secured settings of each node as variables for Ansible or Puppet",
+		Long:    "The files hold all keys that securing sets, and no password. The command works before, during and after securing.",
+		Example: "  csm protection export prod-eu --out-dir host_vars\n  csm protection export prod-eu --out-dir nodes --format puppet"}
+	d.addFlags(c, "each node")
+
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		switch {
+		case d.check() != nil:
+			return d.check()
+		case d.dir == "" && s.Machine():
+			return cli.PrintGet(s, op.GetSecuredSettings(cluster), func(*cli.Session, api.SecuredSettings) ui.View { return ui.View{} })
+		case d.dir == "":
+			return fault.New(fault.Invalid, "usage", "name a folder with --out-dir").Do("or print the settings with -o json")
+		}
+
+		raw, err := d.writeSecured(s, cluster)
+		if err != nil || !s.Machine() {
+			return err
+		}
+		return s.PrintRaw(raw, ui.View{})
+	})
+}
+
 // export writes dir/pass-N/NODE.yaml. Each file includes the earlier passes, because a tool merges it into the original
 // settings and not into the node's present file.
 func export(p api.MigrationPlan, dir string, f format) error {
@@ -44,16 +136,32 @@ func export(p api.MigrationPlan, dir string, f format) error {
 		for _, n := range pass.Nodes {
 			changes[n.Node] = append(changes[n.Node], n.Changes...)
 		}
-		folder := filepath.Join(dir, fmt.Sprintf("pass-%d", pass.Number))
-		err := os.MkdirAll(folder, 0o755)
+
 		for node, all := range changes {
-			if err == nil && len(all) > 0 {
-				err = os.WriteFile(filepath.Join(folder, filepath.Base(resource.Last(node))+".yaml"), []byte(f.render(all)), 0o644)
+			if err := f.write(filepath.Join(dir, fmt.Sprintf("pass-%d", pass.Number)), node, all); err != nil {
+				return err
 			}
 		}
-		if err != nil {
-			return fault.New(fault.Invalid, "cannot-write", "cannot write the plan: %v", err).Do("name another folder with --out-dir")
-		}
+	}
+	return nil
+}
+
+// header begins each exported file.
+const header = "# Written by csm"
+
+// write never replaces a file that the operator wrote, such as a host's other variables.
+func (f format) write(dir, node string, changes []api.KeyChange) error {
+	file := filepath.Join(dir, filepath.Base(resource.Last(node))+".yaml")
+	err := os.MkdirAll(dir, 0o755)
+	if present, _ := readSmall(file); len(present) > 0 && !bytes.HasPrefix(present, []byte(header)) { // a missing file is empty
+		err = fmt.Errorf("%s exists, and csm did not write it", file)
+	}
+
+	if err == nil && len(changes) > 0 {
+		err = os.WriteFile(file, []byte(f.render(changes)), 0o644)
+	}
+	if err != nil {
+		return fault.New(fault.Invalid, "cannot-write", "cannot write the settings: %v", err).Do("name another folder with --out-dir")
 	}
 	return nil
 }
@@ -67,7 +175,7 @@ func (f format) render(changes []api.KeyChange) string {
 		sections[c.Section][c.Key] = f.value(c)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "# Written by csm migration plan. Merge it recursively into the settings of cassandra.yaml.\n%s:\n", f.variable)
+	fmt.Fprintf(&b, header+". Merge it recursively into the settings of cassandra.yaml.\n%s:\n", f.variable)
 	for _, section := range slices.Sorted(maps.Keys(sections)) {
 		indent := "  "
 		if section != "" {

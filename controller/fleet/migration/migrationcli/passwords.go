@@ -32,6 +32,10 @@ type passwords struct {
 	currentFile string
 	// saved is the content of file.
 	saved api.RingLogins
+	// unsent are the roles whose passwords this run has made, until the ring has them.
+	unsent []string
+	// wantsSuperuser is true if --new-superuser was given.
+	wantsSuperuser bool
 }
 
 func (p *passwords) addFlags(c *cobra.Command) {
@@ -61,7 +65,7 @@ func (p *passwords) load(cluster string) error {
 				Do("name a file that holds it with --password-file")
 		}
 	}
-	p.file = cmp.Or(p.file, cluster+"-passwords.json")
+	p.file, p.wantsSuperuser = cmp.Or(p.file, cluster+"-passwords.json"), p.newSuperuser != ""
 	data, err := readSmall(p.file)
 	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(data, []byte("\ufeff"))))
 	if decoder.DisallowUnknownFields(); err == nil && decoder.Decode(&p.saved) != nil {
@@ -97,13 +101,52 @@ func (p *passwords) hasApp(role string) bool {
 	return slices.ContainsFunc(p.saved.Applications, func(l api.RingLogin) bool { return l.Role == role })
 }
 
+// writesRoles reports whether a stage is pending for which CSM needs a superuser.
+func writesRoles(stages []api.SecureStage) bool {
+	return slices.ContainsFunc([]string{"replication", "superuser", "logins", "permissions", "retire"},
+		func(name string) bool { return stateOf(stages, name) == "pending" })
+}
+
+// hasSuperuser reports whether the operator holds the password of the new superuser, or of one that makes it needless.
+func (p *passwords) hasSuperuser(stages []api.SecureStage) bool {
+	return p.saved.Superuser != nil || p.current.Role == p.newSuperuser ||
+		p.current.Role != tlschange.DefaultRole && stateOf(stages, "superuser") == "done"
+}
+
+// createsSuperuser reports whether the run needs a new password for the superuser. written are the roles that it has set.
+func (p *passwords) createsSuperuser(stages []api.SecureStage, written []string) bool {
+	state := stateOf(stages, "superuser")
+	return !p.hasSuperuser(stages) && state != "skipped" &&
+		(state == "pending" || p.wantsSuperuser && writesRoles(stages) || slices.Contains(written, p.newSuperuser))
+}
+
+// checkLogins refuses, before anything changes, a plan that could not finish with these logins.
+func (p *passwords) checkLogins(plan *api.SecurePlan) error {
+	const remedy = "name the saved file with --passwords FILE, or add --superuser ROLE --password-file FILE, " +
+		"or create another superuser with --new-superuser NAME"
+
+	switch creates := p.createsSuperuser(plan.Stages, nil); {
+	case !writesRoles(plan.Stages) && len(plan.Roles) > 0 && len(p.newApps(plan.Roles)) > 0:
+		return fault.New(fault.Refused, "nothing-to-do", "this plan writes no roles, so --app adds none").Do("see `csm db grant --help`")
+	case creates && slices.Contains(plan.Roles, p.newSuperuser):
+		return fault.New(fault.Conflict, "role-exists", "the cluster has a role %q, and %s lacks its password", p.newSuperuser, p.file).Do(remedy)
+	case !creates && writesRoles(plan.Stages) && stateOf(plan.Stages, "superuser") == "done" && !p.hasSuperuser(plan.Stages):
+		return fault.New(fault.Refused, "superuser-needed", "this plan changes roles, and %s has no superuser's password", p.file).Do(remedy)
+	}
+	return nil
+}
+
 // generate adds the missing passwords to the file.
-func (p *passwords) generate(s *cli.Session, stages []api.SecureStage, written []string) error {
+func (p *passwords) generate(s *cli.Session, stages []api.SecureStage, written []string, rolesWritten bool) error {
+	if !writesRoles(stages) && !rolesWritten {
+		return nil
+	}
+
 	added := p.newApps(written)
 	for _, name := range added {
 		p.saved.Applications = append(p.saved.Applications, api.RingLogin{Role: name, Password: rand.Text()})
 	}
-	if p.saved.Superuser == nil && stateOf(stages, "superuser") != "skipped" {
+	if p.createsSuperuser(stages, written) {
 		if slices.Contains(written, p.newSuperuser) {
 			err := s.Confirm(cli.Change{Verb: "replace the password of", Name: p.newSuperuser,
 				Effects: []string{p.file + " does not have it; if another file does, stop here and use --passwords"}})
@@ -116,18 +159,51 @@ func (p *passwords) generate(s *cli.Session, stages []api.SecureStage, written [
 	if len(added) == 0 {
 		return nil
 	}
-	data, _ := json.MarshalIndent(p.saved, "", "  ") // cannot fail for strings
-	if err := atomicfile.Replace(p.file, append(data, '\n'), 0o600); err != nil {
+
+	if err := p.save(); err != nil {
 		return fault.Wrap(err, fault.Invalid, "bad-passwords", "cannot write %s", p.file).Do("name another file with --passwords")
 	}
+	p.unsent = added
 	s.Say("saved the passwords of %s in %s", strings.Join(added, ", "), p.file)
 	return nil
 }
 
+func (p *passwords) save() error {
+	if p.saved.Superuser == nil && len(p.saved.Applications) == 0 {
+		return os.Remove(p.file)
+	}
+
+	data, _ := json.MarshalIndent(p.saved, "", "  ") // cannot fail for strings
+	return atomicfile.Replace(p.file, append(data, '\n'), 0o600)
+}
+
+// withdraw takes the passwords that the ring never got out of the file.
+func (p *passwords) withdraw(s *cli.Session) {
+	if len(p.unsent) == 0 {
+		return
+	}
+
+	isUnsent := func(l api.RingLogin) bool { return slices.Contains(p.unsent, l.Role) }
+	p.saved.Applications = slices.DeleteFunc(p.saved.Applications, isUnsent)
+	if p.saved.Superuser != nil && isUnsent(*p.saved.Superuser) {
+		p.saved.Superuser = nil
+	}
+
+	if err := p.save(); err != nil {
+		s.Say("warning: the passwords of %s in %s do not work, and cannot be removed: %v", strings.Join(p.unsent, ", "), p.file, err)
+		return
+	}
+	s.Say("removed the unused passwords of %s from %s", strings.Join(p.unsent, ", "), p.file)
+}
+
+// request prefers --password-file to the saved password of the same role, which may have been changed since.
 func (p *passwords) request() api.RingLogins {
 	out := p.saved
 	if p.current.Password != "" {
 		out.Current = &p.current
+	}
+	if p.current.Role == p.newSuperuser {
+		out.Superuser = nil
 	}
 	return out
 }

@@ -31,6 +31,9 @@ func addFlags(c *cobra.Command, r *api.MigrationBody) {
 
 // startLine returns the command that starts the plan.
 func startLine(r api.MigrationBody, p api.MigrationPlan) string {
+	if r.Goal == "secure" {
+		return "csm cluster secure " + resource.Last(p.Cluster)
+	}
 	words := []string{"csm", "migration", "start", "-c", resource.Last(p.Cluster)}
 	add := func(given bool, flag ...string) {
 		if given {
@@ -52,6 +55,9 @@ func readPlan(s *cli.Session, r api.MigrationBody) (p api.MigrationPlan, raw jso
 	if err != nil {
 		return p, nil, err
 	}
+	if r.Goal == "secure" {
+		return cli.Get(s, op.PlanSecureMigration(cluster, api.SecureBody{Quiet: r.Quiet, Windows: r.Windows}))
+	}
 	return cli.Get(s, op.PlanMigration(cluster, r))
 }
 
@@ -65,27 +71,23 @@ func blockedError(p api.MigrationPlan) error {
 
 func planCommand(a *cli.App) *cobra.Command {
 	var r api.MigrationBody
-	var out, format string
+	var out destination
 	c := &cobra.Command{Use: "plan", Short: "Show what each pass changes in each cassandra.yaml", Args: cobra.NoArgs,
 		Long: "Nothing is changed or stored. While a migration runs, the command shows the plan of that one.\n" +
 			"Exit code 3 means that a migration cannot start now.",
 		Example: "  csm migration plan -c prod-eu --quiet-period 168h\n  csm migration plan -c prod-eu --out-dir vars --format puppet"}
 	addFlags(c, &r)
-	c.Flags().StringVar(&out, "out-dir", "", "write the settings of each pass and node into this folder, for configuration management")
-	c.Flags().StringVar(&format, "format", "ansible", "format of those files: ansible (host variables) or puppet (Hiera data)")
+	out.addFlags(c, "each pass and node")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		if _, known := formats[format]; !known {
-			return fault.New(fault.Invalid, "bad-format", "--format %.40q is not known", format).Do("use ansible or puppet")
+		if err := out.check(); err != nil {
+			return err
 		}
 		p, raw, err := readPlan(s, r)
 		if err != nil {
 			return err
 		}
-		if out != "" {
-			if err := export(p, out, formats[format]); err != nil {
-				return err
-			}
-			s.Say("wrote %d passes into %s", len(p.Passes), out)
+		if err := out.writePasses(s, p); err != nil {
+			return err
 		}
 		if err := s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, startLine(r, p))}); err != nil {
 			return err
@@ -130,12 +132,21 @@ func planText(p api.MigrationPlan, start string) string {
 
 func nodeText(n api.PlannedNode) string {
 	who := map[bool]string{true: "the hook restarts", false: "you restart"}[n.Hook]
+	if n.NoRestart {
+		who = "no restart"
+	}
 	if len(n.Changes) > 0 {
 		who = map[bool]string{true: "the agent edits, ", false: "you edit, "}[n.ManageYaml] + who
 	}
 	text := " (" + who + ")\n"
 	for _, c := range n.Changes {
 		text += "    " + keyChange(c).String() + "\n"
+	}
+	for _, c := range n.Loads {
+		text += "    the restart loads from cassandra.yaml: " + keyChange(c).String() + "\n"
+	}
+	if len(n.Loses) > 0 {
+		text += "    warning: the restart turns off " + strings.Join(n.Loses, ", ") + "\n"
 	}
 	return text
 }
@@ -155,6 +166,9 @@ func startCommand(a *cli.App) *cobra.Command {
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if err := s.NeedReason(); err != nil {
 			return err
+		}
+		if r.Goal == "secure" {
+			return fault.New(fault.Invalid, "bad-goal", "securing needs passwords, so it has a command of its own").Do("run `csm cluster secure`")
 		}
 		p, _, err := readPlan(s, r)
 		switch {

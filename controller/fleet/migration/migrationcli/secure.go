@@ -1,6 +1,7 @@
 package migrationcli
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -28,6 +30,7 @@ type securing struct {
 	*cli.Session
 	passwords
 	cluster string
+	out     destination
 	body    api.SecureBody
 	names   []fleetcli.KeptNames
 	m       api.Migration
@@ -41,20 +44,23 @@ func Secure(a *cli.App) *cobra.Command {
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "secure shows a plan, asks once, and shows progress. It waits for each client that a stage would cut off.\n" +
 			"It saves the new passwords in a file; CSM keeps no copy. After Ctrl-C, run it again with that file.\n" +
-			"`csm migration` pauses it, allows clients and goes back.\n\n" +
-			"Exit codes: 0 secured, 1 halted, 3 blocked or not confirmed, 6 the plan is outdated, 9 paused or --timeout ended first.",
+			"`csm migration` pauses it, allows clients and goes back.\n" +
+			"On a secured cluster it does only what is missing, and tries each protection again.\n\n" +
+			"Exit codes: 0 secured, 1 halted, 3 blocked, not confirmed or not proved, 6 the plan is outdated,\n" +
+			"9 paused or --timeout ended first.",
 		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --quiet-period 168h"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out this stage of the plan, and those that need it")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
 	x.addFlags(c)
+	x.out.addFlags(c, "each pass and node")
 	return a.Run(c, func(s *cli.Session, args []string) (err error) {
 		if x.cluster, err = s.ClusterName(cli.First(args)); err != nil {
 			return err
 		}
 		x.Session, s.Reason = s, cli.Pick(s.Reason, "csm cluster secure")
-		if err := x.load(resource.Last(x.cluster)); err != nil {
+		if err := cmp.Or(x.out.check(), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
 		return x.run()
@@ -89,20 +95,43 @@ func (x *securing) run() error {
 			break
 		}
 	}
+	return x.conclude()
+}
+
+// conclude reports a migration that has stopped running. It says "secured" only after new attempts.
+func (x *securing) conclude() error {
 	if err := outcome(x.Session, x.m, x.raw); err != nil {
 		return err
 	}
 	if x.m.State != "done" {
 		return fault.New(fault.Refused, "migration-stopped", "%s was rolled back", resource.Last(x.m.Name)).Do("`%s` begins again", x.again())
 	}
-	if x.Machine() {
-		return nil
+
+	proved, err := x.prove()
+	if err != nil || x.Machine() {
+		return err
 	}
+
 	nodes, _, _, err := cli.List(x.Session, op.ListNodes(x.cluster), 0)
 	if err != nil {
 		x.Say("warning: cannot read the findings that remain: %s", ui.OneLine(err.Error()))
 	}
-	return x.Print(ui.View{Prose: true, Text: x.resultText(nodes)})
+	return x.Print(ui.View{Prose: true, Text: x.resultText(proved, nodes)})
+}
+
+// prove returns no protections if the controllers keep none for the cluster, or the caller may not try them.
+func (x *securing) prove() ([]api.Protection, error) {
+	known, _, err := cli.Get(x.Session, op.GetProtections(x.cluster))
+	p := known
+	if err == nil && slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Required }) {
+		p, _, err = protectioncli.Prove(x.Session, x.cluster)
+	}
+	if fault.Is(err, fault.NotFound) || fault.Is(err, fault.Refused) {
+		return nil, protectioncli.Lost(known)
+	}
+
+	tried := slices.DeleteFunc(p.Protections, func(x api.Protection) bool { return !x.Required || x.Proof == "" })
+	return tried, cmp.Or(err, protectioncli.Lost(p))
 }
 
 func needsPasswords(m api.Migration) bool {
@@ -119,13 +148,13 @@ func (x *securing) resumeOrStart() (err error) {
 	}
 	p, raw, err := x.readPlan()
 	if err == nil {
-		err = x.planNames(&p)
+		err = cmp.Or(x.planNames(&p), x.out.writePasses(x.Session, p))
 	}
 	if err != nil {
 		return err
 	}
 	if p.Secure.SecuredBy != "" && !x.DryRun {
-		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err == nil && len(x.newApps(x.m.Secure.Roles)) > 0 {
+		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err == nil && len(x.newApps(append(p.Secure.Roles, x.m.Secure.Roles...))) > 0 {
 			return fault.New(fault.Refused, "nothing-to-do", "the cluster is secured, so --app adds no role").Do("see `csm db --help`")
 		}
 		return err
@@ -139,12 +168,22 @@ func (x *securing) resumeOrStart() (err error) {
 	if err := blockedError(p); err != nil {
 		return err
 	}
+	if err := x.checkLogins(p.Secure); err != nil && !x.DryRun {
+		return err
+	}
 	if err := x.Confirm(x.change(p)); err != nil || x.DryRun {
 		return err
 	}
-	if err := x.generate(x.Session, p.Secure.Stages, nil); err != nil {
+	if err := x.generate(x.Session, p.Secure.Stages, p.Secure.Roles, false); err != nil {
 		return err
 	}
+	if err = x.start(p); err != nil && !fault.Is(err, fault.Unknown) && cli.PendingApproval(err) == "" {
+		x.withdraw(x.Session)
+	}
+	return err
+}
+
+func (x *securing) start(p api.MigrationPlan) (err error) {
 	for _, n := range x.names {
 		if err := n.Set(x.Session); err != nil {
 			return err
@@ -176,10 +215,19 @@ func (x *securing) resume() error {
 		return fault.New(fault.Refused, "migration-blocked", "%s began with another --skip, --quiet-period or --window", id).
 			Do("leave the flag out, or run `%s --reason 'new plan'` first; the finished stages stay", commandFor(x.m, "abort"))
 	}
+	if x.out.dir != "" {
+		p, _, err := x.readPlan()
+		if err != nil {
+			return err
+		}
+		if err := x.out.writePasses(x.Session, p); err != nil {
+			return err
+		}
+	}
 	if x.DryRun {
 		return show(x.Session, x.m, x.raw, "")
 	}
-	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles)
+	return x.generate(x.Session, x.m.Secure.Stages, x.m.Secure.Roles, x.m.Secure.RolesWritten)
 }
 
 // readPlan gives agents that have just started the time for their first reports.
@@ -207,14 +255,25 @@ func (x *securing) sendLogins() error {
 	for try := 1; ; try++ {
 		m, raw, err := cli.Send(x.Session, op.SetMigrationLogins(x.m.Name, x.request()))
 		if err == nil {
-			x.m, x.raw = m, raw
+			x.m, x.raw, x.unsent = m, raw, nil
 		}
 		if fault.HasReason(err, "migration-state") { // it has changed since the last read
 			return cli.Pause(x.Cmd.Context(), retryPause)
 		}
+		if fault.HasReason(err, "not-creator") && try == 1 {
+			if err = x.takeOver(err); err == nil {
+				continue
+			}
+			x.withdraw(x.Session)
+			return err
+		}
+		if fault.HasReason(err, "role-exists") || fault.HasReason(err, "superuser-needed") || fault.HasReason(err, "bad-login") {
+			x.withdraw(x.Session)
+		}
 		if !fault.Is(err, fault.Unavailable) || try == maxTries {
 			return err
 		}
+		x.unsent = nil // this try may have written some
 		if err.Error() != said {
 			said = err.Error()
 			x.Say("will retry: %s", ui.OneLine(said))
@@ -223,6 +282,17 @@ func (x *securing) sendLogins() error {
 			return err
 		}
 	}
+}
+
+// takeOver continues a colleague's migration. It returns their refusal if the controllers are too old for that.
+func (x *securing) takeOver(refusal error) error {
+	x.Say("taking over %s from %s", resource.Last(x.m.Name), ui.OneLine(x.m.Creator))
+
+	_, _, err := cli.Send(x.Session, op.TakeOverMigration(x.m.Name, api.MigrationControl{Reason: x.Reason}))
+	if fault.Is(err, fault.NotFound) || fault.HasReason(err, "not-upgraded") {
+		return refusal
+	}
+	return err
 }
 
 func stateOf(stages []api.SecureStage, name string) string {

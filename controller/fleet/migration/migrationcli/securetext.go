@@ -3,6 +3,7 @@ package migrationcli
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -40,7 +41,9 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	}
 	for _, pass := range p.Passes {
 		out.add("Pass %d: %s (%s)", pass.Number, pass.Title, whoActs(pass))
-		if x.DryRun {
+		if pass.Number == 0 {
+			addRestored(&out, pass.Nodes)
+		} else if x.DryRun {
 			for _, c := range pass.Nodes[0].Changes {
 				out.add("  %s: %s", resource.Last(pass.Nodes[0].Node), keyChange(c))
 			}
@@ -50,8 +53,10 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	for _, c := range p.Secure.Clients {
 		out.add("  %s (user %q, driver %q) must %s", c.Address, c.User, c.Driver, cmp.Or(strings.Join(c.Needs, ", and "), "change nothing"))
 	}
-	created := x.apps
-	if stateOf(p.Secure.Stages, "superuser") == "pending" {
+	created := slices.DeleteFunc(slices.Clone(x.apps), func(name string) bool {
+		return slices.Contains(p.Secure.Roles, name) || !writesRoles(p.Secure.Stages)
+	})
+	if x.createsSuperuser(p.Secure.Stages, nil) {
 		created = append([]string{x.newSuperuser + " (superuser)"}, created...)
 	}
 	if len(created) > 0 {
@@ -60,11 +65,30 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	if len(x.apps) == 0 && len(p.Secure.Clients) > 0 && stateOf(p.Secure.Stages, "logins") == "pending" {
 		out.add("Add --app NAME for each application, now or when you run this command again.")
 	}
-	out.add("Way back: `csm migration rollback -c %s --reason ...` undoes the passes. The roles stay as they are.", resource.Last(p.Cluster))
+	if slices.ContainsFunc(p.Passes, func(pass api.PlannedPass) bool { return pass.Number > 0 }) {
+		out.add("Way back: `csm migration rollback -c %s --reason ...` undoes the passes. The roles stay as they are.", resource.Last(p.Cluster))
+	}
 	for _, w := range p.Secure.Warnings {
 		out.add("warning: %s", w)
 	}
 	return out.String()
+}
+
+// addRestored describes the weakened nodes. Those with the same changes share their lines.
+func addRestored(out *lines, nodes []api.PlannedNode) {
+	names := map[string][]string{}
+	for _, n := range nodes {
+		if len(n.Loads) > 0 {
+			n.Changes = nil
+		}
+		names[nodeText(n)] = append(names[nodeText(n)], resource.Last(n.Node))
+	}
+
+	for _, text := range slices.Sorted(maps.Keys(names)) {
+		for line := range strings.Lines("  " + strings.Join(names[text], ", ") + text) {
+			out.add("%s", strings.TrimSuffix(line, "\n"))
+		}
+	}
 }
 
 // whoActs says how much of a pass is left to the operator.
@@ -74,7 +98,7 @@ func whoActs(pass api.PlannedPass) string {
 		if !n.ManageYaml {
 			edits++
 		}
-		if !n.Hook {
+		if !n.Hook && !n.NoRestart {
 			restarts++
 		}
 	}
@@ -84,7 +108,7 @@ func whoActs(pass api.PlannedPass) string {
 	return fmt.Sprintf("when this command asks, you edit %d and restart %d of %d nodes", edits, restarts, len(pass.Nodes))
 }
 
-func (x *securing) resultText(nodes []api.Node) string {
+func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string {
 	var out lines
 	var skipped []string
 	id, result := resource.Last(x.cluster), x.m.Secure
@@ -93,14 +117,19 @@ func (x *securing) resultText(nodes []api.Node) string {
 			skipped = append(skipped, s.Name)
 		}
 	}
-	if len(skipped) == 0 {
-		out.add("%s is secured.", id)
-	} else {
+
+	switch {
+	case len(skipped) > 0:
 		out.add("%s has the stages that you chose. Left out: %s.", id, strings.Join(skipped, ", "))
+	case slices.ContainsFunc(proved, func(p api.Protection) bool { return p.TestTime.IsZero() }):
+		out.add("%s has the secured settings, but CSM could not try all protections.", id)
+	case len(proved) == 0:
+		out.add("%s was secured when %s ended. This command has not tried it again.", id, resource.Last(x.m.Name))
+	default:
+		out.add("%s is secured.", id)
 	}
-	for _, p := range result.Proofs {
-		out.add("  every node refused %s (%s)", p.Title, x.Ago(p.Time))
-	}
+	x.addProofs(&out, proved)
+
 	var shown []string
 	for _, n := range nodes {
 		for _, f := range n.Instance.Findings {
@@ -118,8 +147,28 @@ func (x *securing) resultText(nodes []api.Node) string {
 		}
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}
+	if len(proved) > 0 {
+		out.add("CSM keeps trying these, and pages if one is lost. For Ansible or Puppet: csm protection export %s --out-dir vars", id)
+	}
 	if stateOf(result.Stages, "permissions") == "done" {
 		out.add("To narrow each application to the rights that it uses: csm db observe -c %s --for 7d", id)
 	}
 	return out.String()
+}
+
+// addProofs falls back to the attempts at the end of the migration.
+func (x *securing) addProofs(out *lines, proved []api.Protection) {
+	if len(proved) == 0 {
+		for _, p := range x.m.Secure.Proofs {
+			out.add("  every node refused %s (%s)", p.Title, x.Ago(p.Time))
+		}
+	}
+
+	for _, p := range proved {
+		if p.TestTime.IsZero() {
+			out.add("  %s was not tried on %s", p.Name, p.Untested)
+		} else {
+			out.add("  every node %s (%s)", p.Proof, x.Ago(p.TestTime))
+		}
+	}
 }

@@ -12,7 +12,7 @@ func TestTheResultNamesLostPasswordsAndOpenFindings(t *testing.T) {
 	x.saved = api.RingLogins{Superuser: &api.RingLogin{Role: "admin"}, Applications: []api.RingLogin{{Role: "billing"}}}
 	var n api.Node
 	n.Instance.Findings = []api.Finding{{Code: "open-port", Severity: "warning"}, {Code: "both-usages", Severity: "info"}}
-	text := x.resultText([]api.Node{n, n})
+	text := x.resultText(nil, []api.Node{n, n})
 	for _, once := range []string{"lacks the password", `"orders"`, "Still open"} {
 		if strings.Count(text, once) != 1 {
 			t.Errorf("want %s once:\n%s", once, text)

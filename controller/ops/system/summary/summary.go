@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 )
 
@@ -32,8 +32,8 @@ type ClusterSummary struct {
 	Work     []ClusterWork `json:"work,omitempty"`
 	Problems int           `json:"problems" doc:"root causes of warnings and critical findings; each counts once for all nodes"`
 
-	Findings    []doctor.Finding       `json:"findings,omitempty" doc:"of the cluster and its CA; only if the request names the cluster"`
-	Protections []migration.Protection `json:"protections,omitempty" doc:"only if the request names the cluster"`
+	Findings    []doctor.Finding        `json:"findings,omitempty" doc:"of the cluster and its CA; only if the request names the cluster"`
+	Protections []protection.Protection `json:"protections,omitempty" doc:"only if the request names the cluster"`
 }
 
 // ClusterWork is an unfinished process.

@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
-	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Diagnosis is the doctor's result. With the parameter summary, it also has the status of each cluster and the waits.
@@ -41,10 +43,10 @@ func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Re
 		return fmt.Errorf("read nodes: %w", err)
 	}
 
-	nodes, running := map[string][]fleet.Outline{}, map[string]bool{}
+	nodes := map[string][]fleet.Outline{}
 	for _, n := range outlines {
 		cluster := resource.Parent(n.Name)
-		nodes[cluster], running[n.Name] = append(nodes[cluster], n), current && n.Liveness == nodehealth.Running
+		nodes[cluster] = append(nodes[cluster], n)
 	}
 
 	for _, c := range clusters {
@@ -55,12 +57,26 @@ func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Re
 		sum := summary.Of(summary.Facts{Cluster: c, Nodes: nodes[c.Name], Work: work[c.Name], Findings: d.Findings, Current: current})
 		if resource.Last(c.Name) != in.Cluster {
 			sum.Findings = nil
-		} else if sum.Protections, err = s.Migrations.Protections(ctx, c.Name, func(node string) bool { return running[node] }); err != nil {
+		} else if sum.Protections, err = s.protections(ctx, c.Name, current); err != nil {
 			return err
 		}
 		d.Clusters = append(d.Clusters, sum)
 	}
 	return nil
+}
+
+// protections lists the settings, and the further protections that agents try. They are unknown unless the state is current.
+func (s *api) protections(ctx context.Context, cluster string, current bool) ([]protection.Protection, error) {
+	c, err := state.Read(ctx, s.Migrations.Store, func(ctx context.Context, q state.Querier) (protection.Cluster, error) {
+		return protection.ReadCluster(ctx, q, cluster, s.Migrations.Clock.Now())
+	})
+	for i := range c.Nodes {
+		c.Nodes[i].Connected = c.Nodes[i].Connected && current
+	}
+
+	return slices.DeleteFunc(c.Protections(), func(p protection.Protection) bool {
+		return p.Proof == "" || !p.Required && !slices.Contains(tlschange.SettingProtections, p.Name)
+	}), err
 }
 
 func anyCheckFailed(conditions []health.Condition) bool {

@@ -28,7 +28,7 @@ var defaultChecks = slices.DeleteFunc(slices.Clone(health.Checks), func(name str
 // Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
 	l := doctor.DefaultLimits
-	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|freeze|addresses|rules ...]",
+	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|cassandra|freeze|addresses|rules ...]",
 		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: health.Checks,
 		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
 			"arguments, or no permission). The default is all checks but addresses; -c limits the check to the nodes of\n" +

@@ -1599,6 +1599,11 @@ func SetMigrationLogins(name string, body api.RingLogins) Request[api.Migration]
 	return request[api.Migration]("POST", named(name, ":setLogins", "tenants/{tenant}/clusters/{cluster}/migrations/{migration}"), body, nil)
 }
 
+// TakeOverMigration: Become the person who sends the passwords of a ring that is being secured.
+func TakeOverMigration(name string, body api.MigrationControl) Request[api.Migration] {
+	return request[api.Migration]("POST", named(name, ":takeOver", "tenants/{tenant}/clusters/{cluster}/migrations/{migration}"), body, nil)
+}
+
 // PlanMigration: Show what each pass changes in each cassandra.yaml; nothing is changed or stored.
 func PlanMigration(name string, body api.MigrationBody) Request[api.MigrationPlan] {
 	return request[api.MigrationPlan]("POST", named(name, "/migrations:plan", "tenants/{tenant}/clusters/{cluster}"), body, nil)
@@ -1719,6 +1724,11 @@ func GetPodRule(name string) Request[api.PodRule] {
 	return request[api.PodRule]("GET", named(name, "", "tenants/{tenant}/clusters/{cluster}/podRules/{rule}"), nil, nil)
 }
 
+// GetProtections: Compare the required protections of a cluster with its nodes.
+func GetProtections(name string) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("GET", named(name, "/protections", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
 // DeletePushSettings: Delete the push settings with their SSH key.
 func DeletePushSettings(name string) Request[Empty] {
 	return request[Empty]("DELETE", named(name, "/pushSettings", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
@@ -1824,6 +1834,11 @@ func StartRollout(name string, body api.RolloutStart) Request[api.Rollout] {
 	return request[api.Rollout]("POST", named(name, "/rollouts:start", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// GetSecuredSettings: Get the security settings that each node's cassandra.yaml must have.
+func GetSecuredSettings(name string) Request[api.SecuredSettings] {
+	return request[api.SecuredSettings]("GET", named(name, "/securedSettings", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
 // AskClusterHealth: Let every agent of the cluster check its ring and clients now.
 func AskClusterHealth(name string) Request[api.Asked] {
 	return request[api.Asked]("POST", named(name, ":askHealth", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
@@ -1854,14 +1869,34 @@ func GrowClusterTrust(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":growTrust", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// KeepProtections: Require protections that the nodes already run with.
+func KeepProtections(name string, body api.ProtectionsToKeep) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":keepProtections", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
+// LowerProtections: Stop requiring protections; no node changes.
+func LowerProtections(name string, body api.ProtectionsToLower) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":lowerProtections", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // OnboardCluster: Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay.
 func OnboardCluster(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":onboard", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
+// ProveProtections: Ask the agents to try each required protection now.
+func ProveProtections(name string) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":proveProtections", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
 // ReleaseCluster: Release a cluster for good; files on its nodes stay.
 func ReleaseCluster(name string, body api.Why) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":release", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
+// RepairProtections: Ask the agents to write the required protections into cassandra.yaml; no node restarts.
+func RepairProtections(name string) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":repairProtections", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
 // UnfreezeCluster: Lift the freeze of a cluster; other freezes above and below it stay.

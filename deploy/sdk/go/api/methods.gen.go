@@ -1524,6 +1524,11 @@ func (m Methods) SetMigrationLogins(ctx context.Context, tenant, cluster, migrat
 	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:setLogins", tenant, cluster, migration), body, opts)
 }
 
+// TakeOverMigration: Become the person who sends the passwords of a ring that is being secured.
+func (m Methods) TakeOverMigration(ctx context.Context, tenant, cluster, migration string, body MigrationControl, opts ...option.Option) (*Migration, error) {
+	return callJSON[Migration](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations/%s:takeOver", tenant, cluster, migration), body, opts)
+}
+
 // PlanMigration: Show what each pass changes in each cassandra.yaml; nothing is changed or stored.
 func (m Methods) PlanMigration(ctx context.Context, tenant, cluster string, body MigrationBody, opts ...option.Option) (*MigrationPlan, error) {
 	return callJSON[MigrationPlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/migrations:plan", tenant, cluster), body, opts)
@@ -1644,6 +1649,11 @@ func (m Methods) GetPodRule(ctx context.Context, tenant, cluster, rule string, o
 	return callJSON[PodRule](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/podRules/%s", tenant, cluster, rule), nil, opts)
 }
 
+// GetProtections: Compare the required protections of a cluster with its nodes.
+func (m Methods) GetProtections(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/protections", tenant, cluster), nil, opts)
+}
+
 // DeletePushSettings: Delete the push settings with their SSH key.
 func (m Methods) DeletePushSettings(ctx context.Context, tenant, cluster string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/clusters/%s/pushSettings", tenant, cluster), nil, opts)
@@ -1749,6 +1759,11 @@ func (m Methods) StartRollout(ctx context.Context, tenant, cluster string, body 
 	return callJSON[Rollout](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/rollouts:start", tenant, cluster), body, opts)
 }
 
+// GetSecuredSettings: Get the security settings that each node's cassandra.yaml must have.
+func (m Methods) GetSecuredSettings(ctx context.Context, tenant, cluster string, opts ...option.Option) (*SecuredSettings, error) {
+	return callJSON[SecuredSettings](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/securedSettings", tenant, cluster), nil, opts)
+}
+
 // AskClusterHealth: Let every agent of the cluster check its ring and clients now.
 func (m Methods) AskClusterHealth(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Asked, error) {
 	return callJSON[Asked](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:askHealth", tenant, cluster), nil, opts)
@@ -1779,14 +1794,34 @@ func (m Methods) GrowClusterTrust(ctx context.Context, tenant, cluster string, b
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:growTrust", tenant, cluster), body, opts)
 }
 
+// KeepProtections: Require protections that the nodes already run with.
+func (m Methods) KeepProtections(ctx context.Context, tenant, cluster string, body ProtectionsToKeep, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:keepProtections", tenant, cluster), body, opts)
+}
+
+// LowerProtections: Stop requiring protections; no node changes.
+func (m Methods) LowerProtections(ctx context.Context, tenant, cluster string, body ProtectionsToLower, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:lowerProtections", tenant, cluster), body, opts)
+}
+
 // OnboardCluster: Add the cluster's CA to truststores that use another CA, one node at a time; certificates stay.
 func (m Methods) OnboardCluster(ctx context.Context, tenant, cluster string, body Why, opts ...option.Option) (*Cluster, error) {
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:onboard", tenant, cluster), body, opts)
 }
 
+// ProveProtections: Ask the agents to try each required protection now.
+func (m Methods) ProveProtections(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:proveProtections", tenant, cluster), nil, opts)
+}
+
 // ReleaseCluster: Release a cluster for good; files on its nodes stay.
 func (m Methods) ReleaseCluster(ctx context.Context, tenant, cluster string, body Why, opts ...option.Option) (*Cluster, error) {
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:release", tenant, cluster), body, opts)
+}
+
+// RepairProtections: Ask the agents to write the required protections into cassandra.yaml; no node restarts.
+func (m Methods) RepairProtections(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:repairProtections", tenant, cluster), nil, opts)
 }
 
 // UnfreezeCluster: Lift the freeze of a cluster; other freezes above and below it stay.

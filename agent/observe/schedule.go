@@ -1,0 +1,69 @@
+package observe
+
+import (
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+const (
+	// oftenEvery is for what CQL or nodetool can change, and for what Cassandra does not log.
+	oftenEvery = 2 * time.Minute
+	// rarelyEvery is for what only a restart changes. Cassandra logs an error for each refused handshake.
+	rarelyEvery = 6 * time.Hour
+	// An attempt that did not pass is repeated after firstRetry. The pause then doubles.
+	firstRetry = 5 * time.Second
+)
+
+var intervals = map[string]time.Duration{
+	tlschange.InternodeTLS: rarelyEvery, tlschange.InternodeCertificates: rarelyEvery,
+	tlschange.ClientTLS: rarelyEvery, tlschange.ClientCertificates: rarelyEvery, tlschange.PermissionsChecked: rarelyEvery,
+	tlschange.LoginsRequired: oftenEvery, tlschange.NoDefaultPassword: oftenEvery, tlschange.AuditLogOn: oftenEvery,
+}
+
+// A Schedule holds the last attempt on each protection of one Cassandra process.
+type Schedule map[string]lastAttempt
+
+type lastAttempt struct {
+	proof *agentv1.ProtectionProof
+	next  time.Time
+	retry time.Duration
+}
+
+// Due returns the required protections to try now. It leaves out those that an agent cannot try.
+func (s Schedule) Due(required []string, now time.Time, all bool) []string {
+	return slices.DeleteFunc(slices.Clone(required), func(name string) bool {
+		return intervals[name] == 0 || !all && now.Before(s[name].next)
+	})
+}
+
+// Record notes an attempt at now. Silence does not end a loss, or a busy node would resolve its own page.
+func (s Schedule) Record(name string, o Outcome, now time.Time) {
+	last := s[name]
+	if o == kept || o == lost || last.proof.GetResult() != lost.Result {
+		last.proof = &agentv1.ProtectionProof{Name: name, Result: o.Result, Time: timestamppb.New(now), Detail: clip.Bytes(o.Detail, 190)}
+	}
+
+	if o == kept {
+		last.retry, last.next = 0, now.Add(intervals[name])
+	} else {
+		last.retry = min(max(2*last.retry, firstRetry), intervals[name])
+		last.next = now.Add(last.retry)
+	}
+	s[name] = last
+}
+
+// Proofs returns the last attempts on the required protections.
+func (s Schedule) Proofs(required []string) (out []*agentv1.ProtectionProof) {
+	for _, name := range required {
+		if p := s[name].proof; p != nil {
+			out = append(out, p)
+		}
+	}
+	return out
+}

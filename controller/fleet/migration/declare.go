@@ -1,0 +1,134 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+var protectionsOfStage = map[string][]string{
+	StageReplication: {tlschange.RoleReplicas},
+	StageEncryption:  {tlschange.InternodeTLS, tlschange.InternodeCertificates, tlschange.ClientTLS, tlschange.ClientCertificates},
+	StageLogins:      {tlschange.LoginsRequired},
+	StagePermissions: {tlschange.PermissionsChecked},
+	StageAudit:       {tlschange.AuditLogOn},
+	StageRetire:      {tlschange.NoDefaultPassword},
+}
+
+// promised returns the protections that the cluster has at the end of a run with the goal Secure.
+func (r *run) promised() (names []string) {
+	for _, x := range stages {
+		if r.Secure != nil && !r.Secure.skips(x.name) && !slices.Contains(r.Spec.Skip, x.name) {
+			names = append(names, protectionsOfStage[x.name]...)
+		}
+	}
+	return protection.Effective(names)
+}
+
+// milestones are the points of a run at which the required protections change.
+type milestones struct{ back, lastRestart, finished bool }
+
+func (r *run) milestones() milestones {
+	return milestones{r.Back, r.Secure != nil && r.Secure.Finishing, r.State == Done || r.State == RolledBack}
+}
+
+// declare makes the cluster's required protections follow the run.
+func (r *run) declare(a *state.Apply, f facts, before milestones) error {
+	now := r.milestones()
+	if !f.keepsProtections || now == before || r.Spec.Goal == Restart || len(r.members) == 0 {
+		return nil
+	}
+	if now.back && !before.back {
+		return protection.Lower(a, r.Spec.Cluster, r.undone())
+	}
+
+	names := r.promised()
+	if r.Back {
+		names = nil
+	} else if !now.finished { // the role cassandra is retired last, which may be days later
+		names = slices.DeleteFunc(names, func(name string) bool { return name == tlschange.NoDefaultPassword })
+	}
+	if len(names)+len(f.required) == 0 {
+		return nil
+	}
+	return r.raise(a, names) // without names, it updates only the values that a repair writes
+}
+
+func (r *run) raise(a *state.Apply, names []string) error {
+	return protection.Raise(a, r.Spec.Cluster, names, *r.settingsAt(r.members[0], r.Level), r.Creator, r.Reason)
+}
+
+// undone returns the protections that a rollback gives up.
+func (r *run) undone() (names []string) {
+	for _, m := range r.members {
+		names = append(names, m.Origin.Lacks(tlschange.SettingProtections)...)
+	}
+	for _, stage := range []string{StageReplication, StageRetire} {
+		if r.Secure != nil && r.Secure.runs(stage) {
+			names = append(names, protectionsOfStage[stage]...)
+		}
+	}
+	return names
+}
+
+// endedRuns reads the ended runs of a cluster, newest first. It leaves out those of a deleted cluster of the same name.
+func endedRuns(ctx context.Context, q state.Querier, cluster string) ([]*run, error) {
+	return readRuns(ctx, q, `cluster = ?1 AND end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1)`, cluster)
+}
+
+// undeclaredClusters selects the clusters that were secured before protection.Schema.
+const undeclaredClusters = `SELECT DISTINCT m.cluster FROM ring_migrations m JOIN clusters c ON c.name = m.cluster
+	WHERE m.end_ms >= c.created_ms AND m.cluster NOT IN (SELECT cluster FROM protections)
+	AND json_extract(m.run, '$.Spec.Goal') = 'secure' AND json_extract(m.run, '$.State') = 'done'
+	AND EXISTS (SELECT 1 FROM migration_members WHERE migration = m.name) ORDER BY 1`
+
+// InheritProtections gives each cluster that an earlier release secured the protections of that run. The leader calls it.
+func (m Migrations) InheritProtections(ctx context.Context) error {
+	if !m.Store.InForce(protection.Schema) {
+		return nil
+	}
+
+	clusters, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return state.Collect(ctx, q, state.Text, undeclaredClusters)
+	})
+	if err != nil {
+		return fmt.Errorf("list secured clusters: %w", err)
+	}
+
+	for _, cluster := range clusters {
+		if _, err := m.propose(ctx, cluster, "migration watch", "", &clusterv1.InheritProtections{Cluster: cluster}); err != nil {
+			return fmt.Errorf("declare the protections of %s: %w", cluster, err)
+		}
+	}
+	return nil
+}
+
+func applyInherit(a *state.Apply, c *clusterv1.InheritProtections) (*clusterv1.MigrationReply, error) {
+	declared, err := protection.Read(a.Context(), a.Querier(), c.Cluster)
+	if err != nil || declared.Time != 0 {
+		return &clusterv1.MigrationReply{}, err
+	}
+
+	runs, err := endedRuns(a.Context(), a.Querier(), c.Cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	secured := false // a later run may have changed the authenticator
+	for _, r := range slices.Backward(runs) {
+		if r.State != Done || r.Spec.Goal == Restart || len(r.members) == 0 || r.Secure == nil && !secured {
+			continue
+		}
+
+		secured = true
+		if err := r.raise(a, r.promised()); err != nil {
+			return nil, err
+		}
+	}
+	return &clusterv1.MigrationReply{}, nil
+}

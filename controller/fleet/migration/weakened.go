@@ -1,0 +1,115 @@
+package migration
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// restoringTitle is that of pass 0, which takes weakened nodes straight back to the settings of their cluster.
+const restoringTitle = "restore the required protections"
+
+// markWeakened gives each weakened member the required protections as its origin, and a step that takes it there.
+// A ring in which no node requires TLS any more must go through the ordinary passes, or it would split.
+func (r *run) markWeakened(f facts) {
+	if len(f.nodes) > 1 && slices.Contains(f.required, tlschange.InternodeTLS) && !slices.ContainsFunc(f.nodes, requiresTLS) {
+		return
+	}
+
+	for _, m := range r.members {
+		file := fileSettings(f.node(m.node))
+		if file == nil {
+			continue
+		}
+
+		running := cmp.Or(runningSettings(f.node(m.node)), file)
+		switch {
+		case len(file.Lacks(f.required)) > 0:
+			m.Origin, m.Done = running.Raised(f.required, f.model), false
+		case len(running.Lacks(f.required)) > 0: // the file was repaired too late
+			m.Done = false
+		}
+		m.Weakened = !m.Done
+	}
+}
+
+func requiresTLS(n move.Standing) bool {
+	s := linkSettings(&n)
+	return s != nil && s.Mode == "all" && !s.Optional
+}
+
+// firstPass is 0 if the run restores weakened nodes.
+func (r *run) firstPass() int {
+	if !r.Back && slices.ContainsFunc(r.members, func(m *member) bool { return m.Weakened }) {
+		return 0
+	}
+	return 1
+}
+
+// planRestoring completes a weakened member's part in pass 0.
+func planRestoring(p PlannedNode, m *member, n *move.Standing) PlannedNode {
+	if file := fileSettings(n); file != nil {
+		p.Changes = tlschange.Differences(*file, m.Origin)
+	}
+	if running := runningSettings(n); running != nil {
+		p.Loads = tlschange.Differences(*running, m.Origin)
+		p.NoRestart = tlschange.Same(running, &m.Origin)
+	}
+	return p
+}
+
+// isCutOff reports whether a weakened member has lost its ring by its settings. The ring stays unhealthy until it restarts.
+func (r *run) isCutOff(f facts, m *member) bool {
+	own := linkSettings(f.node(m.node))
+	return m.Weakened && !m.Done && r.Level == 0 && !r.Back && own != nil && own.Mode != "all" && slices.ContainsFunc(f.nodes, requiresTLS)
+}
+
+// weakeningReasons holds a restart that would turn off a required protection, or one that the confirmed plan kept.
+func (r *run) weakeningReasons(f facts, m *member) []Reason {
+	file := fileSettings(f.node(m.node))
+	if !f.keepsProtections || r.Back || r.Spec.Goal == Secure || file == nil {
+		return nil
+	}
+	id := resource.Last(r.Spec.Cluster)
+
+	lost, remedy := file.Lacks(f.required), "run `csm protection repair "+id+"`; if you mean it, see `csm protection lower --help`"
+	if len(lost) == 0 && r.Spec.Goal == Restart {
+		lost, remedy = file.Lacks(m.Origin.Protections()), "undo the edit; if you mean it, abort this migration and plan again"
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	return []Reason{{Code: "would-weaken", Node: m.node, Remedy: remedy,
+		Message: "with its present cassandra.yaml, " + resource.Last(m.node) + " would restart without " + strings.Join(lost, ", ")}}
+}
+
+// judgeWayBack keeps the way back of a run open while later ones have only restarted or repaired nodes.
+func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, err error) {
+	if in, err := state.InForce(a.Context(), a.Querier(), protection.Schema); !in {
+		return hasSuccessor, err
+	}
+
+	runs, err := readRuns(a.Context(), a.Querier(),
+		`cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, r.Spec.Cluster)
+	last := slices.IndexFunc(runs, (*run).changesSettings)
+	switch {
+	case err != nil || last < 0:
+		return hasSuccessor, err
+	case slices.ContainsFunc(runs, func(x *run) bool { return x.Ended == 0 }):
+		return true, nil
+	case runs[last].name == r.name:
+		return false, nil
+	case !r.changesSettings() && runs[last].Secure != nil && !runs[last].Back:
+		return true, fault.New(fault.Refused, "migration-state", "%s has no pass to undo", resource.Last(r.name)).
+			Do("to undo the securing, run `csm migration rollback %s -c %s --reason ...`", resource.Last(runs[last].name),
+				resource.Last(r.Spec.Cluster))
+	}
+	return hasSuccessor, nil
+}

@@ -1,0 +1,165 @@
+package protection
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// proofValidFor covers the slowest interval of the agents' attempts, six hours, and an hour until their next report.
+const proofValidFor = 8 * time.Hour
+
+// Cluster holds all that a judgement needs.
+type Cluster struct {
+	Name     string
+	Declared Declared
+	// Nodes have an agent. A released cluster has none.
+	Nodes []Node
+	Now   time.Time
+}
+
+// Node is what an agent last reported.
+type Node struct {
+	Name               string
+	Connected, Running bool
+	Facts              *agentv1.MigrationFacts
+}
+
+// ReadCluster reads the declaration and the reports of a cluster.
+func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Time) (c Cluster, err error) {
+	c = Cluster{Name: name, Now: now}
+	if c.Declared, err = Read(ctx, q, name); err != nil {
+		return c, err
+	}
+
+	life, err := trust.LifecycleOf(ctx, q, name)
+	if err != nil || life.Released > 0 {
+		return c, err
+	}
+
+	nodes, err := move.Standings(ctx, q, name, now)
+	if err != nil {
+		return c, fmt.Errorf("read the nodes of %s: %w", name, err)
+	}
+	for _, n := range nodes {
+		if n.Incarnation > 0 && n.Agent != record.Revoked {
+			c.Nodes = append(c.Nodes, Node{n.Node, n.Connected, n.Running, n.Migration})
+		}
+	}
+	return c, nil
+}
+
+// Required returns the declared protections, and those that a restore has lost.
+func (c Cluster) Required() []string {
+	return Effective(slices.Concat(c.Declared.Required, c.forgotten()))
+}
+
+// forgotten returns the further protections that most agents know from a later declaration. A single node must not be able to
+// impose any on the others.
+func (c Cluster) forgotten() []string {
+	return slices.DeleteFunc(without(Names(), c.Declared.Required), func(name string) bool {
+		knowing := 0
+		for _, n := range c.Nodes {
+			if g := n.Facts.GetGuard(); slices.Contains(g.GetRequired(), name) && g.GetDeclareTime().AsTime().UnixMilli() > c.Declared.Time {
+				knowing++
+			}
+		}
+		return 2*knowing <= len(c.Nodes)
+	})
+}
+
+// Model returns the settings from which a repair takes its values.
+func (c Cluster) Model() tlschange.Settings {
+	if len(c.forgotten()) > 0 {
+		return c.strongest()
+	}
+	return c.Declared.Model
+}
+
+// strongest returns the running settings that give the most protections.
+func (c Cluster) strongest() (best tlschange.Settings) {
+	for _, n := range c.Nodes {
+		if s := n.running(); s != nil && len(s.Protections()) >= len(best.Protections()) {
+			best = *s
+		}
+	}
+	return best
+}
+
+// HasLost reports whether any node was last seen without a protection.
+func (c Cluster) HasLost(name string) bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.lacks(name) })
+}
+
+func (n Node) id() string { return resource.Last(n.Name) }
+
+// running returns nil if Cassandra is stopped or its settings are unknown.
+func (n Node) running() *tlschange.Settings {
+	if !n.Running {
+		return nil
+	}
+	return tlschange.FromProto(n.Facts.GetRunning())
+}
+
+func (n Node) proof(name string) *agentv1.ProtectionProof {
+	for _, p := range n.Facts.GetProofs().GetProofs() {
+		if p.Name == name && n.Running {
+			return p
+		}
+	}
+	return nil
+}
+
+// has reports whether the running node had a protection at its last report. An attempt outweighs the settings, because nodetool
+// can turn the audit log on and off.
+func (n Node) has(name string) (has, known bool) {
+	if result := n.proof(name).GetResult(); result != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
+		return result == agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, true
+	}
+	if s := n.running(); s != nil {
+		return s.Has(name)
+	}
+	return false, false
+}
+
+func (n Node) lacks(name string) bool {
+	has, known := n.has(name)
+	return known && !has
+}
+
+// whyUntested returns "" if a recent attempt has a result.
+func (n Node) whyUntested(name string, now time.Time) string {
+	switch p := n.proof(name); {
+	case !n.Connected:
+		return "its agent is not connected"
+	case !n.Running:
+		return "Cassandra is not running"
+	case n.Facts.GetProofs() == nil:
+		return "its agent is too old to try it"
+	case p == nil:
+		return "the first attempt is pending"
+	case p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED:
+		return "the attempt failed: " + p.Detail
+	case now.Sub(p.Time.AsTime()) > proofValidFor:
+		return "the last attempt is too old"
+	}
+	return ""
+}
+
+// weakerKeys returns the changes that would give the node's cassandra.yaml the required protections.
+func (n Node) weakerKeys(required []string, model tlschange.Settings) []tlschange.KeyChange {
+	file := tlschange.FromProto(n.Facts.GetFile())
+	if file == nil {
+		return nil
+	}
+	return tlschange.Differences(*file, file.Raised(required, model))
+}

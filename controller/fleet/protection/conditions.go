@@ -1,0 +1,139 @@
+package protection
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// repairNoticeFor is how long an automatic repair is reported.
+const repairNoticeFor = time.Hour
+
+const runbook = "protection-lost"
+
+var (
+	protectionLost = health.Define(health.Kind{Type: "protection-lost", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckCassandra, Runbook: runbook, Doc: "Cassandra runs without a protection that its cluster requires."})
+	defaultPasswordBack = health.Define(health.Kind{Type: "default-password-accepted", Scope: health.Cluster, Severity: health.Error,
+		Check: health.CheckCassandra, Runbook: runbook, Doc: "A protected cluster accepts the default password of the role cassandra."})
+	fileWeakened = health.Define(health.Kind{Type: "settings-weakened", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckCassandra, Runbook: runbook, Doc: "cassandra.yaml lacks a protection that the cluster requires."})
+	fileRepaired = health.Define(health.Kind{Type: "settings-repaired", Scope: health.Node, Severity: health.Warning, Advice: true,
+		Check: health.CheckCassandra, Runbook: runbook, Doc: "Within the last hour, the agent has repaired a weakened cassandra.yaml."})
+	protectionUntested = health.Define(health.Kind{Type: "protection-untested", Scope: health.Node, Severity: health.Info,
+		Check: health.CheckCassandra, Doc: "The agent cannot try a required protection."})
+	protectionsForgotten = health.Define(health.Kind{Type: "protections-forgotten", Scope: health.Cluster, Severity: health.Warning,
+		Advice: true, Check: health.CheckCassandra, WaitsFor: "protection:keep",
+		Doc: "The agents keep protections that the restored state of the controllers lacks."})
+)
+
+// Conditions returns where the cluster differs from what it must have.
+func (c Cluster) Conditions() (out []health.Condition) {
+	required := c.Required()
+	if len(required) == 0 {
+		return nil
+	}
+	id, model := resource.Last(c.Name), c.Model()
+
+	if names := c.forgotten(); len(names) > 0 {
+		out = append(out, protectionsForgotten.On(c.Name, "the agents keep protections that are newer than the restored backup: %s",
+			strings.Join(names, ", ")).Fix("store them again with {}", "csm protection keep "+id))
+	}
+
+	// The role is shared by all nodes, so it is one problem.
+	accepts := func(n Node) bool { return n.lacks(tlschange.NoDefaultPassword) }
+	if i := slices.IndexFunc(c.Nodes, accepts); i >= 0 && slices.Contains(required, tlschange.NoDefaultPassword) {
+		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
+			Fix("retire the role with {}", "csm cluster secure "+id))
+	}
+
+	for _, n := range c.Nodes {
+		out = append(out, slices.Concat(n.losses(required), n.fileProblems(required, model, c.Now), n.untested(required, c.Now))...)
+	}
+	return out
+}
+
+func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
+
+func (n Node) losses(required []string) []health.Condition {
+	var lost, texts []string
+	for _, r := range rules {
+		if slices.Contains(required, r.name) && r.name != tlschange.NoDefaultPassword && n.lacks(r.name) {
+			if lost = append(lost, r.name); !slices.Contains(lost, r.needs) {
+				texts = append(texts, r.loss)
+			}
+		}
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+
+	c := protectionLost.On(n.Name, "%s %s", n.id(), strings.Join(texts, ", and "))
+	c.Affected = len(lost)
+	if s := n.running(); len(lost) == 1 && lost[0] == tlschange.AuditLogOn && (s == nil || s.Access.AuditLog) {
+		return []health.Condition{c.Fix("run {} on the node", "nodetool enableauditlog")}
+	}
+	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID())}
+}
+
+func (n Node) fileProblems(required []string, model tlschange.Settings, now time.Time) []health.Condition {
+	guard, changes := n.Facts.GetGuard(), n.weakerKeys(required, model)
+	export := "csm protection export " + n.clusterID() + " --out-dir vars"
+
+	if len(changes) == 0 {
+		if t := guard.GetRepairTime(); t != nil && now.Sub(t.AsTime()) < repairNoticeFor {
+			return []health.Condition{fileRepaired.On(n.Name, "another program weakened cassandra.yaml of %s, and the agent has repaired it: %s",
+				n.id(), strings.Join(guard.RepairedKeys, ", ")).From(t.AsTime()).
+				Fix("if configuration management writes the file, give it the settings from {}", export)}
+		}
+		return nil
+	}
+	if n.isBeingPrepared() {
+		return nil
+	}
+
+	var keys []string
+	for _, c := range changes {
+		keys = append(keys, c.Path()+" must be "+c.To)
+	}
+	c := fileWeakened.On(n.Name, "cassandra.yaml would weaken %s at its next start: %s", n.id(), strings.Join(keys, ", "))
+	c.Affected = len(changes)
+
+	switch why := n.whyNoRepair(); {
+	case guard.GetContested():
+		c = c.Fix("another program keeps undoing the repairs; give it the settings from {}", export)
+	case why != "":
+		c = c.Fix("CSM cannot repair it ("+why+"); correct that, or write the settings from {}", export)
+	default:
+		c = c.Fix("{} writes them again, without a restart", "csm protection repair "+n.clusterID())
+	}
+	return []health.Condition{c}
+}
+
+// isBeingPrepared reports whether a new node's agent has yet to learn the protections. It then writes them by itself.
+func (n Node) isBeingPrepared() bool {
+	return !n.Running && n.Facts.GetManageYaml() && n.Facts.GetProofs() != nil && n.Facts.GetGuard() == nil
+}
+
+// untested leaves out the nodes that are stopped, starting or unreachable. They have conditions of their own.
+func (n Node) untested(required []string, now time.Time) []health.Condition {
+	if !n.Connected || !n.Running {
+		return nil
+	}
+	if n.Facts.GetProofs() == nil {
+		return []health.Condition{protectionUntested.On(n.Name, "the agent is too old to try the protections, so CSM checks only the settings").
+			Do("upgrade the agent")}
+	}
+
+	for _, r := range rules {
+		if why := n.whyUntested(r.name, now); why != "" && n.proof(r.name) != nil && slices.Contains(required, r.name) && !n.lacks(r.needs) {
+			return []health.Condition{protectionUntested.On(n.Name, "the protection %s is not tested; %s", r.name, why).
+				Fix("correct that, then run {}", "csm protection prove "+n.clusterID())}
+		}
+	}
+	return nil
+}

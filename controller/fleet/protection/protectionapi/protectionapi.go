@@ -1,0 +1,83 @@
+// Package protectionapi serves the protections of clusters over REST, and reports their conditions and metrics.
+package protectionapi
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+var permissions = rest.Permissions{
+	"protection:get":    rest.Readers,
+	"protection:repair": rest.Operator,
+	"protection:keep protection:lower protection:prove": rest.SecurityOfficer | rest.Operator,
+}
+
+type service struct{ env feature.Env }
+
+// Feature returns the routes, conditions and metrics of protections.
+func Feature(env feature.Env) feature.Feature {
+	s := service{env}
+	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes, Conditions: s.conditions,
+		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested}, Collect: s.collect}}}
+}
+
+func (s service) clusters(ctx context.Context) ([]protection.Cluster, error) {
+	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (all []protection.Cluster, err error) {
+		names, err := state.Collect(ctx, q, state.Text, `SELECT name FROM clusters c WHERE EXISTS (SELECT 1 FROM nodes WHERE cluster = c.name) ORDER BY name`)
+		if err != nil {
+			return nil, fmt.Errorf("list clusters: %w", err)
+		}
+
+		for _, name := range names {
+			c, err := protection.ReadCluster(ctx, q, name, s.env.Clock.Now())
+			if err != nil {
+				return nil, err
+			}
+			if len(c.Required()) > 0 {
+				all = append(all, c)
+			}
+		}
+		return all, nil
+	})
+}
+
+func (s service) conditions(ctx context.Context) (out []health.Condition, err error) {
+	all, err := s.clusters(ctx)
+	for _, c := range all {
+		out = append(out, c.Conditions()...)
+	}
+	return out, err
+}
+
+var (
+	lost   = feature.Desc("csm_protection_lost", "1 if a node runs without a required protection.", "cluster", "protection")
+	tested = feature.Desc("csm_protection_tested_timestamp_seconds",
+		"The oldest of the nodes' last attempts on a required protection; absent unless all passed.", "cluster", "protection")
+)
+
+func (s service) collect(ctx context.Context, to chan<- prometheus.Metric) error {
+	all, err := s.clusters(ctx)
+	for _, c := range all {
+		for _, p := range c.Protections() {
+			switch {
+			case p.Required && p.State == "on":
+				feature.Gauge(to, lost, 0, c.Name, p.Name)
+			case p.Required && p.State != "unknown":
+				feature.Gauge(to, lost, 1, c.Name, p.Name)
+			}
+
+			if !p.TestTime.IsZero() {
+				feature.Gauge(to, tested, float64(p.TestTime.Unix()), c.Name, p.Name)
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,54 @@
+package protectioncli
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// maxNotes keeps the answer on one screen if many nodes have the same problem.
+const maxNotes = 5
+
+func view(s *cli.Session, p api.ClusterProtections) ui.View {
+	t := &ui.Table{Columns: []ui.Column{{Name: "PROTECTION"}, {Name: "REQUIRED"}, {Name: "STATE"}, {Name: "LAST TRIED"}}}
+	for _, x := range p.Protections {
+		state, tried := x.State, x.Untested
+		switch {
+		case x.Proof == "" && x.Required:
+			state, tried = "", "see csm db check"
+		case x.State == "partly":
+			state = fmt.Sprintf("on %d of %d nodes", x.Nodes, p.Nodes)
+		case !x.TestTime.IsZero():
+			tried = s.Ago(x.TestTime)
+		}
+		t.Rows = append(t.Rows, []string{x.Name, cli.YesNo(x.Required), state, tried})
+	}
+
+	if id := resource.Last(p.Cluster); !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Required }) {
+		return ui.View{Table: t, Note: "`csm cluster secure " + id + "` turns them on. `csm protection keep " + id + "` requires those that are on."}
+	}
+	return ui.View{Table: t, Note: notes(s, p)}
+}
+
+func repairView(s *cli.Session, weaker int, p api.ClusterProtections) ui.View {
+	text := fmt.Sprintf("Repaired cassandra.yaml on %d of %d weakened nodes. No node was restarted.\n", max(weaker-len(p.WeakerFiles), 0), weaker)
+	if weaker == 0 {
+		text = "No agent reports a weaker cassandra.yaml.\n"
+	}
+	if more := notes(s, p); more != "" {
+		text += more + "\n"
+	}
+	return ui.View{Prose: true, Text: text}
+}
+
+func notes(s *cli.Session, p api.ClusterProtections) string {
+	problems := slices.DeleteFunc(slices.Clone(p.Conditions), func(c api.Condition) bool { return c.Severity == "info" })
+	if len(problems) <= maxNotes {
+		return s.Notes(nil, problems)
+	}
+	return fmt.Sprintf("%s\nand %d more: csm doctor %s", s.Notes(nil, problems[:maxNotes]), len(problems)-maxNotes, resource.Last(p.Cluster))
+}

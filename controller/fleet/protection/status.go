@@ -1,0 +1,125 @@
+package protection
+
+import (
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// ClusterProtections compares what a cluster must have with what it has.
+type ClusterProtections struct {
+	Cluster     string             `json:"cluster"`
+	Nodes       int                `json:"nodes"`
+	Protections []Protection       `json:"protections"`
+	Conditions  []health.Condition `json:"conditions" doc:"what differs, with its remedy"`
+	WeakerFiles []WeakerFile       `json:"weakerFiles"`
+	Proving     []string           `json:"proving" doc:"running nodes that have yet to answer the newest prove"`
+	Repairing   []string           `json:"repairing" doc:"connected nodes that have yet to answer the newest repair"`
+	DeclareTime time.Time          `json:"declareTime,omitzero"`
+	Actor       string             `json:"actor,omitempty"`
+	Reason      string             `json:"reason,omitempty"`
+}
+
+// Protection is the state of one protection in a cluster.
+type Protection struct {
+	Name     string    `json:"name" example:"logins"`
+	Title    string    `json:"title" example:"logins"`
+	Required bool      `json:"required" doc:"CSM tries it continuously, and pages if it is lost"`
+	State    string    `json:"state" enum:"on,partly,off,unknown" doc:"on needs a current report of every node"`
+	Nodes    int       `json:"nodes" doc:"nodes that run with it"`
+	Proof    string    `json:"proof,omitempty" example:"refused a session without a login" doc:"absent if the controllers keep it"`
+	TestTime time.Time `json:"testTime,omitzero" doc:"the oldest of the nodes' last reported attempts; absent unless all passed"`
+	Untested string    `json:"untested,omitempty" example:"n2: Cassandra is not running" doc:"the first node without a result, and why"`
+}
+
+// WeakerFile is a cassandra.yaml that lacks required protections.
+type WeakerFile struct {
+	Node    string                `json:"node"`
+	Changes []tlschange.KeyChange `json:"changes" doc:"the options that a repair sets"`
+	Problem string                `json:"problem,omitempty" doc:"why the agent cannot repair it"`
+}
+
+// Status judges the cluster.
+func (c Cluster) Status() ClusterProtections {
+	d, required, model := c.Declared, c.Required(), c.Model()
+	s := ClusterProtections{Cluster: c.Name, Nodes: len(c.Nodes), Protections: c.Protections(), DeclareTime: state.Time(d.Time),
+		Actor: d.Actor, Reason: d.Reason, Conditions: append([]health.Condition{}, c.Conditions()...),
+		WeakerFiles: []WeakerFile{}, Proving: []string{}, Repairing: []string{}}
+
+	for _, n := range c.Nodes {
+		if changes := n.weakerKeys(required, model); len(changes) > 0 {
+			s.WeakerFiles = append(s.WeakerFiles, WeakerFile{n.Name, changes, n.whyNoRepair()})
+		}
+		if p := n.Facts.GetProofs(); n.Connected && n.Running && p != nil && len(required) > 0 && p.Prove < d.Prove {
+			s.Proving = append(s.Proving, n.Name)
+		}
+		if g := n.Facts.GetGuard(); n.Connected && g != nil && g.Repair < d.Repair && c.Now.UnixMilli() < d.RepairUntil {
+			s.Repairing = append(s.Repairing, n.Name)
+		}
+	}
+	return s
+}
+
+// Protections returns the state of each protection.
+func (c Cluster) Protections() (out []Protection) {
+	required := c.Required()
+	for _, r := range rules {
+		out = append(out, c.judge(r, slices.Contains(required, r.name)))
+	}
+	return out
+}
+
+func (c Cluster) judge(r rule, required bool) Protection {
+	p, lacking := Protection{Name: r.name, Title: r.title, Required: required, Proof: r.proof}, 0
+	for _, n := range c.Nodes {
+		if has, known := n.has(r.name); has && n.Connected {
+			p.Nodes++
+		} else if known && !has {
+			lacking++
+		}
+	}
+
+	switch {
+	case p.Nodes > 0 && lacking > 0:
+		p.State = "partly"
+	case lacking > 0:
+		p.State = "off"
+	case p.Nodes == 0 || p.Nodes < len(c.Nodes):
+		p.State = "unknown"
+	default:
+		p.State = "on"
+	}
+
+	if required && r.proof != "" && lacking == 0 {
+		p.TestTime, p.Untested = c.oldestAttempt(r.name)
+	}
+	return p
+}
+
+func (c Cluster) oldestAttempt(name string) (oldest time.Time, untested string) {
+	for _, n := range c.Nodes {
+		if why := n.whyUntested(name, c.Now); why != "" {
+			return time.Time{}, n.id() + ": " + why
+		}
+		if t := n.proof(name).Time.AsTime(); oldest.IsZero() || t.Before(oldest) {
+			oldest = t
+		}
+	}
+	return oldest, ""
+}
+
+// whyNoRepair returns "" if nothing is known to keep the agent from repairing its file.
+func (n Node) whyNoRepair() string {
+	switch {
+	case !n.Connected:
+		return "its agent is not connected"
+	case !n.Facts.GetManageYaml():
+		return "its agent may not edit cassandra.yaml"
+	case n.Facts.GetProofs() == nil && n.Facts.GetGuard() == nil:
+		return "its agent is too old"
+	}
+	return n.Facts.GetGuard().GetProblem()
+}
