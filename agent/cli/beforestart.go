@@ -34,7 +34,7 @@ func beforeStart(cmd *cobra.Command, args []string) error {
 			}
 			done <- r
 		}()
-		r.all, r.err = ensure(cmd, args)
+		r.all, r.err = ensure(cmd, args, true)
 	}()
 	var r result
 	select {

@@ -189,6 +189,7 @@ func (d *doctor) instance(ctx context.Context, conf config.Config, in config.Ins
 		d.add(name+" product", "bad", findings[0].Remedy, "%s", findings[0].Message)
 		return
 	}
+	d.protections(conf, in)
 	errs := 0
 	for _, f := range findings {
 		if f.Severity == cassandra.Error {

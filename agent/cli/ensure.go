@@ -33,10 +33,10 @@ func ensureCommand() *cobra.Command {
 	c := &cobra.Command{Use: "ensure [INSTANCE]", Short: "Check the stores before Cassandra starts (works offline)",
 		Args: cobra.MaximumNArgs(1),
 		Long: "ensure checks that the stores that cassandra.yaml names exist, open with their passwords, hold a key with its certificate, have not expired, and\n" +
-			"trust what the controllers last asked for. It changes nothing and needs neither a controller nor a running agent. In Cassandra's unit:\n" +
+			"trust what the controllers last asked for. It needs neither a controller nor a running agent. In Cassandra's unit:\n" +
 			"  ExecStartPre=/usr/bin/csm-agent ensure --before-start\n" +
 			"With --before-start it prints its findings and lets Cassandra start. It stops Cassandra in one case: a store that CSM wrote is damaged, and the\n" +
-			"agent has no copy to restore.\n" +
+			"agent has no copy to restore. It also warns if cassandra.yaml lacks a protection that the cluster requires; with repair_yaml it repairs the file.\n" +
 			"Exit code 0: start it. 3 (with --before-start): do not. 10 (without): something is wrong.",
 		Example: "  csm-agent ensure --before-start\n  csm-agent ensure -o json"}
 	c.Flags().BoolVar(&before, "before-start", false, "exit with 3 only if Cassandra must not start; print everything else")
@@ -46,7 +46,7 @@ func ensureCommand() *cobra.Command {
 		if before {
 			return beforeStart(cmd, args)
 		}
-		all, err := ensure(cmd, args)
+		all, err := ensure(cmd, args, false)
 		all = slices.DeleteFunc(all, func(e ensured) bool { return fatalOnly && !e.Fatal })
 		if err != nil && len(all) == 0 {
 			return err
@@ -78,8 +78,8 @@ func printEnsured(g *cli.Global, all []ensured) error {
 }
 
 // ensure checks the stores of the selected instances. It returns an error if a configuration was not understood,
-// together with the problems that it did find.
-func ensure(cmd *cobra.Command, args []string) ([]ensured, error) {
+// together with the problems that it did find. If Cassandra is starting, it guards cassandra.yaml first.
+func ensure(cmd *cobra.Command, args []string, starting bool) ([]ensured, error) {
 	all := []ensured{}
 	conf, err := load(cmd)
 	if err != nil {
@@ -91,6 +91,9 @@ func ensure(cmd *cobra.Command, args []string) ([]ensured, error) {
 	}
 	var first error
 	for _, in := range list {
+		if starting {
+			all = append(all, guardStart(cmd.Context(), cmd, conf, in)...)
+		}
 		found, err := ensureInstance(conf, in, cli.Of(cmd).Now())
 		all = append(all, found...)
 		if first == nil {

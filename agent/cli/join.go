@@ -19,7 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func joinCommand() *cobra.Command {
@@ -45,7 +44,8 @@ func joinCommand() *cobra.Command {
 	f.StringVar(&r.Search.Named, "cassandra", "", "cassandra.yaml or its folder (default: found on this host)")
 	f.StringVar(&r.WorkDir, "work-dir", "", "folder that Cassandra starts in, if it is stopped and its store paths are relative")
 	f.StringVar(&r.User, "user", "", "user that runs Cassandra and the agent (default: found on this host)")
-	f.StringSliceVar(&r.Allow, "allow", nil, "let the agent edit cassandra.yaml and restart Cassandra: edit, restart, edit,restart or none")
+	f.StringSliceVar(&r.Allow, "allow", nil,
+		"what the agent may do: edit (cassandra.yaml), repair (it without a request; includes edit), restart (Cassandra), or none")
 	f.BoolVar(&r.Rejoin, "rejoin", false, "replace the identity that the agent has")
 	f.BoolVar(&start, "start", false, "start the agent: its systemd service if there is one, else in the foreground")
 	c.Flags().AddFlagSet(f)
@@ -145,11 +145,9 @@ func setUp(cmd *cobra.Command, r setup.Request, start bool) error {
 		if err := printIdentities(g, []*state.Identity{h.Identity}, ""); err != nil {
 			return err
 		}
-		verb := "adopt"
-		if len(h.Cassandra.Stores) == 0 {
-			verb = "secure"
+		if !start || !awaitsFirstStart(h) {
+			sayNextCommand(g, h)
 		}
-		g.Say("next, where you run csm: csm cluster %s %s", verb, resource.Short(resource.Parent(h.Identity.Node)))
 	}
 	if !start {
 		g.Say("to start the agent, run this command again with --start")

@@ -27,7 +27,9 @@ func offerChanges(ctx context.Context, g *cli.Global, h *setup.Host) error {
 	} else {
 		g.Say("%s", fault.From(err).Message)
 	}
-	fmt.Fprintf(g.Err, "\nAfter you have confirmed a plan, the agent can %s.\nAllow that on this host? [y/N] ", offer)
+	what = append(what, setup.AllowRepair)
+	fmt.Fprintf(g.Err, "\nAfter you have confirmed a plan, the agent can %s.\n"+
+		"Once the cluster is secured, it can also put those options back if the file loses them.\nAllow that on this host? [y/N] ", offer)
 	answers := make(chan string, 1)
 	go func() {
 		line, _ := bufio.NewReader(g.In).ReadString('\n')
@@ -55,10 +57,13 @@ func prepareChanges(g *cli.Global, h *setup.Host) {
 	if site.ManageYAML {
 		edits = "by the agent"
 	}
+	if h.Instance().RepairYAML {
+		edits += ", which also repairs a weaker file by itself"
+	}
 	if site.Hook != "" {
 		restarts = "by " + site.Hook
 	}
-	g.Say("%-15s %s\n%-15s %s (join --allow edit,restart or --allow none changes both)", "edits", edits, "restarts", restarts)
+	g.Say("%-15s %s\n%-15s %s (join --allow edit,repair,restart or --allow none changes both)", "edits", edits, "restarts", restarts)
 	warn := func(err error) {
 		if f := fault.From(err); err != nil {
 			g.Say("%-15s %s\n%-15s %s", "problem", f.Message, "  do", f.Remedy)

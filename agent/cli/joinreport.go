@@ -54,7 +54,9 @@ func showHost(g *cli.Global, h *setup.Host) {
 	for _, f := range hostcheck.WritableFindings(i) {
 		problem(f.Message, f.Remedy)
 	}
-	if len(i.Stores) == 0 {
+	if len(i.Stores) == 0 && h.Located.PID == 0 {
+		line("TLS", "off; a secured cluster gives this node its settings, and in another one `csm cluster secure` turns it on")
+	} else if len(i.Stores) == 0 {
 		line("TLS", "off; when all nodes have joined, `csm cluster secure` turns it on (for TLS alone: `csm migration plan`)")
 	}
 	if i.JMX.Login && in.JMX.User == "" {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 	"os"
 	"path/filepath"
@@ -66,19 +67,34 @@ func keepRootHelper(h *setup.Host) (restart.Host, error) {
 }
 
 func relaunchCommand() *cobra.Command {
-	return &cobra.Command{Use: "relaunch USER FILE", Short: "Restart Cassandra with its own command line (run by the hook that join writes)",
+	return &cobra.Command{Use: "relaunch USER FILE", Short: "Restart Cassandra by its unit or its own command line (run by the hook that join writes)",
 		Args: cobra.ExactArgs(2), Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := setup.BecomeUser(args[0]); err != nil {
-				return err
-			}
 			inst, _, err := cassandra.Options{}.Read(os.Getenv("CSM_CASSANDRA_YAML"))
 			if err != nil {
 				return err
 			}
-			if err := relaunch.Restart(cmd.Context(), inst.Process.PID, args[1]); err != nil {
+
+			inUnit, err := setup.RestartUnit(cmd.Context(), inst.ConfigPath, inst.Process.PID)
+			if err == nil && !inUnit {
+				err = relaunchAs(cmd.Context(), args[0], inst.ConfigPath, args[1])
+			}
+			if err != nil {
 				return fault.New(fault.Unavailable, "hook-failed", "cannot restart Cassandra: %v", err)
 			}
 			return nil
 		}}
+}
+
+// relaunchAs looks for the process again, because root in a container may not see the working directory of another user.
+func relaunchAs(ctx context.Context, user, config, launchFile string) error {
+	if err := setup.BecomeUser(user); err != nil {
+		return err
+	}
+
+	inst, _, err := cassandra.Read(config)
+	if err != nil {
+		return err
+	}
+	return relaunch.Restart(ctx, inst.Process.PID, launchFile)
 }

@@ -22,11 +22,12 @@ const configPoll = time.Second
 // startAgent starts the service if this caller manages one that fits, and else runs the agent until Ctrl-C.
 func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed bool) error {
 	g, ctx := cli.Of(cmd), cmd.Context()
+	began := time.Now()
 	running := state.InUse(h.StateFolder())
 	switch {
 	case running && !(unit.Active && h.Changed()):
 		g.Say("the agent is already running")
-		return nil
+		return awaitPrepared(ctx, g, h, time.Time{})
 	case unit.Loaded && !h.Account.Is(unit.User):
 		g.Say("csm-agent.service is not used, because it does not run as %s (docs/start/packages.md shows how to change that)",
 			h.Account.Name)
@@ -42,6 +43,9 @@ func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed bool
 		if err == nil {
 			g.Say("started csm-agent.service; its log: journalctl -u csm-agent")
 		}
+		if err == nil && unit.Loaded {
+			return awaitPrepared(ctx, g, h, began)
+		}
 		if err == nil || unit.Loaded {
 			return err
 		}
@@ -55,6 +59,11 @@ func startAgent(cmd *cobra.Command, h *setup.Host, unit setup.Unit, managed bool
 	}
 	g.Say("the agent runs in this terminal; Ctrl-C stops it, and the same command starts it again")
 	limitMemory()
+	go func() {
+		if err := awaitPrepared(ctx, g, h, began); err != nil && ctx.Err() == nil {
+			g.Say("%v", err)
+		}
+	}()
 	for ctx.Err() == nil {
 		err := runUntilChanged(cmd, h.Path(), restarter)
 		// `csm-agent mode` and `status` take the lock for an instant to see whether an agent runs.

@@ -52,6 +52,9 @@ func statusCommand() *cobra.Command {
 				if why := s.Status.WhyController(); running && why != "" {
 					fmt.Fprintf(&notes, "controller: %s\n", why)
 				}
+				if p := s.Status.Protections; len(p.Required) > 0 {
+					fmt.Fprintf(&notes, "protections: %s\n", p.Summary())
+				}
 				for _, n := range list {
 					fmt.Fprintf(&notes, "%s: %s\n", n.Level, n.Message)
 					if n.Remedy != "" {

@@ -92,6 +92,9 @@ type Instance struct {
 	// `true`: a migration may edit the TLS options in cassandra.yaml. New stores go into the first of `store_roots`, else into
 	// /etc/cassandra/tls.
 	ManageYAML bool `yaml:"manage_yaml"`
+	// `true`: if cassandra.yaml loses a protection that the cluster requires, the agent writes it again without a request, and so does
+	// `csm-agent ensure --before-start`. It needs `manage_yaml`.
+	RepairYAML bool `yaml:"repair_yaml"`
 	// Local programs that a migration may call.
 	Hooks Hooks `yaml:"hooks"`
 	// Cassandra's log, in which a migration reads whether links are encrypted. Default: system.log in the folder that the command line

@@ -37,6 +37,9 @@ func (in Instance) checkRestart(p *config.Problems, key string) {
 	if t := in.Hooks.Timeout; t != 0 && (t < time.Second || t > maxRestartTimeout) {
 		p.Add(key+".hooks.timeout", "the timeout must be between 1s and 2h", "write 10m")
 	}
+	if in.RepairYAML && !in.ManageYAML {
+		p.Add(key+".repair_yaml", "the agent cannot repair a file that it may not edit", "write manage_yaml: true, or remove repair_yaml")
+	}
 	if in.LogFile != "" && !filepath.IsAbs(in.LogFile) {
 		p.Add(key+".log_file", "the path of Cassandra's log is not absolute", "write /var/log/cassandra/system.log")
 	}

@@ -7,14 +7,12 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
-	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/linklog"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -34,17 +32,14 @@ func (n *Node) openMigration() {
 }
 
 // migrate advances the node's step of a migration, if it has one.
-func (n *Node) migrate(ctx context.Context) {
-	n.mu.Lock()
-	target := n.target
-	n.mu.Unlock()
+func (n *Node) migrate(ctx context.Context, target *agentv1.Target) {
 	if target.GetMigration() == nil && n.migration.runner.Step.ID == 0 {
 		return
 	}
-	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.halted(),
+	v := restart.View{Now: n.now(), Target: target.GetMigration(), Informed: target != nil, Held: n.whyHeld(), Required: n.guard.Required,
 		Up: n.inst != nil && n.presence.Normal(), Stores: n.unusableStores(), Isolated: func() string { return n.isolated(ctx) }}
-	if why, held := install.Held(n.o.Config.HoldFile); held {
-		v.Held = fault.New(fault.Refused, "held", "the HOLD file stops all changes: %s", why)
+	if n.inst != nil {
+		v.LogFile = n.logFile(n.inst)
 	}
 	if n.migration.runner.Advance(ctx, v) {
 		n.look(ctx, true)

@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/connection"
+	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/links"
@@ -152,6 +153,7 @@ type Node struct {
 	links      linkWork
 	waits      pollWait
 	migration  migration
+	guard      *guard.Guard
 
 	mu         stdsync.Mutex
 	online     nodestatus.Link
@@ -159,6 +161,8 @@ type Node struct {
 	frozenBy   *agentv1.Frozen // from the latest target, or from the previous run until a target arrives
 	released   string
 	suspended  string
+	revoked    bool     // the controllers have refused the identity for good
+	required   []string // the guard's list
 	skew       skew
 	succession succession
 	reopen     bool // refused claims may be retried
@@ -236,6 +240,7 @@ func Open(o Options) (*Node, error) {
 	n.frozenBy, n.released = f.Stop()
 	n.openLinks()
 	n.openMigration()
+	n.openGuard()
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
@@ -320,7 +325,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
-	n.migrate(ctx)
+	n.tendConfig(ctx)
 	n.sendFacts()
 	acted := false
 	var next time.Time
@@ -385,6 +390,10 @@ func (n *Node) look(ctx context.Context, full bool) {
 	if full {
 		n.instJVM = n.currentJVM()
 		inst, findings, err := n.o.Read()
+		if err != nil {
+			inst = nil
+		}
+		inst = n.observeConfig(inst)
 		n.inst, n.instErr = inst, err
 		if err != nil {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
@@ -394,7 +403,6 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.followManifest(ctx, inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
-		n.migration.runner.Observe(n.inst)
 		n.looked = n.o.Clock.Now()
 	}
 	n.watchClock()
@@ -419,6 +427,9 @@ func (n *Node) look(ctx context.Context, full bool) {
 	if full {
 		n.stores = n.stores[:0]
 		watched := []string{n.o.Instance.Config, n.o.Config.HoldFile}
+		if real, err := filepath.EvalSymlinks(n.o.Instance.Config); err == nil {
+			watched = append(watched, real)
+		}
 		if n.o.Watched != "" {
 			watched = append(watched, n.o.Watched)
 		}
@@ -505,7 +516,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 		return n.factsWithoutConfig()
 	}
 	f := n.inst.Facts(!n.presence.Down())
-	f.Migration = n.migration.runner.Facts()
+	f.Migration = n.migrationFacts()
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()

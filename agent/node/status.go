@@ -40,7 +40,7 @@ func (n *Node) status() nodestatus.Status {
 	if n.instErr != nil {
 		s.Problem = n.instErr.Error()
 	}
-	s.Links = n.linkStatus()
+	s.Links, s.Protections = n.linkStatus(), n.guard.Status()
 	s.Controllers, s.Region = n.knownControllers(), n.own()
 	n.mu.Lock()
 	s.Link, s.Suspended, s.Released, s.Wanted = n.online, n.suspended, n.released, n.wanted
@@ -52,7 +52,7 @@ func (n *Node) status() nodestatus.Status {
 		s.Link.Region = n.client.RegionOf(s.Link.Controller)
 	}
 	if n.inst != nil {
-		s.WorkDir = n.inst.WorkDir
+		s.WorkDir, s.Starting = n.inst.WorkDir, isStarting(n.presence, n.inst.Process, n.o.Clock.Now())
 		for _, f := range n.inst.Findings {
 			if f.Severity == cassandra.Error {
 				s.Findings++

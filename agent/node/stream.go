@@ -176,6 +176,7 @@ func (n *Node) Connected(controller string) {
 	n.mu.Lock()
 	// A suspension stays in force until the controller's first message, which is a Control. That also wakes the main loop.
 	n.online = nodestatus.Link{Connected: true, Controller: controller, Since: now, LastContact: now}
+	n.revoked = false
 	n.reopen = true // this controller does not know what another one refused
 	n.mu.Unlock()
 }
@@ -192,6 +193,7 @@ func (n *Node) Disconnected(why error) {
 	news := n.online.Connected || n.online.Error == "" ||
 		!fault.HasReason(why, "unreachable") && connection.Kind(why) != connection.Kind(errors.New(n.online.Error))
 	n.online.Connected, n.online.Controller, n.skew = false, "", skew{}
+	n.revoked = n.revoked || fault.HasReason(why, "agent-revoked")
 	if why != nil {
 		n.online.Error = why.Error()
 	}

@@ -27,7 +27,7 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 	defer n.mu.Unlock()
 	if last := n.ownCert; last != nil {
 		f = last.Facts(!n.presence.Down())
-		f.Internode, f.Client, f.Migration = nil, nil, n.migration.runner.Facts()
+		f.Internode, f.Client, f.Migration = nil, nil, n.migrationFacts()
 		f.Ring, f.Health, f.Clients, f.HostId = n.ring.view, n.health.facts, n.health.clients, last.HostID(n.ring.view)
 		f.Migration.Proofs = n.proofFacts()
 	}

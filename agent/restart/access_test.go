@@ -17,7 +17,7 @@ func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {
 		secured := open
 		secured.Authenticator, secured.Access = tlschange.Passwords, tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}
 		for _, want := range []tlschange.Settings{secured, open, secured} {
-			if n.must(n.Edit(t.Context(), want, password)); *n.look().Settings() != want {
+			if n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password)); *n.look().Settings() != want {
 				t.Fatalf("want %+v in\n%s", want, n.yaml())
 			}
 			if _, err := os.Stat(n.Config + ".csm-way-back"); (err == nil) != (want == secured) {
@@ -27,7 +27,7 @@ func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {
 		n.must(os.Remove(n.Config + ".csm-way-back"))
 		foreign := secured
 		foreign.Access.Authorizer = "com.example.Authorizer"
-		if n.Edit(t.Context(), open, password) == nil || n.Restore(t.Context(), open) == nil || n.Edit(t.Context(), foreign, password) == nil {
+		if n.EditFrom(t.Context(), restart.Recall{}, open, password) == nil || n.Restore(t.Context(), open) == nil || n.Edit(t.Context(), foreign, password) == nil {
 			t.Errorf("the node was opened:\n%s", n.yaml())
 		}
 	}

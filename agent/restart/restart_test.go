@@ -131,7 +131,7 @@ func TestEveryPassCanBeMadeAndUndoneFromEveryStart(t *testing.T) {
 			origin := *n.look().Settings()
 			for _, level := range []int{1, 2, 3, 4, 3, 2, 1, 0, 1} {
 				want := origin.After(level, true)
-				n.must(n.Edit(t.Context(), want, password))
+				n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
 				inst := n.look()
 				if *inst.Settings() != want || !strings.HasPrefix(n.yaml(), "# ours") {
 					t.Fatalf("level %d:\n%s", level, n.yaml())
@@ -271,7 +271,7 @@ func TestEditsAndRestartsByHandAreNoticed(t *testing.T) {
 	n.startAgent()
 	n.firstPass()
 	n.expect("EDITING", "")
-	n.must(n.Edit(t.Context(), *tlschange.FromProto(n.view.Target.Settings), password))
+	n.must(n.EditFrom(t.Context(), restart.Recall{}, *tlschange.FromProto(n.view.Target.Settings), password))
 	n.expect("READY", "")
 	n.startCassandra("2")
 	n.expect("RESTARTING", "")

@@ -22,3 +22,7 @@ func resolve(string) (string, error) { return "", unsupported() }
 func rewrite(string, []byte) error { return unsupported() }
 
 func ownGroup(*exec.Cmd) {}
+
+func tryRewrite(string) error { return unsupported() }
+
+func describeAccess(string) string { return "" }

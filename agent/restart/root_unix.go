@@ -3,13 +3,18 @@
 package restart
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -59,7 +64,43 @@ func resolve(path string) (string, error) {
 
 // rewrite replaces a file atomically, with its owner and mode. Unlike atomicfile.Update it changes the owner through the
 // open file, because Cassandra's user may own the folder and swap a name for a link.
-func rewrite(path string, data []byte) error {
+func rewrite(path string, data []byte) error { return stage(path, data, os.Rename) }
+
+// tryRewrite does all that rewrite does, except for the rename.
+func tryRewrite(path string) error {
+	data, err := readFile(path)
+	if err != nil {
+		return err
+	}
+
+	return stage(path, data, func(_, _ string) error {
+		if errors.Is(unix.Access(path, unix.W_OK), unix.EPERM) {
+			return errors.New("the file is immutable (chattr +i)")
+		}
+		if isMountPoint(path) {
+			return errors.New("the file is a mount point; mount its folder instead")
+		}
+		return nil
+	})
+}
+
+func isMountPoint(path string) bool {
+	mounts, _ := os.ReadFile("/proc/self/mounts") // only Linux has it
+	return strings.Contains(string(mounts), " "+strings.ReplaceAll(path, " ", `\040`)+" ")
+}
+
+// describeAccess returns a text that changes with the rights to a file and its folder.
+func describeAccess(path string) (text string) {
+	for _, p := range []string{path, filepath.Dir(path)} {
+		var st unix.Stat_t
+		err := errors.Join(unix.Stat(p, &st), unix.Access(p, unix.W_OK))
+		text += fmt.Sprintln(st.Mode, st.Uid, st.Gid, err)
+	}
+	return text
+}
+
+// stage writes data beside path, with its owner and mode, and calls commit.
+func stage(path string, data []byte, commit func(staged, path string) error) error {
 	old, err := os.Lstat(path)
 	if err != nil {
 		return err
@@ -70,15 +111,16 @@ func rewrite(path string, data []byte) error {
 	staged := filepath.Join(filepath.Dir(path), ".csm-"+rand.Text())
 	f, err := os.OpenFile(staged, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return err
+		return fmt.Errorf("create a file in its folder: %w", errors.Unwrap(err))
 	}
 	defer os.Remove(staged)
 	owner := old.Sys().(*syscall.Stat_t)
 	_, err = f.Write(data)
-	if err := errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)), f.Chmod(old.Mode().Perm()), f.Sync(), f.Close()); err != nil {
-		return err
+	if err := cmp.Or(err, f.Chown(int(owner.Uid), int(owner.Gid)), f.Chmod(old.Mode().Perm()), f.Sync(), f.Close()); err != nil {
+		// Without the random name, a repeated failure is no new report.
+		return fmt.Errorf("write a file with its owner and mode: %w", cmp.Or(errors.Unwrap(err), err))
 	}
-	if err := os.Rename(staged, path); err != nil {
+	if err := commit(staged, path); err != nil {
 		return err
 	}
 	return atomicfile.SyncFolder(filepath.Dir(path))

@@ -6,6 +6,7 @@
 package restart
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -58,16 +59,18 @@ type Runner struct {
 	saved
 	written string
 	// inst is nil while cassandra.yaml cannot be read. problem says why the node cannot take part.
-	inst    *cassandra.Instance
-	problem string
-	trial   trial
+	inst       *cassandra.Instance
+	problem    string
+	trial      trial
+	writeCheck writeCheck
+	keys       SecurityKeys
 	// hook delivers the result of the running hook. It is nil while none runs.
 	hook chan error
 }
 
 // Open reads what the previous run saved. Without it, the controllers' step starts again from what the node shows.
 func Open(o Options) *Runner {
-	r := &Runner{Options: o}
+	r := &Runner{Options: o, keys: readKeys(filepath.Join(o.Dir, keysFile))}
 	data, err := os.ReadFile(filepath.Join(o.Dir, stateFile))
 	if err == nil {
 		err = json.Unmarshal(data, &r.saved)
@@ -155,8 +158,13 @@ func describe(err error) string {
 
 // Facts returns the node's part of its report.
 func (r *Runner) Facts() *agentv1.MigrationFacts {
+	problem := r.problem
+	if r.Step.ID == 0 { // a step reports its own failure
+		problem = cmp.Or(problem, r.writeCheck.problem)
+	}
+
 	f := &agentv1.MigrationFacts{Running: r.running().Proto(), ManageYaml: r.Site.ManageYAML, Hook: r.Site.Hook != "",
-		StoreFolder: r.Site.StoreFolder, Problem: clip.Bytes(r.problem, 1000), Step: r.Step.ID, Phase: r.Step.Phase,
+		StoreFolder: r.Site.StoreFolder, Problem: clip.Bytes(problem, 1000), Step: r.Step.ID, Phase: r.Step.Phase,
 		Detail: clip.Bytes(r.Step.Detail, 1000)}
 	if r.inst != nil {
 		f.File, f.ClientTruststore = r.inst.Settings().Proto(), r.Site.paths(r.inst).ClientTruststore
@@ -167,6 +175,10 @@ func (r *Runner) Facts() *agentv1.MigrationFacts {
 // storePassword returns the password for new stores. It is kept, because the stores outlive a restored cassandra.yaml.
 func (r *Runner) storePassword() (string, error) {
 	path := filepath.Join(r.Dir, passwordFile)
+	if data, err := readFile(path); err == nil {
+		return string(data), nil
+	}
+
 	if err := atomicfile.Create(path, []byte(rand.Text()), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return "", err
 	}

@@ -40,6 +40,9 @@ type step struct {
 	Deadline time.Time `json:"deadline,omitzero"`
 	// IsolatedSince is when the new process first listened on all ports without finding its ring.
 	IsolatedSince time.Time `json:"isolatedSince,omitzero"`
+	// Protections are those of cassandra.yaml when the step began.
+	Protections []string `json:"protections,omitempty"`
+	Start       start    `json:"start,omitzero"`
 }
 
 // View is what the node shows now.
@@ -56,6 +59,10 @@ type View struct {
 	Stores string
 	// Isolated says why the node has not found its ring; empty if it has. It is called only after a restart.
 	Isolated func() string
+	// Required are the protections that the cluster must keep.
+	Required []string
+	// LogFile is the log of the running Cassandra.
+	LogFile string
 }
 
 // Poll returns how soon the node should look again, or 0 if the step does not care.
@@ -78,6 +85,9 @@ func (r *Runner) Advance(ctx context.Context, v View) (changedFile bool) {
 		*s = step{}
 		if t := v.Target; t.GetStep() != 0 {
 			*s = step{ID: t.Step, Phase: editing, Want: tlschange.FromProto(t.Settings), Force: t.Force}
+			if r.inst != nil && r.inst.Settings() != nil {
+				s.Protections = r.inst.Settings().Protections()
+			}
 		}
 	}
 	switch s.Phase {
@@ -109,9 +119,12 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 		return false
 	}
 	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
-	switch {
+	s.Start = newStart(v.LogFile, s.Process)
+	switch weakening := r.whyWeakening(v.Required); {
 	case s.Want != nil && !tlschange.Same(r.inst.Settings(), s.Want):
 		return r.edit(ctx, v)
+	case weakening != "":
+		s.Phase, s.Detail = failed, weakening
 	case v.Stores != "" && s.Edited && s.Phase == installing && v.Now.After(s.Deadline):
 		return r.giveUp(ctx, v, "the stores were not installed in time: "+v.Stores)
 	case v.Stores != "":
@@ -143,12 +156,7 @@ func (r *Runner) edit(ctx context.Context, v View) (changedFile bool) {
 		s.Detail = describe(v.Held)
 		return false
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), helperFor)
-	defer cancel()
-	password, err := r.storePassword()
-	if err == nil {
-		err = r.Host.Edit(ctx, *s.Want, password)
-	}
+	err := r.writeSettings(ctx, *s.Want)
 	if s.Edited = err == nil; err != nil {
 		s.Phase, s.Detail = failed, describe(err)
 	}
@@ -173,6 +181,9 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 	}
 	switch {
 	case err != nil:
+		if cause, found := r.startError(); found {
+			return r.giveUp(ctx, v, describe(err)+". Cassandra logged: "+cause)
+		}
 		return r.giveUp(ctx, v, describe(err))
 	case runs:
 		s.Detail = "the hook runs"
@@ -197,6 +208,9 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 			return r.giveUp(ctx, v, fmt.Sprintf("the node did not find its ring within %s: %s", limit, s.Detail))
 		}
 	}
+	if why := r.whyDead(v); why != "" {
+		return r.giveUp(ctx, v, why)
+	}
 	return v.Now.After(s.Deadline) && r.giveUp(ctx, v, fmt.Sprintf("the node was not back within %s: %s", r.Site.Timeout, s.Detail))
 }
 
@@ -216,6 +230,7 @@ func (r *Runner) giveUp(ctx context.Context, v View, why string) (changedFile bo
 	s.Detail += ". The previous cassandra.yaml is back"
 	if s.Hooked && (r.process() != s.Process || !v.Up) {
 		s.Phase, s.Deadline = restoring, v.Now.Add(r.Site.Timeout)
+		s.Start = newStart(s.Start.Log, r.process())
 		_ = r.save() // logged; bringing the node back matters more
 		r.startHook(ctx)
 	}
@@ -232,5 +247,9 @@ func (r *Runner) awaitRestored(v View) {
 		s.Phase, s.Detail = failed, s.Detail+", and Cassandra runs with it"
 	case v.Now.After(s.Deadline):
 		s.Phase, s.Detail = failed, s.Detail+", but Cassandra has not come back with it either"
+	default:
+		if r.whyDead(v) != "" {
+			s.Phase, s.Detail = failed, s.Detail+", but Cassandra does not start with it either"
+		}
 	}
 }

@@ -37,6 +37,12 @@ func (r *Runner) tryPasses(settings tlschange.Settings) trial {
 	if err == nil && sum == r.trial.file {
 		return r.trial
 	}
+	if err == nil { // a step starts from the saved keys too
+		data, err = r.keys.recall(data, settings, settings.After(tlschange.Require, false))
+	}
+	if err == nil {
+		settings, err = r.Site.settingsOf(data)
+	}
 	for pass := tlschange.Accept; pass <= tlschange.Require && err == nil; pass++ {
 		if next := settings.After(pass, false); next != settings {
 			data, err = r.Site.edited(data, next, rand.Text())

@@ -1,14 +1,13 @@
 package setup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -21,6 +20,7 @@ import (
 const (
 	AllowEdit    = "edit"
 	AllowRestart = "restart"
+	AllowRepair  = "repair"
 	AllowNone    = "none"
 )
 
@@ -33,26 +33,19 @@ type Hook struct {
 	program string
 }
 
-// service finds a unit of Cassandra in /proc/PID/cgroup. Other units, such as that of a terminal, only happen to contain it.
-var service = regexp.MustCompile(`(?m):(/.*)/([\w.@-]*cassandra[\w.@-]*\.service)$`)
-
 // ProposeHook returns a hook, or why join cannot write one.
 func (h *Host) ProposeHook() (Hook, error) {
 	refuse := func(why string) (Hook, error) {
-		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts: %s", why).
+		return Hook{}, fault.New(fault.Refused, "no-restart-hook", "cannot set up restarts of Cassandra: %s", why).
 			Do("use --allow edit; then restart the node when CSM says so, or write a hook (docs/guides/migration.md)")
 	}
-	groups, _ := readBounded(filepath.Join(h.request.Search.Proc, strconv.Itoa(h.Located.PID), "cgroup"), 64<<10)
-	switch unit := service.FindStringSubmatch(string(groups)); {
-	case h.Located.PID == 0:
-		return refuse("Cassandra is not running")
+	switch unit, err := cassandraUnit(context.Background(), h.request.Search.Proc, h.Located.PID); {
 	case h.Located.PID == 1:
-		return refuse("the container would end with Cassandra")
-	case unit == nil:
-	case os.Geteuid() != 0 || !strings.HasPrefix(unit[1], "/system.slice"):
-		return refuse("Cassandra runs in " + unit[2] + "; join handles only units of the system, and only with sudo")
-	default:
-		return Hook{Does: "with `systemctl restart " + unit[2] + "`", command: "systemctl restart -- " + unit[2]}, nil
+		return refuse("the container would end with it")
+	case err != nil:
+		return refuse(err.Error())
+	case unit != "":
+		return Hook{Does: "with `systemctl restart " + unit + "`", command: "systemctl restart -- " + strings.ReplaceAll(unit, `\`, `\\`)}, nil
 	}
 	self, err := os.Executable()
 	return h.relaunchHook(self), err
@@ -61,6 +54,9 @@ func (h *Host) ProposeHook() (Hook, error) {
 // relaunchHook returns a hook that runs csm-agent. Root may run the hook, so it gets a copy if another user can replace the program.
 func (h *Host) relaunchHook(program string) Hook {
 	hook := Hook{Does: "by ending its process and running the same command line in the background"}
+	if h.Located.PID == 0 {
+		hook.Does = "through its systemd unit, or else " + hook.Does
+	}
 	program, err := restart.Trusted(program)
 	if err != nil {
 		program = filepath.Join(filepath.Dir(h.Path()), "hooks", "csm-agent")
@@ -91,9 +87,9 @@ func (h *Host) IsUndecided() bool {
 // Allow sets what the agent may do to Cassandra, and forbids the rest. It keeps a hook that agent.yaml names.
 func (h *Host) Allow(what []string) (err error) {
 	for _, word := range what {
-		if word != AllowEdit && word != AllowRestart && (word != AllowNone || len(what) > 1) {
+		if word != AllowEdit && word != AllowRepair && word != AllowRestart && (word != AllowNone || len(what) > 1) {
 			return fault.New(fault.Invalid, "usage", "--allow: %.40q is not valid here", word).
-				Do("write edit, restart, edit,restart or none")
+				Do("write none, or any of edit, repair and restart with commas between them")
 		}
 	}
 	d, name := h.doc, h.Instance().Hooks.Restart
@@ -106,7 +102,11 @@ func (h *Host) Allow(what []string) (err error) {
 		name = h.hookName()
 	}
 	entry := child(d.top(), "cassandra").Content[0]
-	d.set(entry, "manage_yaml", slices.Contains(what, AllowEdit))
+	repair := slices.Contains(what, AllowRepair)
+	d.set(entry, "manage_yaml", repair || slices.Contains(what, AllowEdit))
+	if repair != h.Instance().RepairYAML { // earlier releases refuse the key
+		d.set(entry, "repair_yaml", repair)
+	}
 	if name != h.Instance().Hooks.Restart {
 		if hooks := child(entry, "hooks"); hooks == nil || len(hooks.Content) == 0 {
 			d.set(entry, "hooks", map[string]string{"restart": name})

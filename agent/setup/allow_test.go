@@ -15,15 +15,13 @@ func TestEditsAndRestartsAreAllowedOnlyOnRequest(t *testing.T) {
 	write(t, top+"/csm/hooks/restart-cassandra", "an operator's")
 	h, err := Prepare(r)
 	must(t, err)
-	if !h.IsUndecided() || !fault.HasReason(h.Allow([]string{"edit", "none"}), "usage") ||
-		!fault.HasReason(h.Allow([]string{"restart"}), "no-restart-hook") {
-		t.Fatal("a contradiction, or restarts of a stopped Cassandra, were accepted")
+	if !h.IsUndecided() || !fault.HasReason(h.Allow([]string{"edit", "none"}), "usage") {
+		t.Fatal("a contradiction was accepted")
 	}
-	h.Located.PID = 7
-	must(t, h.Allow([]string{"edit", "restart"}))
+	must(t, h.Allow([]string{"repair", "restart"}))
 	must(t, h.Write())
 	site := apply(t, r).Cassandra[0].RestartSite(r.Path)
-	if !site.ManageYAML || !strings.Contains(read(t, site.Hook), "relaunch") ||
+	if !site.ManageYAML || !h.Instance().RepairYAML || !strings.Contains(read(t, site.Hook), "relaunch") ||
 		read(t, top+"/csm/hooks/restart-cassandra") != "an operator's" {
 		t.Errorf("after a second join: %+v", site)
 	}

@@ -3,6 +3,10 @@ package state
 import (
 	"os"
 	"path/filepath"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // IdentityFile is the file that holds the identity of a state folder.
@@ -29,4 +33,15 @@ const nextKeyFile = "next.key"
 func HasNextKey(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, nextKeyFile))
 	return err == nil
+}
+
+// ReadFreeze returns the freeze that is saved in a folder, or nil. Unlike Open it takes no lock and writes nothing.
+func ReadFreeze(dir string) (*agentv1.Frozen, error) {
+	var m memory
+	if _, err := (&Folder{dir: dir}).read("state.json", &m); err != nil || len(m.Frozen) == 0 {
+		return nil, err
+	}
+
+	frozen := &agentv1.Frozen{}
+	return frozen, protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(m.Frozen, frozen)
 }

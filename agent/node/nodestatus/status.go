@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/connection"
+	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -39,6 +40,7 @@ type Status struct {
 	Controllers connection.Known `json:"controllers,omitzero"`
 	Region      connection.Own   `json:"region,omitzero"`
 	Running     bool             `json:"running"`
+	Starting    bool             `json:"starting,omitempty"`
 	Problem     string           `json:"problem,omitempty"`
 	Findings    int              `json:"findings"`
 	// NodeIdentity is the SPIFFE ID in the certificates of Cassandra; empty before joining.
@@ -46,6 +48,8 @@ type Status struct {
 	// WorkDir is Cassandra's last known working directory, the base of relative paths in cassandra.yaml.
 	WorkDir string        `json:"workDir,omitempty"`
 	Stores  []StoreStatus `json:"stores"`
+	// Protections compares cassandra.yaml with what the cluster requires.
+	Protections guard.Status `json:"protections,omitzero"`
 	// Links describes internode connections that still use pre-reload certificates.
 	Links *LinkStatus `json:"links,omitempty"`
 	// Wanted lists the anchors of the latest target, if any. `csm-agent ensure` compares them with the truststores.
@@ -156,6 +160,9 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 	if s.Problem != "" {
 		add(Red, "see `csm-agent inspect`", "cassandra.yaml is not understood: %s", s.Problem)
 	}
+	if message, remedy := s.Protections.Weakness(); message != "" {
+		add(Red, remedy, "%s", message)
+	}
 	if s.Hold != "" {
 		add(Yellow, "`csm-agent release` when it may act again", "changes are stopped: %s", s.Hold)
 	}
@@ -166,7 +173,7 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 		add(Yellow, "", "outcomes of moves that no controller has taken yet: %d", s.Unreported)
 	}
 	for _, st := range s.Stores {
-		storeHealth(st, now, add)
+		storeHealth(st, s.Running || s.Starting, now, add)
 		if st.Kept != nil && s.Released != "" {
 			add(Yellow, "keep it if that CA may be needed again, with its private key, or remove the folder",
 				"the certificate that store %s had before CSM replaced it is stored in %s", st.Name, st.Kept.Path)
@@ -176,7 +183,7 @@ func Health(s Status, running bool, now time.Time) (Level, []Note) {
 	return level, notes
 }
 
-func storeHealth(st StoreStatus, now time.Time, add func(Level, string, string, ...any)) {
+func storeHealth(st StoreStatus, started bool, now time.Time, add func(Level, string, string, ...any)) {
 	switch st.State {
 	case "failed":
 		add(Red, "see the agent's log and Cassandra's; `csm node renew` tries again", "store %s failed: %s", st.Name, st.Detail)
@@ -187,7 +194,11 @@ func storeHealth(st StoreStatus, now time.Time, add func(Level, string, string, 
 	case "rolled-back":
 		add(Yellow, "", "the last move of store %s was rolled back: %s", st.Name, st.Detail)
 	case "installed-unproven":
-		add(Yellow, "start Cassandra", "store %s is installed and not proved yet", st.Name)
+		remedy := "start Cassandra"
+		if started {
+			remedy = "wait until Cassandra has opened its ports and the agent has tried them"
+		}
+		add(Yellow, remedy, "store %s is installed and not proved yet", st.Name)
 	case "absent":
 		add(Yellow, "", "store %s is not there yet", st.Name)
 	}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/agent/setup"
+	"github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// How long join waits for the agent's first target, and for the settings and stores of a new node.
+const (
+	informedWithin = 30 * time.Second
+	preparedWithin = 3 * time.Minute
+)
+
+// awaitsFirstStart reports whether the next step depends on the protections of the cluster, which only the running agent learns.
+func awaitsFirstStart(h *setup.Host) bool { return h.Identity != nil && h.Located.PID == 0 }
+
+func sayNextCommand(g *cli.Global, h *setup.Host) {
+	verb := "adopt"
+	if len(h.Cassandra.Stores) == 0 {
+		verb = "secure"
+	}
+	g.Say("next, where you run csm: csm cluster %s %s", verb, resource.Short(resource.Parent(h.Identity.Node)))
+}
+
+// awaitPrepared waits until a stopped node of a secured cluster has its settings and stores, and says what to do next.
+// It ignores a status from before since.
+func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time.Time) error {
+	if !awaitsFirstStart(h) {
+		return nil
+	}
+
+	for began := time.Now(); pause(ctx, 250*time.Millisecond); {
+		s, _, _ := nodestatus.ReadStatus(h.StateFolder()) // there is none at first
+		p, missing := s.Protections, whyUnprepared(s)
+
+		switch {
+		case !p.Informed || s.Updated.Before(since):
+			if time.Since(began) > informedWithin {
+				g.Say("no controller has answered the agent yet; check `csm-agent status` before you start Cassandra")
+				return nil
+			}
+		case len(p.Required) == 0 || s.Running:
+			sayNextCommand(g, h)
+			return nil
+		case missing == "":
+			g.Say("cassandra.yaml and the stores are ready for %s\nnext: start Cassandra", strings.Join(p.Required, ", "))
+			return nil
+		case !p.MayEdit && len(p.Lacking) > 0 || s.Mode != "manage": // the operator has chosen to prepare the node
+			g.Say("do not start Cassandra yet: %s", missing)
+			return nil
+		case p.Problem != "" || time.Since(began) > preparedWithin:
+			return fault.New(fault.Unavailable, "not-fit-to-start", "do not start Cassandra yet: %s", missing).
+				Do("the agent keeps trying; see `csm-agent status`")
+		}
+	}
+	return ctx.Err()
+}
+
+// whyUnprepared says what the node lacks for its first start, or "".
+func whyUnprepared(s nodestatus.Status) string {
+	if message, remedy := s.Protections.Weakness(); message != "" {
+		if s.Protections.Problem == "" {
+			message += "; " + remedy
+		}
+		return message
+	}
+
+	for _, store := range s.Stores {
+		if store.Leaf == "" || store.State == "moving" || store.State == "failed" {
+			return "store " + store.Name + " is not ready: " + store.Next.Message
+		}
+	}
+	return s.Problem
+}

@@ -1,0 +1,108 @@
+package restart
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// SecurityKeys are the security options of a cassandra.yaml as YAML values, by section and key. The section "" is the top level.
+// They include store passwords, and never leave the node.
+type SecurityKeys map[string]map[string]string
+
+// topKeys are the keys at the top level that come back with a protection.
+var topKeys = map[string][]string{
+	tlschange.InternodeCertificates: {"internode_authenticator"},
+	tlschange.LoginsRequired:        {"authenticator", "role_manager", "network_authorizer", "cidr_authorizer"},
+	tlschange.PermissionsChecked:    {"authorizer"},
+}
+
+func securityKeys(data []byte) (SecurityKeys, error) {
+	keys := SecurityKeys{}
+	for _, section := range []string{"", tlschange.InternodeSection, tlschange.ClientSection, tlschange.AuditSection} {
+		entries, err := yamledit.Entries(data, section)
+		if err != nil {
+			return nil, notEditable(err.Error())
+		}
+		keys[section] = entries
+	}
+
+	kept := slices.Concat(slices.Collect(maps.Values(topKeys))...)
+	maps.DeleteFunc(keys[""], func(key, _ string) bool { return !slices.Contains(kept, key) })
+	return keys, nil
+}
+
+func (k SecurityKeys) encode() []byte {
+	data, _ := json.MarshalIndent(k, "", "  ") // cannot fail for strings
+	return data
+}
+
+// Digest identifies the keys to the helper. It is empty for nil.
+func (k SecurityKeys) Digest() string {
+	if k == nil {
+		return ""
+	}
+	return fmt.Sprintf("%x", sha256.Sum256(k.encode()))
+}
+
+// recall returns data with the saved keys of each protection that want has and the file lacks. have are the settings of data.
+func (k SecurityKeys) recall(data []byte, have, want tlschange.Settings) ([]byte, error) {
+	if k == nil {
+		return data, nil
+	}
+	present, err := securityKeys(data)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, protection := range have.Lacks(want.Protections()) {
+		section, keys := k.sectionKeys(protection, have, present)
+		if data, err = k.write(data, section, keys); err != nil {
+			return nil, err
+		}
+		if data, err = k.write(data, "", topKeys[protection]); err != nil {
+			return nil, err
+		}
+	}
+	return data, nil
+}
+
+// sectionKeys selects all keys of a section that is turned off. A section that is still on keeps the stores that it names.
+func (k SecurityKeys) sectionKeys(protection string, have tlschange.Settings, present SecurityKeys) (section string, keys []string) {
+	var on bool
+	switch protection {
+	case tlschange.InternodeTLS, tlschange.InternodeCertificates:
+		section, on = tlschange.InternodeSection, have.Internode.Mode != "none"
+	case tlschange.ClientTLS, tlschange.ClientCertificates:
+		section, on = tlschange.ClientSection, have.Client.Enabled
+	case tlschange.AuditLogOn:
+		section = tlschange.AuditSection
+	default:
+		return "", nil
+	}
+
+	switch {
+	case len(k[section]) == 0:
+	case !on:
+		keys = slices.AppendSeq(slices.Sorted(maps.Keys(k[section])), maps.Keys(present[section]))
+	case present[section]["truststore"] == "":
+		keys = []string{"truststore", "truststore_password", "truststore_password_file"}
+	}
+	return section, keys
+}
+
+func (k SecurityKeys) write(data []byte, section string, keys []string) ([]byte, error) {
+	present, err := yamledit.Entries(data, section)
+	for _, key := range keys {
+		if value := k[section][key]; err == nil && value != present[key] {
+			data, err = yamledit.Set(data, section, key, value)
+			present[key] = value
+		}
+	}
+	return data, err
+}
