@@ -55,8 +55,10 @@ type Guard struct {
 	shared  string
 	shareAt time.Time
 
-	problem string
-	retryAt time.Time
+	// firstWriteDue is true while a new node waits for its file to settle.
+	firstWriteDue bool
+	problem       string
+	retryAt       time.Time
 }
 
 // Open reads the list that was saved for the node with this UID. It writes nothing. After an error the guard works without a list.

@@ -50,9 +50,12 @@ func (g *Guard) Advance(ctx context.Context, v View) (reread bool) {
 	}
 	g.keepKeys(ctx, v)
 
+	unsettled := g.isBeingWritten()
+	g.firstWriteDue = unsettled && weaker && g.isNew(v)
+
 	until := v.Request.GetRepairUntil().AsTime()
 	switch index := v.Request.GetRepair(); {
-	case g.isBeingWritten():
+	case unsettled:
 		return false
 	case index != 0 && (index != g.Answered || !until.Equal(g.AnsweredUntil)):
 		g.Answered, g.AnsweredUntil = index, until

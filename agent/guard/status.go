@@ -65,9 +65,10 @@ func (s Status) Weakness() (message, remedy string) {
 	return message, "run `csm protection repair`"
 }
 
-// Facts returns the guard's part of the node's report. It is nil while there is nothing to keep.
+// Facts returns the guard's part of the node's report. It is nil while there is nothing to keep, and before a new
+// node's first write, so that the controllers do not page for a stock file.
 func (g *Guard) Facts() *agentv1.GuardFacts {
-	if len(g.Required) == 0 {
+	if len(g.Required) == 0 || g.firstWriteDue {
 		return nil
 	}
 

@@ -66,7 +66,7 @@ func (n *Node) tendConfig(ctx context.Context) {
 
 	before := n.guard.Facts()
 	v := guard.View{Now: n.now(), Held: n.whyHeld(), Listens: !n.presence.Down()}
-	if before != nil {
+	if len(n.guard.Required) > 0 {
 		v.Request = target.GetProtection()
 	}
 	if n.folder.Copied() {

@@ -2,12 +2,14 @@ package fleet
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -28,7 +30,7 @@ type NodeFacts struct {
 }
 
 // Facts returns the facts of a cluster's nodes, sorted by name. The number of queries does not depend on the number of
-// nodes. It returns an error if the cluster does not exist.
+// nodes. It returns an error if the cluster does not exist. It leaves out removed nodes that have left the ring.
 func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) {
 	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) ([]NodeFacts, error) {
 		cs, err := f.readClusters(ctx, q, `c.name = ?`, 1, cluster)
@@ -62,7 +64,12 @@ func (f *Fleet) Facts(ctx context.Context, cluster string) ([]NodeFacts, error) 
 			list[at[node]].Stores = append(list[at[node]].Stores, s)
 			return struct{}{}, nil
 		}, `SELECT s.node, s.facts FROM stores s JOIN nodes n ON n.name = s.node WHERE n.cluster = ? ORDER BY s.node, s.store`, cluster)
-		return list, err
+		if err != nil {
+			return nil, err
+		}
+
+		departed, err := ring.Departed(ctx, q, cluster)
+		return slices.DeleteFunc(list, func(n NodeFacts) bool { return departed[n.Name] }), err
 	})
 }
 
@@ -89,4 +96,18 @@ func scanFacts(r state.Scanner) (n NodeFacts, err error) {
 		return n, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.Name)
 	}
 	return n, nil
+}
+
+// allowedChanges returns what an agent may do to Cassandra, in the words of `csm-agent join --allow`.
+func allowedChanges(m *agentv1.MigrationFacts) (words []string) {
+	if m.GetManageYaml() {
+		words = append(words, "edit")
+	}
+	if m.GetGuard().GetAutomatic() {
+		words = append(words, "repair")
+	}
+	if m.GetHook() {
+		words = append(words, "restart")
+	}
+	return words
 }

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -19,7 +20,14 @@ func (f *Fleet) Health(ctx context.Context, cluster string) (ring.RingHealth, er
 		if err := requireCluster(ctx, q, cluster); err != nil {
 			return ring.RingHealth{}, err
 		}
-		return ring.Health(ctx, q, cluster)
+		h, err := ring.Health(ctx, q, cluster)
+		if err != nil {
+			return h, err
+		}
+
+		departed, err := ring.Departed(ctx, q, cluster)
+		h.Members = slices.DeleteFunc(h.Members, func(m ring.MemberHealth) bool { return departed[m.Node] })
+		return h, err
 	})
 }
 
@@ -42,7 +50,14 @@ func (f *Fleet) Clients(ctx context.Context, cluster string) (ring.SeenClients, 
 		if err := requireCluster(ctx, q, cluster); err != nil {
 			return ring.SeenClients{}, err
 		}
-		return ring.Clients(ctx, q, cluster)
+		seen, err := ring.Clients(ctx, q, cluster)
+		if err != nil {
+			return seen, err
+		}
+
+		departed, err := ring.Departed(ctx, q, cluster)
+		seen.Looks = slices.DeleteFunc(slices.Clone(seen.Looks), func(l ring.Look) bool { return departed[l.Node] })
+		return seen, err
 	})
 }
 

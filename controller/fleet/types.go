@@ -121,6 +121,8 @@ type Instance struct {
 	Findings         []Finding    `json:"findings,omitempty"`
 	InternodeTLS     string       `json:"internodeTls,omitempty" enum:"none,one-way,mutual" doc:"as cassandra.yaml sets it; absent if unknown"`
 	Reload           *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
+
+	Allows []string `json:"allows,omitempty" doc:"what agent.yaml allows: edit, restart and, in a cluster with protections, repair"`
 }
 
 // Finding is a problem or a notable fact on a node, with its remedy.

@@ -20,7 +20,8 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
 		Long: "The command adds the names that `csm cluster readiness` reports as missing: names in the current certificates, addresses from\n" +
 			"cassandra.yaml, and source addresses of internode links. The nodes report these names, so read the list before you confirm it.\n" +
-			"No file changes. To choose the names of a node yourself, use `csm node set-names`.",
+			"A node whose certificate from CSM lacks its address gets a new one now; no other file changes.\n" +
+			"To choose the names of a node yourself, use `csm node set-names`.",
 		Example: "  csm cluster keep-names prod-eu --dry-run\n  csm cluster keep-names prod-eu --yes"}
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
 		r, _, err := cli.Get(s, op.CheckClusterReadiness(name))
@@ -45,6 +46,13 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			added[n.Node], kept = n.MissingNames, append(kept, KeepNames(n.Node, node.Names, *n.MissingNames))
 		}
 		effects := DescribeKeptNames(kept)
+		moved, err := movedNodes(s, name)
+		if err != nil {
+			return err
+		}
+		for _, node := range moved {
+			effects = append(effects, cli.Short(node)+": gets a certificate for its new address now")
+		}
 		if len(effects) == 0 {
 			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
 		}
@@ -57,11 +65,28 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
+		for _, node := range moved {
+			if _, _, err := cli.Send(s, op.RenewNode(node, api.RenewBody{Reason: "its address has changed"})); err != nil {
+				return err
+			}
+		}
 		if s.DryRun {
 			return nil
 		}
 		return s.Print(ui.View{Object: added, Text: text})
 	})
+}
+
+// movedNodes returns the nodes whose certificate from CSM lacks an address that they use.
+func movedNodes(s *cli.Session, cluster string) (moved []string, err error) {
+	nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
+	for _, n := range nodes {
+		if slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == "address-not-certified" }) &&
+			n.State == "active" {
+			moved = append(moved, n.Name)
+		}
+	}
+	return moved, err
 }
 
 // KeptNames are the names of a node after the missing ones are added. `csm cluster adopt` and `secure` use them too.

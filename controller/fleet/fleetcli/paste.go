@@ -21,6 +21,7 @@ type paste struct {
 	controllers []string
 	ttl         time.Duration
 	mode, conf  string
+	allow       []string
 	script      bool
 	windows     bool
 }
@@ -30,10 +31,12 @@ func (p *paste) flags(c *cobra.Command) {
 	f.StringSliceVar(&p.controllers, "controllers", nil,
 		"controllers under addresses that the node can reach, host:9641 (default: all controllers)")
 	f.Var(duration.Flag(&p.ttl, time.Hour), "ttl", "token lifetime")
-	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage")
+	f.StringVar(&p.mode, "mode", "observe", "what the agent may do: observe, stage or manage; a secured cluster passes on its nodes' mode")
+	f.StringSliceVar(&p.allow, "allow", nil,
+		"what the agent may do to Cassandra: edit, repair, restart or none (default: in a secured cluster, what its nodes allow)")
 	f.StringVar(&p.conf, "config", "/etc/cassandra/cassandra.yaml", "cassandra.yaml on the node; without this flag the agent finds it")
 	f.BoolVar(&p.script, "script", false,
-		"print a shell script that works with agents of every release (default: true unless stdout is a terminal)")
+		"print a shell script that overwrites agent.yaml, for old agents (default: only as a fallback, unless stdout is a terminal)")
 	f.BoolVar(&p.windows, "windows", false, "print the command for a node that runs Windows")
 	c.PreRunE = func(*cobra.Command, []string) error {
 		if p.windows && p.script {
@@ -42,8 +45,22 @@ func (p *paste) flags(c *cobra.Command) {
 		if !slices.Contains([]string{"observe", "stage", "manage"}, p.mode) {
 			return fault.New(fault.Invalid, "bad-mode", "%.40q is not a mode", p.mode).Do("use --mode observe, stage or manage")
 		}
-		return nil
+		return p.checkAllow()
 	}
+}
+
+func (p *paste) checkAllow() error {
+	if p.script && len(p.allow) > 0 {
+		return fault.New(fault.Invalid, "usage", "the shell script cannot carry --allow").Do("leave out --script")
+	}
+
+	for _, word := range p.allow {
+		if !slices.Contains([]string{"edit", "repair", "restart"}, word) && (word != "none" || len(p.allow) > 1) {
+			return fault.New(fault.Invalid, "usage", "--allow: %.40q is not valid here", word).
+				Do("write none, or any of edit, repair and restart with commas between them")
+		}
+	}
+	return nil
 }
 
 // windowsCommand is one line for both cmd and PowerShell. They have no here-document, and share only double quotes.
@@ -68,8 +85,13 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 		return "", fault.New(fault.Invalid, "usage", "the controller runs an earlier release, which does not tell you its addresses").
 			Do("run the command again with --controllers HOST:9641")
 	}
-	// Programs that capture the output keep getting the script of the releases, which older agents need too.
-	if p.script || !p.windows && !s.Cmd.Flags().Changed("script") && !ui.Terminal(s.Out) {
+
+	if !again { // a host that joins again keeps its agent.yaml
+		p = p.likePeers(s, j.Cluster)
+	}
+	j.Allow = p.allow
+
+	if p.script {
 		return p.shellScript(j, token), nil
 	}
 	// Without --mode, running the command again does not lower a mode that was raised since.
@@ -82,12 +104,28 @@ func (p paste) lines(s *cli.Session, node, token string, again bool) (string, er
 	if p.windows {
 		return windowsCommand(j, token), nil
 	}
-	const intro = "# on the node, as root or as the user of Cassandra:\n"
+	if !s.Cmd.Flags().Changed("script") && !ui.Terminal(s.Out) {
+		return p.withFallback(j, token), nil
+	}
+	return "# on the node, as root or as the user of Cassandra:\n" + shellCommand(j, token), nil
+}
+
+func shellCommand(j cli.AgentJoin, token string) string {
 	if token == "" {
-		return intro + j.String() + "\n", nil
+		return j.String() + "\n"
 	}
 	j.Token = "-" // arguments are visible to other users, and sudo logs them
-	return intro + j.String() + " <<'EOF'\n" + token + "\nEOF\n", nil
+	return j.String() + " <<'EOF'\n" + token + "\nEOF\n"
+}
+
+// withFallback is for programs, which may run it with an agent of any release, and before Cassandra is installed.
+func (p paste) withFallback(j cli.AgentJoin, token string) string {
+	usable := "csm-agent help join | grep -e --start >/dev/null"
+	if len(j.Allow) == 0 {
+		j.Cassandra = p.conf
+		usable += " && " + cli.ShellWords("test", "-e", p.conf)
+	}
+	return "if " + usable + "; then\n" + shellCommand(j, token) + "else\n" + p.shellScript(j, token) + "fi\n"
 }
 
 func (p paste) shellScript(j cli.AgentJoin, token string) string {

@@ -25,6 +25,7 @@ func defineFinding(code, doc string) *health.Kind {
 var restartFails = defineFinding("restart-fails", "Cassandra could not load a store at its next start.")
 
 var (
+	_ = defineFinding("address-not-certified", "The node's certificate lacks an address that the node now uses.")
 	_ = defineFinding("address-unknown", "cassandra.yaml names an interface or host that gives no address.")
 	_ = defineFinding("audit-log-unread", "The agent cannot use Cassandra's audit log.")
 	_ = defineFinding("bind-mount", "A store is mounted as a single file, which cannot be replaced.")

@@ -88,3 +88,28 @@ func (o outsiders) isOutside(m MemberHealth) bool {
 	}
 	return m.neverStarted() || lacks >= 2 || o.revoked[m.Node]
 }
+
+// Departed returns the nodes that an operator has removed and that the ring no longer lists. Reports leave them out. A removed
+// node that is still a member, or whose ring no agent can list, is not among them.
+func Departed(ctx context.Context, q state.Querier, cluster string) (map[string]bool, error) {
+	enrolled, o, err := joinedIn(ctx, q, cluster)
+	if err != nil || len(o.revoked) == 0 {
+		return nil, err
+	}
+	views, err := Views(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	listed := false
+	for _, m := range membersOf(views, enrolled) {
+		if m.Address != "" {
+			listed = true
+			delete(o.revoked, m.Node)
+		}
+	}
+	if !listed {
+		return nil, nil
+	}
+	return o.revoked, nil
+}

@@ -1763,6 +1763,8 @@ type Instance struct {
 	Running          bool      `json:"running"`
 	StoragePort      int       `json:"storagePort,omitzero"`
 	Version          string    `json:"version,omitzero"`
+
+	Allows []string `json:"allows,omitzero"`
 }
 
 type InventoryEndpoint struct {

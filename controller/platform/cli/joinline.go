@@ -16,6 +16,8 @@ type AgentJoin struct {
 	// Mode and Cassandra are left to the agent when they are empty.
 	Mode, Cassandra string
 	Rejoin          bool
+	// Allow holds the words of --allow.
+	Allow []string
 }
 
 // String returns the command line for a POSIX shell.
@@ -27,6 +29,9 @@ func (j AgentJoin) String() string {
 	}
 	if j.Mode != "" {
 		words = append(words, "--mode", j.Mode)
+	}
+	if len(j.Allow) > 0 {
+		words = append(words, "--allow", strings.Join(j.Allow, ","))
 	}
 	if j.Rejoin {
 		words = append(words, "--rejoin")
