@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // How long join waits for the agent's first target, and for the settings and stores of a new node.
@@ -22,6 +24,11 @@ const (
 func awaitsFirstStart(h *setup.Host) bool { return h.Identity != nil && h.Located.PID == 0 }
 
 func sayNextCommand(g *cli.Global, h *setup.Host) {
+	if s, _, _ := nodestatus.ReadStatus(h.StateFolder()); len(s.Protections.Required) > 0 {
+		g.Say("next, where you run csm: csm protection list %s", resource.Short(resource.Parent(h.Identity.Node)))
+		return
+	}
+
 	verb := "adopt"
 	if len(h.Cassandra.Stores) == 0 {
 		verb = "secure"
@@ -50,7 +57,8 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 			sayNextCommand(g, h)
 			return nil
 		case missing == "":
-			g.Say("cassandra.yaml and the stores are ready for %s\nnext: start Cassandra", strings.Join(p.Required, ", "))
+			inFile := slices.DeleteFunc(p.Required, func(name string) bool { return !slices.Contains(tlschange.SettingProtections, name) })
+			g.Say("cassandra.yaml and the stores are ready for %s\nnext: start Cassandra", strings.Join(inFile, ", "))
 			return nil
 		case !p.MayEdit && len(p.Lacking) > 0 || s.Mode != "manage": // the operator has chosen to prepare the node
 			g.Say("do not start Cassandra yet: %s", missing)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -27,7 +28,7 @@ func TestTheHelperTurnsOffOnlyWhatItTurnedOn(t *testing.T) {
 		n.must(os.Remove(n.Config + ".csm-way-back"))
 		foreign := secured
 		foreign.Access.Authorizer = "com.example.Authorizer"
-		if n.EditFrom(t.Context(), restart.Recall{}, open, password) == nil || n.Restore(t.Context(), open) == nil || n.Edit(t.Context(), foreign, password) == nil {
+		if n.EditFrom(t.Context(), restart.Recall{}, open, password) == nil || n.Restore(t.Context(), open) == nil || n.EditFrom(t.Context(), restart.Recall{}, foreign, password) == nil {
 			t.Errorf("the node was opened:\n%s", n.yaml())
 		}
 	}

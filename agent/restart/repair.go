@@ -96,7 +96,30 @@ func (r *Runner) Repaired(required []string, model tlschange.Settings) ([]byte, 
 	if err != nil {
 		return nil, fmt.Errorf("read the store password: %w", err)
 	}
-	return r.Site.edited(data, want, password)
+	if data, err = r.Site.edited(data, want, password); err != nil {
+		return nil, err
+	}
+	return data, r.checkOwnStores(data)
+}
+
+// checkOwnStores refuses new stores for a node that ran with TLS, and whose file was replaced before the agent could save its keys.
+func (r *Runner) checkOwnStores(repaired []byte) error {
+	if r.keys != nil || r.Loaded == nil {
+		return nil
+	}
+	inst, err := r.Site.Read.Parse(r.Site.Config, repaired)
+	if err != nil {
+		return err
+	}
+
+	inst.MarkDormant(*r.Loaded)
+	for _, store := range inst.Stores {
+		if _, err := os.Stat(store.KeystorePath); err != nil && !store.Dormant {
+			return fault.New(fault.Refused, "no-yaml-copy", "the agent does not know the stores that Cassandra ran with").
+				Do("put the TLS sections back into cassandra.yaml yourself")
+		}
+	}
+	return nil
 }
 
 // Repair gives cassandra.yaml the required protections. The node's saved options take precedence over model.
@@ -108,6 +131,9 @@ func (r *Runner) Repair(ctx context.Context, required []string, model tlschange.
 	if lacking := want.Lacks(required); len(lacking) > 0 {
 		return fault.New(fault.Refused, "bad-settings", "the cluster's settings have no values for %s", strings.Join(lacking, ", ")).
 			Do("edit cassandra.yaml yourself")
+	}
+	if _, err := r.Repaired(required, model); err != nil {
+		return err
 	}
 	return r.writeSettings(ctx, want)
 }

@@ -71,3 +71,28 @@ func TestAHookRunsNoProgramThatAnotherUserCanReplace(t *testing.T) {
 		t.Errorf("a program of root is copied: %+v", hook)
 	}
 }
+
+func TestAUnitIsRecognisedByItsMainProcess(t *testing.T) {
+	top := t.TempDir()
+	t.Setenv("PATH", top)
+	write(t, top+"/systemctl", "#!/bin/sh\necho \"$SHOWN\"\n")
+	must(t, os.Chmod(top+"/systemctl", 0o700))
+	write(t, top+"/7/cgroup", "0::/system.slice/db.service\n")
+	write(t, top+"/7/status", "PPid:\t6\n")
+
+	for shown, want := range map[string]string{"MainPID=7": "db.service", "MainPID=0\nSourcePath=/etc/init.d/db": "db.service",
+		"MainPID=6": "refused", "MainPID=77": "", "MainPID=0": ""} {
+		t.Setenv("SHOWN", shown)
+		if want != "" && os.Geteuid() != 0 {
+			want = "refused"
+		}
+
+		got, err := cassandraUnit(t.Context(), top, 7)
+		if err != nil {
+			got = "refused"
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", shown, got, want)
+		}
+	}
+}
