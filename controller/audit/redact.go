@@ -4,7 +4,6 @@ import (
 	"context"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 )
@@ -23,7 +22,7 @@ func WithoutSecrets(next events.Append) events.Append {
 	return func(ctx context.Context, id string, batch []events.Event) error {
 		batch = slices.Clone(batch)
 		for i, e := range batch {
-			if e.Result != events.OK && strings.HasPrefix(e.Type, "request.") {
+			if e.Result != events.OK && e.Noun() == "request" {
 				e.Message, e.Resource = redact(e.Message), redact(e.Resource)
 				batch[i] = e.With("request", redact(e.Details["request"])).Bounded()
 			}

@@ -3,12 +3,12 @@ package fleet
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -49,7 +49,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 		MissingNames: slices.DeleteFunc(slices.Clone(s.required), func(ip string) bool { return slices.Contains(n.Names.IPs, ip) })}
 
 	if m := n.last; m != nil && m.Store == out.ID && m.Generation == s.Generation {
-		reason, _, _ := strings.Cut(m.Detail, ": ") // the agent protocol sends "code: text"
+		reason, _ := older.CutCode(m.Detail)
 		out.Failure = nodehealth.Failure{Outcome: m.Outcome, Reason: reason, Detail: m.Detail, Time: m.Closed,
 			Attempts: n.failures, GaveUp: n.failures >= move.MaxFailures}
 	}

@@ -138,7 +138,7 @@ func withoutClientAuth(r ring) (names []string) {
 
 	for _, n := range r.Nodes {
 		name, lacks := resource.Last(n.Name), n.Instance.InternodeTLS == "one-way"
-		if n.Instance.InternodeTLS == "" {
+		if n.Instance.InternodeTLS == "" { // older controllers have only the finding
 			lacks = slices.ContainsFunc(reported, func(x reason) bool { return x.Node == name })
 		}
 		if lacks && hasStore(n, isForeign) {
@@ -150,7 +150,10 @@ func withoutClientAuth(r ring) (names []string) {
 
 // trustsByReload reports whether the controllers accept a verified reload for the member. Earlier releases would wait forever.
 func trustsByReload(m api.PlanMember) bool {
-	return older.ExemptsInternode(m.Unprovable)
+	if m.InternodeProof == "" {
+		return older.ExemptsInternode(m.Unprovable)
+	}
+	return m.InternodeProof != "handshake"
 }
 
 // findings returns the chosen readiness findings.

@@ -53,6 +53,13 @@ func TestWhatWouldFailBlocksThePlan(t *testing.T) {
 			r.Report.Nodes[0].Findings = []api.Concern{{Code: "no-client-auth", Message: "server_encryption_options lets anyone"}}
 			r.Plan.Members[0].Unprovable = []string{"internode 10.0.0.1:7000: asks for no certificate"}
 		}},
+		{"", func(r *ring) {
+			r.Nodes[0].Instance.InternodeTLS, r.Plan.Members[0].InternodeProof = "one-way", "reload"
+		}},
+		{"no-client-auth", func(r *ring) {
+			r.Nodes[0].Instance.InternodeTLS, r.Plan.Members[0].InternodeProof = "one-way", "handshake"
+			r.Plan.Members[0].Unprovable = []string{"internode: this text decides nothing"}
+		}},
 		{"released", func(r *ring) { r.Cluster.State = "released" }},
 		{"no-nodes", func(r *ring) { r.Nodes = nil }},
 		{"not-joined", func(r *ring) { r.Nodes[0].State = "pending"; finding(r, readiness.Blocker, "not-joined") }},

@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -50,7 +51,7 @@ func (s *Server) traceSteps(parent, node string, r *agentv1.ReportMoveRequest) {
 	install.Set("csm.store", r.GetStore().GetStore())
 	install.Set("csm.outcome", strings.ToLower(strings.TrimPrefix(r.Outcome.String(), "MOVE_OUTCOME_")))
 	if r.Outcome != agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN && r.Outcome != agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN {
-		reason, _, _ := strings.Cut(r.Detail, ":")
+		reason, _ := older.CutCode(r.Detail)
 		install.Fail(reason)
 	}
 	for _, step := range r.Steps {

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -92,7 +92,7 @@ func dropUnsatisfiable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	for _, p := range out.Probes {
 		if slices.ContainsFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool { return a.Ok && a.Consistency == "ALL" }) {
 			p.Answers = slices.DeleteFunc(p.Answers, func(a *agentv1.ProbeAnswer) bool {
-				return !a.Ok && strings.HasPrefix(a.Error, "unavailable")
+				return !a.Ok && older.LacksReplicas(a.Error)
 			})
 		}
 	}

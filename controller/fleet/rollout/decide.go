@@ -34,10 +34,12 @@ type Reason struct {
 
 // OfRing reports whether the reason comes from the members' reports, so that a new health check may resolve it.
 func (r Reason) OfRing() bool {
-	return strings.HasPrefix(r.Code, "ring-") ||
-		slices.Contains([]string{"member-down", "agent-away", "member-unseen", "up", "settled", "replica-down",
-			"quorum-failed", "busy", "health-unknown", "health-unprobed"}, r.Code)
+	return slices.Contains(ringCodes, r.Code)
 }
+
+var ringCodes = []string{"ring-known", "ring-no-views", "ring-few-views", "ring-views-differ", "ring-two-of-one",
+	"ring-joining", "ring-leaving", "ring-moving", "member-down", "agent-away", "member-unseen", "up", "settled", "replica-down",
+	"quorum-failed", "busy", "health-unknown", "health-unprobed"}
 
 // Phases of a node in a rollout.
 const (

@@ -8,6 +8,7 @@ import (
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -20,9 +21,9 @@ type Gate struct{}
 // anything.
 const maxRefusals = 3
 
-// retriedRefusals lists the Detail prefixes of refusals that the agent retries and that do not count as failures: the signer was
+// retriedRefusals lists the codes of refusals that the agent retries and that do not count as failures: the signer was
 // busy, or the node used up its hourly reload budget.
-var retriedRefusals = []string{"signer-busy: ", "reload-budget: "}
+var retriedRefusals = []string{"signer-busy", "reload-budget"}
 
 // MayMove lets a store of a rollout move if its wave is open, and checks every gate again at that moment. A scheduled
 // renewal needs no wave.
@@ -133,7 +134,7 @@ func recordOutcome(a *state.Apply, r *row, x storeRow, m move.Moving) error {
 	case agentv1.MoveOutcome_MOVE_OUTCOME_FAILED:
 		to = storeBroken
 	case agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED:
-		if slices.ContainsFunc(retriedRefusals, func(p string) bool { return strings.HasPrefix(m.Detail, p) }) {
+		if code, ok := older.CutCode(m.Detail); ok && slices.Contains(retriedRefusals, code) {
 			_, err := a.Exec(`UPDATE rollout_stores SET detail = ? WHERE rollout = ? AND node = ? AND store = ?`, m.Detail,
 				r.name, x.node, x.store)
 			return err

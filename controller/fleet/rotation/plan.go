@@ -50,6 +50,18 @@ type PlanMember struct {
 	State       string `json:"state"`
 	// Unprovable lists the ports that cannot be proved, with the reason.
 	Unprovable []string `json:"unprovable,omitempty"`
+	// InternodeProof is not part of the hash, which earlier releases compute without it.
+	InternodeProof string `json:"internodeProof,omitempty" doc:"what verifies the trust of its internode port: handshake, reload or none"`
+}
+
+func (m Member) internodeProof() string {
+	switch {
+	case m.hasPort(func(p Port) bool { return !p.CQL && p.ByReload }):
+		return "reload"
+	case m.Unprovable != "", m.hasPort(func(p Port) bool { return !p.CQL && p.Exempt != "" }):
+		return "none"
+	}
+	return "handshake"
 }
 
 // PlanClient is an application that would break.
@@ -185,7 +197,8 @@ func describePlan(c clusterFacts, r row, v View) RotationPlan {
 		p.Withdraw = append(p.Withdraw, hex.EncodeToString(x))
 	}
 	for _, m := range v.Members {
-		x := PlanMember{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State}
+		x := PlanMember{Name: m.Name, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Up: m.Up, State: m.State,
+			InternodeProof: m.internodeProof()}
 		if m.Unprovable != "" {
 			x.Unprovable = append(x.Unprovable, m.Unprovable)
 		}
@@ -282,7 +295,7 @@ func (p RotationPlan) computeHash() []byte {
 	}
 	q.Members = slices.Clone(p.Members)
 	for i := range q.Members {
-		q.Members[i].Up, q.Members[i].State = false, ""
+		q.Members[i].Up, q.Members[i].State, q.Members[i].InternodeProof = false, "", ""
 	}
 	b, _ := json.Marshal(q) // the plan's types always encode
 	h := sha256.Sum256(b)

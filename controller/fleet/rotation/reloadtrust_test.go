@@ -52,6 +52,9 @@ func TestARingWithoutClientAuthIsTakenOverGivenBackAndTakenOverAgain(t *testing.
 			plan, err := w.rotations.Plan(ctx, w.wanted(old))
 			w.must(err)
 			for _, m := range plan.Members {
+				if m.InternodeProof != "reload" {
+					t.Errorf("%s: got the internode proof %q, want reload", m.Name, m.InternodeProof)
+				}
 				if len(m.Unprovable) != 1 || !strings.Contains(m.Unprovable[0], "asks for no certificate") {
 					t.Errorf("the plan says of %s: %q", m.Name, m.Unprovable)
 				}

@@ -30,6 +30,9 @@ const (
 	onRing = "-on-ring"
 )
 
+// ringProblems maps the code of a problem on Cassandra to the problem itself.
+var ringProblems = map[string]string{missing + onRing: missing, damaged + onRing: damaged}
+
 // Checker keeps one controller's copy of the archive equal to the catalog.
 type Checker struct {
 	Archive    *Archive

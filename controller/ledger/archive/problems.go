@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -30,7 +29,7 @@ func (r Report) names(id string) bool {
 }
 
 func (r Report) inLedger(id string) bool {
-	return slices.ContainsFunc(r.Problems, func(p *clusterv1.SegmentProblem) bool { return p.Id == id && strings.HasSuffix(p.Problem, onRing) })
+	return slices.ContainsFunc(r.Problems, func(p *clusterv1.SegmentProblem) bool { return p.Id == id && ringProblems[p.Problem] != "" })
 }
 
 // Reports returns the reports of those of the given controllers that have a problem.
@@ -121,7 +120,7 @@ func Conditions(reports []Report, controllers int) (out []health.Condition) {
 		p := r.Problems[i]
 		c := archiveIncomplete.On(resource.Controller(r.Controller), "archive segment %s is %s on %s", p.Id, p.Problem, r.Controller).
 			From(r.Since).Do("the controller is fetching it from the others; remove no controller meanwhile")
-		problem, inLedger := strings.CutSuffix(p.Problem, onRing)
+		problem, inLedger := ringProblems[p.Problem]
 		if inLedger {
 			c.Message = fmt.Sprintf("archive segment %s is %s on Cassandra", p.Id, problem)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -22,20 +23,14 @@ const (
 	// readsPerCheck spreads the reading after a start.
 	readsPerCheck = 4
 	checkTimeout  = time.Hour
-
-	// The problem of a backup whose file is lost starts with lostPrefix. Any earlier problem follows earlierProblem, so that it
-	// returns with the file.
-	lostPrefix     = "its file "
-	earlierProblem = "; before that: "
-	notVerified    = "not verified: "
 )
 
 // Lost reports whether the backup was written, and its file was later found missing or damaged.
-func (k Backup) Lost() bool { return k.State == Failed && strings.HasPrefix(k.Problem, lostPrefix) }
+func (k Backup) Lost() bool { return k.State == Failed && older.ParseBackupProblem(k.Problem).Lost }
 
 // Usable reports whether the backup passed its last verification, and its file the last check.
 func (k Backup) Usable() bool {
-	return k.State != Failed && !k.Verified.IsZero() && !strings.HasPrefix(k.Problem, notVerified)
+	return k.State != Failed && !k.Verified.IsZero() && !older.ParseBackupProblem(k.Problem).Unverified
 }
 
 // observation is what this controller last saw of a backup's file.
@@ -142,11 +137,11 @@ func (b *Backups) recordDefect(ctx context.Context, id, defect string) error {
 	cmd := k.command()
 	if defect == "" {
 		cmd.State = Ready
-		_, cmd.Problem, _ = strings.Cut(k.Problem, earlierProblem)
+		cmd.Problem = older.ParseBackupProblem(k.Problem).Earlier
 		return b.propose(ctx, cmd, scheduler, "its file is back")
 	}
-	b.logger.Error("a backup is lost", "backup", id, "problem", lostPrefix+defect)
+	b.logger.Error("a backup is lost", "backup", id, "problem", older.BackupLost+defect)
 	cmd.State = Failed
-	cmd.Problem = clip.Bytes(strings.TrimSuffix(lostPrefix+defect+earlierProblem+k.Problem, earlierProblem), maxProblem)
+	cmd.Problem = clip.Bytes(strings.TrimSuffix(older.BackupLost+defect+older.BackupEarlier+k.Problem, older.BackupEarlier), maxProblem)
 	return b.propose(ctx, cmd, scheduler, "its file is lost")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -181,7 +182,7 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 		if !k.Verified.IsZero() {
 			return err
 		}
-		record.Problem = notVerified + "the controller's key was replaced meanwhile; run `csm backup create` again"
+		record.Problem = older.BackupUnverified + "the controller's key was replaced meanwhile; run `csm backup create` again"
 		return errors.Join(err, b.recordResult(record, actor))
 	}
 	var report Report
@@ -190,7 +191,7 @@ func (b *Backups) verify(ctx context.Context, id, actor string) error {
 		report, err = file.Verify(ctx, b.Scratch, b.Migrations, Key(b.kek))
 	}
 	if err != nil {
-		record.Problem = clip.Bytes(notVerified+err.Error(), maxProblem)
+		record.Problem = clip.Bytes(older.BackupUnverified+err.Error(), maxProblem)
 		b.logger.Error("failed to verify a backup", "backup", id, "error", err)
 	} else {
 		record.Verified = true

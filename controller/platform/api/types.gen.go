@@ -2650,13 +2650,14 @@ type PlanClient struct {
 }
 
 type PlanMember struct {
-	HostID      string   `json:"hostId"`
-	Incarnation int      `json:"incarnation,omitzero"`
-	Name        string   `json:"name"`
-	Node        string   `json:"node,omitzero"`
-	State       string   `json:"state"`
-	Unprovable  []string `json:"unprovable,omitzero"`
-	Up          bool     `json:"up"`
+	HostID         string   `json:"hostId"`
+	Incarnation    int      `json:"incarnation,omitzero"`
+	InternodeProof string   `json:"internodeProof,omitzero"` // what verifies the trust of its internode port: handshake, reload or none
+	Name           string   `json:"name"`
+	Node           string   `json:"node,omitzero"`
+	State          string   `json:"state"`
+	Unprovable     []string `json:"unprovable,omitzero"`
+	Up             bool     `json:"up"`
 }
 
 type PlannedNode struct {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -44,9 +45,13 @@ func (s *Session) CertificateName(arg string) (string, error) {
 		Do("write the whole fingerprint")
 }
 
+// archiveFailures are the reasons for which a read of archived certificates fails.
+var archiveFailures = []string{"segment-unreadable", "ledger-not-configured", "ledger-unreachable", "ledger-login-refused",
+	"ledger-schema-missing", "ledger-schema-differs", "ledger-foreign", "ledger-incomplete", "ledger-revocation-missing"}
+
 // ArchiveUnavailable reports whether a search failed because the ledger's ring or an archive segment is out of reach.
 func ArchiveUnavailable(err error) bool {
-	return fault.HasReason(err, "segment-unreadable") || err != nil && strings.HasPrefix(fault.From(err).Reason, "ledger-")
+	return err != nil && slices.Contains(archiveFailures, fault.From(err).Reason)
 }
 
 // matchCertificates returns the results of search whose fingerprints begin with digits, or else those with the serial.

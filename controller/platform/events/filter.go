@@ -36,7 +36,7 @@ type Filter struct {
 // Match reports whether the filter selects e.
 func (f Filter) Match(e Event) bool {
 	is := func(want string, have ...string) bool { return want == "" || slices.Contains(have, want) }
-	return f.matchActor(e) && is(f.Tenant, e.Tenant) && is(f.Type, e.Type, noun(e.Type)) &&
+	return f.matchActor(e) && is(f.Tenant, e.Tenant) && is(f.Type, e.Type, e.Noun()) &&
 		is(f.Command, e.Command) && is(string(f.Result), string(e.Result)) && is(f.Correlation, e.Correlation) &&
 		(!f.Unsuccessful || e.Result != OK) && e.Severity >= f.Severity && (!f.Security || e.Security) &&
 		!e.Time.Before(f.From) && (f.To.IsZero() || e.Time.Before(f.To)) &&
@@ -64,8 +64,9 @@ func (f Filter) parents() []string {
 
 func shortActor(actor string) string { return actor[strings.LastIndexByte(actor, '/')+1:] }
 
-func noun(eventType string) string {
-	n, _, _ := strings.Cut(eventType, ".")
+// Noun returns the kind of thing that the event is about. Every type has the form noun.verb.
+func (e Event) Noun() string {
+	n, _, _ := strings.Cut(e.Type, ".")
 	return n
 }
 
@@ -73,7 +74,7 @@ func noun(eventType string) string {
 // state, so they can change only with the schema.
 func (e Event) Terms() []string {
 	terms := append(make([]string, 0, 24), "actor="+shortActor(e.Actor), "tenant="+e.Tenant, "type="+e.Type,
-		"type="+noun(e.Type), "command="+e.Command)
+		"type="+e.Noun(), "command="+e.Command)
 	if e.OnBehalfOf != "" {
 		terms = append(terms, "actor="+shortActor(e.OnBehalfOf))
 	}

@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
@@ -20,6 +20,9 @@ import (
 
 // tokenFile holds the token of an unfinished join, which can continue only with the same token.
 const tokenFile = "join.token"
+
+// tokenRefusals are the reasons after which a join needs a new token.
+var tokenRefusals = []string{"bad-token", "wrong-token", "token-of-another", "token-used", "token-expired"}
 
 // join does what an administrator would: it creates a token, joins, and approves this controller's key.
 func (b *bootstrap) join(ctx context.Context, pin string) error {
@@ -52,7 +55,7 @@ func (b *bootstrap) join(ctx context.Context, pin string) error {
 				b.log.Warn("failed to approve this controller; will retry", "fingerprint", fingerprint, "error", err)
 			}
 		}})
-	if err == nil || strings.Contains(fault.From(err).Reason, "token") { // the token is used, expired or revoked
+	if err == nil || slices.Contains(tokenRefusals, fault.From(err).Reason) {
 		err = errors.Join(err, os.Remove(b.path(tokenFile)))
 	}
 	return err

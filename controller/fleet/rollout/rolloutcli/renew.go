@@ -14,7 +14,7 @@ func Renew(s *cli.Session, cluster string, nodes []string, reason string) error 
 	if err != nil {
 		return err
 	}
-	waves, _, _ := strings.Cut(planText(p, s.Now(), ""), "\nplan "+p.PlanHash[:16])
+	waves := strings.TrimSuffix(wavesText(p), "\n")
 	change := cli.Change{Verb: "renew the certificates of", Name: cluster, Etag: p.PlanHash, Effects: strings.Split(waves, "\n")}
 	if err := s.Confirm(change); err != nil {
 		return err

@@ -101,14 +101,19 @@ func rolloutPlan(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, s.Now(), again(c, cluster, p.PlanHash[:16]))})
+		return s.Print(ui.View{Object: raw, Prose: true, Text: planText(p, again(c, cluster, p.PlanHash[:16]))})
 	})
 }
 
 // shownReasons is how many things that would hold a plan are told line by line: a large ring that starts has hundreds.
 const shownReasons = 12
 
-func planText(p api.Plan, now time.Time, start string) string {
+func planText(p api.Plan, start string) string {
+	return wavesText(p) + fmt.Sprintf("plan %s\nto do it: %s\n", p.PlanHash[:16], start)
+}
+
+// wavesText describes what a plan does, and what it would wait for.
+func wavesText(p api.Plan) string {
 	var b strings.Builder
 	nodes := 0
 	for _, w := range p.Waves {
@@ -141,7 +146,6 @@ func planText(p api.Plan, now time.Time, start string) string {
 		}
 	}
 	b.WriteString(cli.RiskLines(p.Risks))
-	fmt.Fprintf(&b, "plan %s\nto do it: %s\n", p.PlanHash[:16], start)
 	return b.String()
 }
 

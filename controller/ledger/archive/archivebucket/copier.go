@@ -2,7 +2,7 @@ package archivebucket
 
 import (
 	"context"
-	"strings"
+	"errors"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
@@ -17,6 +17,11 @@ type Copier struct {
 	Store   *Store
 }
 
+// listError is a failure to list the bucket.
+type listError struct{ error }
+
+func (e listError) Unwrap() error { return e.error }
+
 // survey returns the readable segments of the catalog, their files, and the files that the catalog does not name. It
 // reads the catalog first, because a file is written before its entry.
 func (c Copier) survey(ctx context.Context) (readable map[string]s3.File, others []s3.File, err error) {
@@ -26,7 +31,7 @@ func (c Copier) survey(ctx context.Context) (readable map[string]s3.File, others
 	}
 	files, err := c.Store.files(ctx)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, listError{err}
 	}
 	readable = map[string]s3.File{}
 	for _, s := range catalog {
@@ -96,7 +101,7 @@ var (
 func (c Copier) Diagnose(ctx context.Context) (out []health.Condition, err error) {
 	readable, others, err := c.survey(ctx)
 	if err != nil {
-		if strings.HasPrefix(fault.From(err).Reason, "s3-") { // package s3api reports a store that fails
+		if _, ofBucket := errors.AsType[listError](err); ofBucket && ctx.Err() == nil { // package s3api reports a store that fails
 			err = nil
 		}
 		return nil, err

@@ -57,7 +57,7 @@ func (r Reader) proofs(ctx context.Context, size uint64) (*document.ReportTable,
 	found, _, err := r.Audit.Search(ctx, audit.Query{Filter: events.Filter{Tenant: r.Tenant}, Limit: provedEvents,
 		Visible: func(e events.Event) bool {
 			// Jobs and files of reports would crowd out the changes that an assessor looks for.
-			return e.Seq < size && !strings.HasPrefix(e.Type, "job.") && !strings.HasPrefix(e.Type, "report-file.")
+			return e.Seq < size && e.Noun() != "job" && e.Noun() != "report-file"
 		}})
 	if err != nil {
 		return nil, err

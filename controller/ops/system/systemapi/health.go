@@ -73,7 +73,7 @@ func (s *api) healthRoutes() {
 				if c.OK {
 					continue
 				}
-				if !verbose {
+				if !verbose { // csm reads the name with older.CutCode
 					return nil, fault.New(fault.Unavailable, "not-ready", "%s: %s", c.Name, c.Detail).Do("%s", c.Remedy)
 				}
 				h.OK, out.Status = false, http.StatusServiceUnavailable

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -131,7 +132,7 @@ func (e examination) serverFindings() (out []doctor.Finding) {
 			Runbook: doctor.Runbook("controller-lost")}
 		switch {
 		case cause.Reason == "not-ready":
-			check, _, _ := strings.Cut(cause.Message, ":")
+			check, _ := older.CutCode(cause.Message)
 			f.Code, f.Next = "not-ready", cause.Remedy
 			f.Runbook = cmp.Or(doctor.Runbook(readinessRunbooks[check]), f.Runbook)
 		case e.status != nil && allReachable(*e.status):

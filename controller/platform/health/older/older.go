@@ -1,4 +1,5 @@
-// Package older reads what older controllers say only in sentences. csm uses it when an answer lacks the field.
+// Package older reads what released controllers and agents say only in text: in an answer that lacks the field, in a report, or
+// in a stored record.
 //
 // The texts here are those of released programs, so they never change. New code sends a code or a field instead.
 package older
@@ -67,4 +68,37 @@ func RefusesParameter(message, parameter string) bool {
 // OmitsUsages recognizes the plan for a certificate that release 18a3b283 stored with an approval.
 func OmitsUsages(effects []string) bool {
 	return !slices.ContainsFunc(effects, func(effect string) bool { return strings.HasPrefix(effect, "usages: ") })
+}
+
+// CutCode returns the code of a text in the form "code: sentence". Agents report the detail of a move in this form, and
+// /readyz names its failed check in it. A text without a sentence is returned whole.
+func CutCode(text string) (code string, hasSentence bool) {
+	code, _, hasSentence = strings.Cut(text, ": ")
+	return code, hasSentence
+}
+
+// LacksReplicas reports whether the error of an agent's range read is Cassandra's Unavailable.
+func LacksReplicas(probeError string) bool { return strings.HasPrefix(probeError, "unavailable") }
+
+// The record of a backup has one text for all its problems. Controllers of all releases write and read these markers in it.
+const (
+	// BackupLost starts the problem of a backup whose file is missing or damaged.
+	BackupLost = "its file "
+	// BackupEarlier precedes the problem that the backup had before its file was lost.
+	BackupEarlier = "; before that: "
+	// BackupUnverified starts the problem of a backup that failed its verification.
+	BackupUnverified = "not verified: "
+)
+
+// BackupProblem is what the stored problem of a backup means.
+type BackupProblem struct {
+	Lost, Unverified bool
+	// Earlier applies again when a lost file returns.
+	Earlier string
+}
+
+// ParseBackupProblem reads the markers in the stored problem of a backup.
+func ParseBackupProblem(text string) BackupProblem {
+	_, earlier, _ := strings.Cut(text, BackupEarlier)
+	return BackupProblem{Lost: strings.HasPrefix(text, BackupLost), Unverified: strings.HasPrefix(text, BackupUnverified), Earlier: earlier}
 }
