@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -34,21 +35,30 @@ func previousLeafOf(leaf []byte, f *agentv1.StoreFacts) *PreviousLeaf {
 	return k
 }
 
-// Gone returns why the leaf cannot be restored at the given time, or "" if it can. It is pure.
-func (k *PreviousLeaf) Gone(now time.Time) string {
+// Gone returns why the leaf cannot be restored at the given time, or zero values if it can. Earlier releases replicate the
+// stored sentence, so it cannot change. It is pure.
+func (k *PreviousLeaf) Gone(now time.Time) (stored string, shown wording.Message) {
 	switch {
 	case len(k.Held) == 0:
-		return fmt.Sprintf("its agent no longer keeps the certificate of before (%.12s)", record.HexText(k.Leaf))
+		shown.Code = wording.CopyMissing
+		stored = fmt.Sprintf("its agent no longer keeps the certificate of before (%.12s)", record.HexText(k.Leaf))
 	case !bytes.Equal(k.Held, k.Leaf):
-		return fmt.Sprintf("its agent keeps the certificate %.12s, and %.12s was served before", record.HexText(k.Held),
+		shown.Code = wording.CopyDiffers
+		stored = fmt.Sprintf("its agent keeps the certificate %.12s, and %.12s was served before", record.HexText(k.Held),
 			record.HexText(k.Leaf))
 	case len(k.Anchor) == 0:
-		return fmt.Sprintf("the certificate of before (%.12s) leads to no anchor in its truststore any more", record.HexText(k.Leaf))
+		shown.Code = wording.CopyUntrusted
+		stored = fmt.Sprintf("the certificate of before (%.12s) leads to no anchor in its truststore any more", record.HexText(k.Leaf))
 	case !now.Before(k.Until):
-		return fmt.Sprintf("the certificate of before (%.12s) ends too soon: it could be put back until %s",
+		shown.Code, shown.Time = wording.CopyExpires, k.Until
+		stored = fmt.Sprintf("the certificate of before (%.12s) ends too soon: it could be put back until %s",
 			record.HexText(k.Leaf), k.Until.UTC().Format(time.RFC3339))
+	default:
+		return "", shown
 	}
-	return ""
+
+	shown.Leaf = fmt.Sprintf("%.12s", record.HexText(k.Leaf))
+	return stored, shown
 }
 
 // Holds reports whether the store's reported truststore contains an anchor.

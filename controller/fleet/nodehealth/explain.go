@@ -79,7 +79,7 @@ func (n Node) explainAgent() string {
 		return n.Agent.Controller + ", which held the agent's stream, does not answer, " +
 			"and the agent has not come to another controller: files stay as they are"
 	case away:
-		return "no controller hears the agent since " + formatTime(n.Agent.Transition) + ": files stay as they are"
+		return "the agent has been disconnected since " + formatTime(n.Agent.Transition) + ": files stay as they are"
 	case len(n.Stores) == 0:
 		return "the agent has reported no TLS store: see findings"
 	}

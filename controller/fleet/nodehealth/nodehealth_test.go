@@ -92,7 +92,7 @@ func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
 		{Stopped, "Cassandra is stopped; held by", func(n *Node) { n.Running, n.Agent.Hold = false, "new disk" }},
 		{Stopped, "installed; proved when", func(n *Node) { n.Running, n.Stores = false, []Store{{State: "installed-unproven"}} }},
 		{Starting, "Cassandra is starting", func(n *Node) { n.Findings = []Finding{{Code: "cassandra-starting", Severity: "info"}} }},
-		{Unreachable, "no controller hears", func(n *Node) { n.Agent.Connected = false }},
+		{Unreachable, "the agent has been disconnected", func(n *Node) { n.Agent.Connected = false }},
 		{Unknown, "as it should be at the last push", func(n *Node) { n.Agent.Connected, n.Agent.Pushed = false, true }},
 		{Unknown, "the agent is suspended", func(n *Node) { n.State = suspended }},
 		{Unknown, "the agent has reported no", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},

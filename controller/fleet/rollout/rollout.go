@@ -21,6 +21,7 @@ import (
 
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -173,8 +174,9 @@ func New(read Reader, log state.Log, clock clockwork.Clock) *Rollouts {
 }
 
 func (r *Rollouts) propose(ctx context.Context, cluster, actor, reason string, c proto.Message) (*clusterv1.RolloutReply, error) {
-	return state.Reply[*clusterv1.RolloutReply](ctx, r.log,
+	reply, err := state.Reply[*clusterv1.RolloutReply](ctx, r.log,
 		state.Proposal{Command: c, Actor: actor, Tenant: resource.Segment(cluster, "tenants"), Reason: reason})
+	return reply, wording.RolloutRefusals.Reword(err)
 }
 
 // Plan builds a plan from this controller's state. It changes nothing.

@@ -27,7 +27,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 		return nil, err
 	}
 	if len(p.Blockers) > 0 {
-		return nil, gateError(p.Blockers)
+		return nil, View{}.refusal(a, c.Cluster, p.Blockers)
 	}
 	if !bytes.Equal(p.computeHash(), c.PlanHash) {
 		return nil, errStalePlan("members, ports, clients or anchors are others now")

@@ -27,7 +27,8 @@ func (s *viewLoader) setRestoreFields(x *Store, st move.StoreStanding, p move.Pr
 	x.Kept = st.Kept
 	x.Stays = !st.Kept && !st.Theirs
 	if st.Kept && p.Kept != nil {
-		x.Gone = p.Kept.Gone(s.now)
+		stored, shown := p.Kept.Gone(s.now)
+		x.Gone, x.shownGone = stored, shown.Or(stored)
 	}
 }
 
@@ -52,7 +53,7 @@ func keptGate(v View, who string) (out []Reason) {
 				continue
 			}
 			out = append(out, Reason{Node: m.Name, Message: "store " + s.Name + ": " + s.Gone,
-				Shown: wording.Message{Code: wording.CannotRestore, Store: s.Name, Detail: wording.History(s.Gone)},
+				Shown: wording.Message{Code: wording.CannotRestore, Store: s.Name, Detail: s.shownGone},
 				Remedy: "let it keep the certificate of ours, which all trust: add --except " + keepLeafException(m) +
 					" and --reason to `csm rotation rollback` or `resume`; or go on to the end"})
 		}

@@ -33,7 +33,7 @@ func (g MoveGuard) allowsBySubset(ctx context.Context, q state.Querier, now time
 	}
 	x, ok := s.claimedStore(mv)
 	step, _ := stepOf(r, x, mv.Kind)
-	if !ok || step != "" && step != r.claimStep() || g.checkClaim(r, v, x, mv) != nil {
+	if !ok || step != "" && step != r.claimStep() || g.checkClaim(r, v, x, mv, gateError) != nil {
 		return false, nil
 	}
 	// While the canary is up, only its own clients matter. Otherwise the clients of any node do.

@@ -147,7 +147,7 @@ func pausedGate(v View, _ string) []Reason {
 
 func ringKnownGate(v View, _ string) (out []Reason) {
 	for _, d := range v.Doubts {
-		out = append(out, Reason{Message: d,
+		out = append(out, Reason{Message: d.Message, Shown: d.Shown,
 			Remedy: "let the agents of two nodes at least run beside a running Cassandra; a member that is gone for good: `nodetool removenode`"})
 	}
 	if len(v.Doubts) == 0 && len(v.Members) == 0 {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
@@ -39,7 +40,7 @@ var faults = []struct {
 }{
 	{"frozen", "the cluster is frozen", func(v *View) { v.Frozen, v.FreezeRemedy = "prod is frozen", "lift it" }},
 	{"paused", "a person paused it", func(v *View) { v.Paused = true }},
-	{"ring-known", "two views differ", func(v *View) { v.Doubts = []string{"n1 sees n4, n2 does not"} }},
+	{"ring-known", "two views differ", func(v *View) { v.Doubts = []ring.Doubt{{Message: "n1 sees n4, n2 does not"}} }},
 	{"ring-known", "no member is known", func(v *View) { v.Members = nil }},
 	{"enrolled", "a member has no agent", func(v *View) { v.Members[1].Node = "" }},
 	{"enrolled", "an agent may not act", func(v *View) { v.Members[1].Active = false }},

@@ -40,7 +40,7 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 		return false, err
 	}
 	if x, ok := s.claimedStore(mv); ok {
-		err = g.checkClaim(r, v, x, mv)
+		err = g.checkClaim(r, v, x, mv, func(reasons []Reason) error { return v.refusal(a, r.cluster, reasons) })
 	}
 	if granted && err != nil {
 		panic(fmt.Sprintf("rotation: a few nodes allow a claim of %s that all refuse: %v", mv.Node, err))
@@ -58,8 +58,8 @@ func (s *viewLoader) claimedStore(mv move.Moving) (Store, bool) {
 	return Store{}, false
 }
 
-// checkClaim returns an error if the phase or a gate refuses the claim. It is pure.
-func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving) error {
+// checkClaim returns an error if the phase or a gate refuses the claim. refuse words the reasons of the gates. It is pure.
+func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving, refuse func([]Reason) error) error {
 	step, early := stepOf(r, s, mv.Kind)
 	if early != "" {
 		return fault.New(fault.Refused, "rotation-phase", "%s; the rotation of %s is in phase %s", early, shortName(r.cluster), r.phase).
@@ -69,7 +69,7 @@ func (g MoveGuard) checkClaim(r row, v View, s Store, mv move.Moving) error {
 		return nil
 	}
 	if reasons := g.gates.Ask(step, v, mv.Node); len(reasons) > 0 {
-		return gateError(reasons)
+		return refuse(reasons)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package rotation_test
 
 import (
 	"encoding/hex"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -16,6 +17,13 @@ import (
 func (w *world) raw(c proto.Message) error {
 	_, err := w.log.Propose(ctx, state.Proposal{Command: c, Actor: ann})
 	return err
+}
+
+func wantWording(t *testing.T, err error, want string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want the words %q", err, want)
+	}
 }
 
 func TestAPlanThatTheRingHasLeftBehindIsStale(t *testing.T) {
@@ -39,6 +47,7 @@ func TestOneRotationOfARingAtATime(t *testing.T) {
 	}
 	_, err = w.rotations.Start(ctx, w.wanted(young), p.Hash, 0, "again", ann)
 	wantReason(t, err, "gate-one-at-a-time")
+	wantWording(t, err, "or roll it back")
 }
 
 func TestARetireBeforeItsTimeIsRefusedHoweverItIsAsked(t *testing.T) {
@@ -93,6 +102,7 @@ func TestALiveMemberCannotBeSetAside(t *testing.T) {
 	m := w.nodes[2]
 	_, err := w.rotations.SetAside(ctx, r.Name, m.name, m.incarnation, "in the way", ann)
 	wantReason(t, err, "member-up")
+	wantWording(t, err, "a running node cannot be set aside")
 	w.stop(m)
 	_, err = w.rotations.SetAside(ctx, r.Name, m.name, m.incarnation+1, "in the way", ann)
 	wantReason(t, err, "other-incarnation")
@@ -133,6 +143,7 @@ func TestRollbackTurnsRoundUntilTheRetire(t *testing.T) {
 	}
 	_, err := w.rotations.Control(ctx, r.Name, "rollback", "they complain still", ann)
 	wantReason(t, err, "undoing")
+	wantWording(t, err, "already rolling back")
 	w.run(14)
 	phaseIs(t, w.get(r.Name), phases.RolledBack)
 	for _, m := range w.nodes {
@@ -145,6 +156,7 @@ func TestRollbackTurnsRoundUntilTheRetire(t *testing.T) {
 	w.must(w.retire(r.Name))
 	_, err = w.rotations.Control(ctx, r.Name, "rollback", "too late", ann)
 	wantReason(t, err, "retired")
+	wantWording(t, err, "cannot roll back")
 }
 
 // A member that is down does not block a rollback, because the rotation may be the cause. The new anchors stay until it

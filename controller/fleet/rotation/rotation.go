@@ -9,6 +9,7 @@ package rotation
 import (
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
@@ -39,9 +40,7 @@ type View struct {
 	// Frozen describes the freeze that stops the rotation, if there is one. FreezeRemedy says how to lift it.
 	Frozen, FreezeRemedy string
 	// Doubts say why the list of members is uncertain.
-	Doubts []string
-	// shownDoubts words each of them for readers.
-	shownDoubts map[string]wording.Message
+	Doubts []ring.Doubt
 	// Members holds every member that two peers report, whether or not it is enrolled or up.
 	Members []Member
 	// Signer says why the CA for new leaves cannot sign. It is empty if it can.
@@ -137,6 +136,7 @@ type Store struct {
 	// previous leaf cannot be restored. LacksBefore says why this store would not trust the previous leaves.
 	Kept, Stays bool
 	Gone        string
+	shownGone   string
 	LacksBefore string
 }
 

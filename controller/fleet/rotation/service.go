@@ -156,7 +156,7 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 			Reason: reason, Exceptions: except,
 			Emergency: w.Emergency, Keep: w.Keep}))
 	if err != nil {
-		return Rotation{}, err
+		return Rotation{}, wording.RotationRefusals.Reword(err)
 	}
 	return r.Get(ctx, out.Name)
 }
@@ -176,7 +176,7 @@ func newProposal(name, actor, reason string, c proto.Message) state.Proposal {
 
 func (r *Rotations) propose(ctx context.Context, name, actor, reason string, c proto.Message) error {
 	_, err := r.log.Propose(ctx, newProposal(name, actor, reason, c))
-	return err
+	return wording.RotationRefusals.Reword(err)
 }
 
 // Control applies a verb: pause, resume or rollback. A resume stops waiting for the clients in except.

@@ -38,8 +38,8 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 		case "nothing-to-do":
 			r.Shown.Code = wording.NothingToRotate
 		case "ring-known":
-			if shown, found := v.shownDoubts[r.Message]; found {
-				r.Shown, r.Remedy = shown, startPeers+"; remove a member that is lost with `nodetool removenode`"
+			if len(v.Doubts) > 0 || r.Shown.Code != wording.AsStored {
+				r.Remedy = startPeers + "; remove a member that is lost with `nodetool removenode`"
 			}
 		case "paused":
 			r.Remedy = "`csm rotation resume --reason ...`"

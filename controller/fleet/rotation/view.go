@@ -75,13 +75,8 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		}
 	}
 
-	var doubts []ring.Doubt
-	if v.Members, doubts, err = s.loadMembers(); err != nil {
+	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err
-	}
-	v.shownDoubts = map[string]wording.Message{}
-	for _, d := range doubts {
-		v.Doubts, v.shownDoubts[d.Message] = append(v.Doubts, d.Message), d.Shown
 	}
 
 	if v.Wide = emergencyWidth(s.standings); v.Wide > 1 {

@@ -123,7 +123,7 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 	case len(p.Blockers) > 0:
 		return Rotation{}, gateError(p.Blockers)
 	case p.Hash != planHash: // check before creating a key
-		return Rotation{}, errStalePlan("controllers or administrators are others now")
+		return Rotation{}, errStalePlan("controllers or administrators have changed")
 	}
 	s, err := r.roots.Succeed(ctx, actor)
 	if err != nil {
@@ -133,7 +133,7 @@ func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (
 		Command: &clusterv1.StartSystemRotation{Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew,
 			PlanHash: hash, Reason: reason}})
 	if err != nil {
-		return Rotation{}, err
+		return Rotation{}, wording.SystemRotationRefusals.Reword(err)
 	}
 	return r.Get(ctx, out.Name)
 }
@@ -149,7 +149,7 @@ func parsePlanHash(text string) ([]byte, error) {
 
 func (r *Rotations) propose(ctx context.Context, actor, reason string, c proto.Message) error {
 	_, err := r.log.Propose(ctx, state.Proposal{Actor: actor, Reason: reason, Command: c})
-	return err
+	return wording.SystemRotationRefusals.Reword(err)
 }
 
 // Control applies verb, which is "pause", "resume" or "rollback". except names identities to stop waiting for.

@@ -60,6 +60,10 @@ const (
 	ClientsUnchecked
 
 	CannotRestore
+	CopyMissing
+	CopyDiffers
+	CopyUntrusted
+	CopyExpires
 	LacksPreviousCA
 	Released
 	NothingToRotate
@@ -135,6 +139,10 @@ var catalogue = [endOfCodes]string{
 
 	// What prevents a rollback or a start.
 	CannotRestore:   "cannot restore the previous certificate of store {store}",
+	CopyMissing:     "its agent no longer has {leaf}",
+	CopyDiffers:     "its agent has saved a different certificate than {leaf}",
+	CopyUntrusted:   "its truststore no longer has the CA of {leaf}",
+	CopyExpires:     "{leaf} expires too soon; the last time to restore it was {time}",
 	LacksPreviousCA: "lacks the previous CA in the truststore of store {store}, and would refuse the restored certificates",
 	Released:        "the cluster was released, so CSM changes nothing on its nodes",
 	NothingToRotate: "every node already has a certificate from the newest issuer of this CA",

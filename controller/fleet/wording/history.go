@@ -20,14 +20,9 @@ var storedSentences = []struct {
 		"$1 closes the connections that use previous certificates, one peer at a time"},
 	{regexp.MustCompile(`^(\S+) could go neither forward nor back:`), "the change and its rollback both failed on $1:"},
 	{regexp.MustCompile(`^(\d+ nodes?) failed, and the plan bears`), "$1 failed, and the plan allows"},
-	{regexp.MustCompile(`^its agent no longer keeps the certificate of before \((\w+)\)`), "its agent no longer has $1"},
-	{regexp.MustCompile(`^the certificate of before \((\w+)\) leads to no anchor.*`), "its truststore no longer has the CA of $1"},
-	{regexp.MustCompile(`^the certificate of before \((\w+)\) ends too soon: it could be put back until`),
-		"$1 expires too soon; the last time to restore it was"},
 }
 
-// History words a stored line of a timeline, the note of a halt, or why a certificate cannot be restored. It returns any
-// other text unchanged.
+// History words a stored line of a timeline, or the note of a halt. It returns any other text unchanged.
 func History(stored string) string {
 	for _, s := range storedSentences {
 		if s.stored.MatchString(stored) {

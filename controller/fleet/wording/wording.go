@@ -15,6 +15,8 @@ type Message struct {
 	Code Code
 	// Node and Others are short names. Client describes an application. Detail comes from an agent or from Cassandra.
 	Node, Others, Store, Port, Client, Detail string
+	// Leaf is the start of a certificate's fingerprint.
+	Leaf string
 	// Stays and Goes are "new" or "previous": a rollback swaps the two roots.
 	Stays, Goes string
 	Count, Of   int
@@ -28,7 +30,7 @@ func (m Message) Or(stored string) string {
 	}
 
 	text := strings.NewReplacer("{node}", m.Node, "{others}", m.Others, "{store}", m.Store, "{port}", m.Port, "{client}", m.Client,
-		"{stays}", m.Stays, "{goes}", m.Goes,
+		"{stays}", m.Stays, "{goes}", m.Goes, "{leaf}", m.Leaf,
 		"{count}", strconv.Itoa(m.Count), "{of}", strconv.Itoa(m.Of), "{time}", m.Time.UTC().Format(time.RFC3339)).
 		Replace(catalogue[m.Code])
 	if m.Detail != "" {

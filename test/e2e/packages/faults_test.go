@@ -36,7 +36,7 @@ func (h *hour) wrongPort(n int) {
 	s := h.hosts[n]
 	s.do("systemctl stop csm-agent && rm /var/lib/csm-agent/*/status.json") // or it would use the addresses that it has learnt
 	s.do("cp /etc/csm/agent.yaml /root/ && sed -i 's/:9641/:9699/g' /etc/csm/agent.yaml && systemctl restart csm-agent")
-	h.named(problem{node: n, kind: "agent-away", says: "no controller hears the agent", local: ":9699"})
+	h.named(problem{node: n, kind: "agent-away", says: "the agent has been disconnected", local: ":9699"})
 	s.do("cp /root/agent.yaml /etc/csm/agent.yaml && systemctl restart csm-agent")
 	h.well("the port was corrected")
 }
@@ -60,7 +60,7 @@ func (h *hour) revoked(n int) {
 func (h *hour) away(n int) {
 	s := h.hosts[n]
 	s.do("systemctl stop csm-agent")
-	h.named(problem{node: n, kind: "agent-away", says: "no controller hears the agent", local: "the agent does not run"})
+	h.named(problem{node: n, kind: "agent-away", says: "the agent has been disconnected", local: "the agent does not run"})
 	s.do("systemctl start csm-agent")
 	h.well("the agent was started")
 }

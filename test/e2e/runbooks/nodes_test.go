@@ -109,7 +109,7 @@ func agentNotHeard(o operator) {
 		o := o
 		o.t = t
 		o.onlyInFullRun() // programs with another clock take minutes to compile
-		o.later("csm doctor", 10, "no controller hears the agent", "next: run `csm-agent doctor` on the node",
+		o.later("csm doctor", 10, "the agent has been disconnected", "next: run `csm-agent doctor` on the node",
 			"runbooks/agent-not-heard.md")
 		o.later("csm check agents", 1, "CSM WARNING")
 	})
