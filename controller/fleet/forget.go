@@ -94,6 +94,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	if err := deleteRows(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
 		return err
 	}
+	if err := record.ForgetFormerRoles(a, name); err != nil {
+		return err
+	}
 	return deleteResource(a, "clusters", name)
 }
 

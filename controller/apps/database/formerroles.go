@@ -4,17 +4,22 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // schemaFormerRoles adds the roles with whose password CSM has logged in on an earlier connection. No person knows such a
 // password, so replacing it locks out no user.
-const schemaFormerRoles = 9860
+const schemaFormerRoles = record.OwnLoginsSchema
+
+// maxFormerRoles limits the roles of one cluster to those that CSM left last. An older one counts as a person's role again.
+const maxFormerRoles = 16
 
 const formerRolesTable = `
 CREATE TABLE database_former_roles (
   cluster TEXT NOT NULL,
   role TEXT NOT NULL,
+  revision INTEGER NOT NULL,
   PRIMARY KEY (cluster, role)
 ) STRICT, WITHOUT ROWID;`
 
@@ -24,9 +29,15 @@ func leaveRole(a *state.Apply, cluster, next string) error {
 		return nil
 	}
 
-	if _, err := a.Exec(`INSERT OR IGNORE INTO database_former_roles SELECT cluster, role FROM databases
-		WHERE cluster = ? AND role <> ? AND json_extract(status, '$.login') = ?`, cluster, next, LoginPassword); err != nil {
+	if _, err := a.Exec(`INSERT OR REPLACE INTO database_former_roles SELECT cluster, role, ? FROM databases
+		WHERE cluster = ? AND role <> ? AND json_extract(status, '$.login') = ? AND cluster IN (SELECT name FROM clusters)`,
+		a.Index, cluster, next, LoginPassword); err != nil {
 		return fmt.Errorf("remember the role of %s: %w", cluster, err)
+	}
+	if _, err := a.Exec(`DELETE FROM database_former_roles WHERE cluster = ?1 AND role NOT IN
+		(SELECT role FROM database_former_roles WHERE cluster = ?1 ORDER BY revision DESC, role LIMIT ?2)`,
+		cluster, maxFormerRoles); err != nil {
+		return fmt.Errorf("limit the former roles of %s: %w", cluster, err)
 	}
 
 	// The previous role's login proves nothing about the next one.

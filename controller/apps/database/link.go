@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -181,5 +181,5 @@ func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) 
 	}
 	return l.client.Certificate(ctx, s.deps.Issuance, s.Clock.Now(), ringtls.Request{Tenant: resource.Segment(c.Cluster, "tenants"),
 		Authority: cmp.Or(c.Authority, t.Authority), Region: t.Region, Identity: id,
-		Subject: fmt.Sprintf("csm-db.%.56s", resource.Last(c.Cluster)), Reason: "login of " + s.Controller + " to " + c.Cluster})
+		Subject: record.LoginSubject(c.Cluster), Reason: "login of " + s.Controller + " to " + c.Cluster})
 }

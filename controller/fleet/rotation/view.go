@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -399,9 +400,14 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	logins, err := record.UnaffectedLogins(s.ctx, s.q, s.r.cluster, outgoing)
+	if err != nil {
+		return nil, err
+	}
+
 	var out []Client
 	more, err := s.validCertificates(outgoing, func(l lookup.Living) {
-		if !have[l.Subject] && !ofBundles(l) {
+		if own := l.Internal && logins[l.Subject]; !own && !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
 				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},

@@ -102,13 +102,16 @@ type Living struct {
 	Subject  string
 	Cluster  string
 	NotAfter time.Time
+	// Internal is true if a controller has issued it to itself.
+	Internal bool
 }
 
 // LivingOf lists up to limit certificates of an issuer, sorted by subject. It includes those that are neither revoked
 // nor expired, belong to no node or system identity, and belong to the given cluster or to none.
 func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now time.Time, limit int) ([]Living, error) {
 	rows, err := q.QueryContext(ctx,
-		`SELECT sha256, subject, cluster, not_after FROM certificates WHERE issuer = ? AND not_after > ? AND state = 'active'
+		`SELECT sha256, subject, cluster, not_after, actor = 'system' FROM certificates
+		WHERE issuer = ? AND not_after > ? AND state = 'active'
 		AND node = '' AND identity = '' AND template NOT IN ('root', 'issuer') AND cluster IN ('', ?) ORDER BY subject, sha256 LIMIT ?`,
 		issuer, now.UnixMilli(), cluster, limit)
 	if err != nil {
@@ -119,7 +122,7 @@ func LivingOf(ctx context.Context, q state.Querier, issuer, cluster string, now 
 	for rows.Next() {
 		var l Living
 		var end int64
-		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &end); err != nil {
+		if err := rows.Scan(&l.SHA256, &l.Subject, &l.Cluster, &end, &l.Internal); err != nil {
 			return nil, err
 		}
 		l.NotAfter, l.Subject = state.Time(end), cmp.Or(l.Subject, ledger.LabelOf(l.SHA256))

@@ -100,6 +100,20 @@ func TestAListCanLeaveOutTheControllersLogins(t *testing.T) {
 	u.omits("certificate list --filter internal=false", "csm-db.shop")
 }
 
+func TestARotationDoesNotWaitForTheControllersLogins(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.ring()
+	u.prints(0, "ca create next --region eu")
+	u.ok(u.run("certificate", "issue", "--ca", "internal", "--csr", u.csrFile("orders.example")))
+	_, err := new(ringtls.Client).Certificate(t.Context(), u.w.Issuance, u.w.Log.Clock.Now(), ringtls.Request{Tenant: "default",
+		Authority: "tenants/default/authorities/internal", Identity: "spiffe://x.csm/database/default/prod", Subject: "csm-db.prod"})
+	u.must(err)
+
+	u.prints(0, "rotation plan prod --to next", "orders.example")
+	u.omits("rotation plan prod --to next", "csm-db.prod")
+}
+
 func TestSuggestedCommandsStayInTheTenantThatWasNamed(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
