@@ -3,6 +3,7 @@ package approval_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
@@ -65,6 +66,30 @@ func TestOneRequesterHasAtMost100OpenRequests(t *testing.T) {
 	}
 	if len(seen) != 100 {
 		t.Errorf("the pages hold %d of ada's requests", len(seen))
+	}
+}
+
+func TestTheWaitsCountTheRequestsThatTheyLeaveOut(t *testing.T) {
+	s := newApprovals(t)
+	for n := range 23 {
+		if _, err := ask(t, s, "user:ada", n); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	waits, err := s.Waits(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var got []string
+	for _, c := range waits {
+		if _, count, found := strings.Cut(c.Message, "not listed here: "); found {
+			got = append(got, count)
+		}
+	}
+	if want := []string{"3"}; !slices.Equal(got, want) {
+		t.Errorf("got the counts %q, want %q", got, want)
 	}
 }
 

@@ -4,10 +4,12 @@
 package ringdb
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"net"
+	"sync/atomic"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
@@ -47,11 +49,16 @@ type Conn struct {
 type nodeDialer struct {
 	address string
 	tls     *tls.Config
+	// unreachable holds the failure to open a TCP connection, of which the driver keeps only the text.
+	unreachable atomic.Pointer[net.OpError]
 }
 
-func (d nodeDialer) DialHost(ctx context.Context, _ *gocql.HostInfo) (*gocql.DialedHost, error) {
+func (d *nodeDialer) DialHost(ctx context.Context, _ *gocql.HostInfo) (*gocql.DialedHost, error) {
 	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: d.tls}
 	conn, err := dialer.DialContext(ctx, "tcp", d.address)
+	if failure, ok := errors.AsType[*net.OpError](err); ok && failure.Op == "dial" {
+		d.unreachable.Store(failure)
+	}
 	return &gocql.DialedHost{Conn: &namedConn{Conn: conn}, DisableCoalesce: true}, err
 }
 
@@ -62,7 +69,8 @@ func Dial(node Node, login Login) (*Conn, error) {
 		return nil, err
 	}
 	c := gocql.NewCluster(node.Address)
-	c.HostDialer = nodeDialer{node.Address, login.TLS(host)}
+	dialer := &nodeDialer{address: node.Address, tls: login.TLS(host)}
+	c.HostDialer = dialer
 	// Cassandra 5.0 starts a password exchange even when the certificate decides.
 	c.Authenticator = gocql.PasswordAuthenticator{Username: login.Role, Password: login.Password}
 	c.ProtoVersion, c.NumConns, c.Timeout, c.ConnectTimeout = 4, 1, queryTimeout, connectTimeout
@@ -71,6 +79,10 @@ func Dial(node Node, login Login) (*Conn, error) {
 	c.ReconnectionPolicy = &gocql.ConstantReconnectionPolicy{MaxRetries: 1}
 	c.Logger = gocql.NewLogger(gocql.LogLevelNone)
 	session, err := c.CreateSession()
+	if failure := dialer.unreachable.Load(); err != nil && failure != nil {
+		return nil, fault.Wrap(cmp.Or(errors.Unwrap(failure.Err), failure.Err), fault.Unavailable, reasonBroken,
+			"cannot reach Cassandra at %s", node.Address).Do("check that the node runs, and that the controllers can reach its CQL port")
+	}
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "ring-unreachable", "cannot log in to %s as %q", node.Address, login.Role).
 			Do("check that the node runs with TLS for clients, and that a superuser has run the statements of `csm db connect`; " +

@@ -23,3 +23,15 @@ func TestThePictureAgreesWithANodesOwnState(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeIsNotProvedBeforeItHasTheNewTruststore(t *testing.T) {
+	var r rotationView
+	r.Phase = "distribute"
+
+	for want, store := range map[string]api.StoreState{"pending": {Behind: true}, "proved": {Trusts: []string{"internode"}}} {
+		m := api.MemberState{Node: "n1", Up: true, State: "normal", Stores: []api.StoreState{store}}
+		if got := r.drawn(m, nil).Phase; got != want {
+			t.Errorf("%+v: got %s, want %s", store, got, want)
+		}
+	}
+}

@@ -239,7 +239,7 @@ func (r rotationView) proves(m api.MemberState) bool {
 		held := true
 		switch r.Phase {
 		case "distribute":
-			held = len(s.Unproved) == 0
+			held = !s.Behind && len(s.Unproved) == 0
 		case "reissue", "reissued":
 			held = s.Leaf == "after"
 		case "undo-reissue":

@@ -69,7 +69,7 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	}
 
 	var p ui.Pairs
-	p.Add("system", "%s  %s", st.ClusterID, st.State)
+	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
 	p.Add("answered by", "%s", st.Controller)
 	p.Add("applied", "%d in term %d", st.Applied, st.Term)
@@ -114,6 +114,17 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	}
 	fmt.Fprintln(s.Out)
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
+}
+
+// systemStateText never says "healthy" above an error. An error that is advice, such as work that a restore holds, leaves the
+// API's state and the exit code unchanged.
+func systemStateText(st api.Status) string {
+	hasError := slices.ContainsFunc(st.Conditions, func(c api.Condition) bool { return c.Severity == health.Error }) ||
+		slices.ContainsFunc(st.Nodes, func(t api.Trouble) bool { return t.Severity == health.Error })
+	if st.State == "healthy" && hasError {
+		return "running, but needs attention"
+	}
+	return st.State
 }
 
 // outageTimeout keeps the status quick while a controller is unreachable.

@@ -1,0 +1,34 @@
+package ringdb
+
+import (
+	"crypto/tls"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+func TestAStoppedNodeIsNotReportedAsAFailedLogin(t *testing.T) {
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := listener.Addr().String()
+	if err := listener.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	_, err = Dial(Node{Address: address}, Login{Role: "csm", TLS: func(string) *tls.Config { return nil }})
+	if !fault.HasReason(err, reasonBroken) {
+		t.Fatalf("got %v, want the reason %s", err, reasonBroken)
+	}
+
+	got := fault.From(err)
+	if want := "cannot reach Cassandra at " + address + ": connection refused"; got.Message != want {
+		t.Errorf("got %q, want %q", got.Message, want)
+	}
+	if strings.Contains(got.Remedy, "password") {
+		t.Errorf("got the remedy %q, want none about passwords", got.Remedy)
+	}
+}
