@@ -66,6 +66,9 @@ func subjectOfIssuer(ctx context.Context, q state.Querier, issuer string) (pkix.
 	return parseSubject(subject), err
 }
 
+// CommonNameOf returns the common name in the stored subject of a certificate.
+func CommonNameOf(subject string) string { return parseSubject(subject).CommonName }
+
 // parseSubject reverses pkix.Name.String for the attributes that pkix.Name has fields for.
 func parseSubject(text string) (name pkix.Name) {
 	dn, err := ldap.ParseDN(text)

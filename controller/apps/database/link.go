@@ -28,7 +28,7 @@ type link struct {
 	*ringdb.Pool
 	revision uint64
 	lastUse  time.Time
-	// clusterAuthority is the cluster's CA when the link was made. A rotation waits until the controllers have a
+	// clusterAuthority is the cluster's CA when the link was made. During a rotation, the controllers need a
 	// certificate of the new one, and only a new handshake asks for that.
 	clusterAuthority string
 	client           ringtls.Client

@@ -12,10 +12,10 @@ import (
 // its former roles, and a rotation does not wait for its client certificates.
 const OwnLoginsSchema = 9860
 
-// LoginSubject returns the subject of the certificates with which the controllers log in to a cluster.
+// LoginSubject returns the common name of the certificates with which the controllers log in to a cluster.
 func LoginSubject(cluster string) string { return fmt.Sprintf("csm-db.%.56s", resource.Last(cluster)) }
 
-// UnaffectedLogins returns the subjects of the controllers' logins that keep working when a cluster stops trusting an
+// UnaffectedLogins returns the common names of the controllers' logins that keep working when a cluster stops trusting an
 // authority. A login follows its cluster's CA, unless its connection names an authority.
 func UnaffectedLogins(ctx context.Context, q state.Querier, cluster, authority string) (map[string]bool, error) {
 	if in, err := state.InForce(ctx, q, OwnLoginsSchema); !in {

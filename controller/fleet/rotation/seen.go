@@ -104,6 +104,7 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 		return nil, err
 	}
 	var out []Seen
+	var distinct []ring.Client
 	index := map[string]int{}
 	for _, c := range clients {
 		who := clientKey(c)
@@ -114,8 +115,9 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 		if !ok {
 			i = len(out)
 			index[who] = i
+			distinct = append(distinct, c)
 			id := fmt.Sprintf("seen-%.8x", sha256.Sum256([]byte(who)))
-			out = append(out, Seen{Client: Client{Name: id, Detail: who, Named: named[id] || named[exceptSeen]}})
+			out = append(out, Seen{Client: Client{Name: id, Named: named[id] || named[exceptSeen]}})
 		}
 		before := slices.Sorted(slices.Values(out[i].Nodes))
 		for _, x := range c.Sights {
@@ -125,7 +127,7 @@ func (s *viewLoader) mergeSightings(clients []ring.Client, named map[string]bool
 		}
 	}
 	for i := range out {
-		out[i].Detail, out[i].shown = s.describeSeen(out[i])
+		out[i].Detail, out[i].shown = s.describeSeen(distinct[i], out[i].Nodes)
 	}
 	return out[:min(len(out), maxClients)], nil
 }
@@ -150,16 +152,15 @@ func (s *viewLoader) reconnectedClients(clients []ring.Client) (map[string]bool,
 	return back, nil
 }
 
-func (s *viewLoader) describeSeen(x Seen) (stored string, shown wording.Message) {
-	part := strings.Split(x.Detail, "\x00")
-	who := part[0]
-	if part[1] != "" {
-		who += " as " + part[1]
+func (s *viewLoader) describeSeen(c ring.Client, nodes []string) (stored string, shown wording.Message) {
+	who := c.Address
+	if c.User != "" {
+		who += " as " + c.User
 	}
-	if part[2] != "" {
-		who += " (" + part[2] + ")"
+	if c.Driver != "" {
+		who += " (" + c.Driver + ")"
 	}
-	to := shortNameList(x.Nodes)
+	to := shortNameList(nodes)
 	if s.r.phase == phases.Distribute {
 		return who + " speaks TLS to " + to + ": whether it trusts the new CA shows when it connects to a node that serves a leaf of it",
 			wording.Message{Code: wording.ClientUntested, Client: who, Others: to}

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -407,7 +408,7 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 
 	var out []Client
 	more, err := s.validCertificates(outgoing, func(l lookup.Living) {
-		if own := l.Internal && logins[l.Subject]; !own && !have[l.Subject] && !ofBundles(l) {
+		if own := l.Internal && logins[ledger.CommonNameOf(l.Subject)]; !own && !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
 				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},

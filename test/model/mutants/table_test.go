@@ -45,7 +45,7 @@ var mutants = []mutant{
 	{levelFile, `if s.wanted > 0 && s.all >= s.wanted/2+1 {`, `if false {`},
 	{probeFile, `if misasked(err) {`, `if false {`},
 	{probeFile, `e.Code >= 0x2000`, `e.Code >= 0x1000`},
-	{toldFile, `return !a.Ok && strings.HasPrefix(a.Error, "unavailable")`, `return false && strings.HasPrefix(a.Error, "")`},
+	{toldFile, `return !a.Ok && older.LacksReplicas(a.Error)`, `return false && older.LacksReplicas(a.Error)`},
 	{toldFile, `return a.Ok && a.Consistency == "ALL"`, `return true`},
 
 	{gateFile, `if v.Frozen == "" {`, `if true {`},
