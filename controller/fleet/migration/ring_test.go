@@ -33,6 +33,8 @@ type node struct {
 	// accepts is an attempt that the node does not refuse.
 	accepts string
 	look    uint64
+	// cutOff makes the others see the node as down until it restarts.
+	cutOff bool
 }
 
 // ring is a real state with scripted agents.
@@ -111,6 +113,7 @@ func (n *node) act(t *agentv1.MigrationTarget) (restarts bool) {
 		f.Phase, f.Detail, n.file = agentv1.StepPhase_STEP_PHASE_FAILED, "the hook failed", n.running
 	case f.Phase == agentv1.StepPhase_STEP_PHASE_RESTARTING:
 		f.Phase, n.running, n.plainFrom = agentv1.StepPhase_STEP_PHASE_DONE, n.file, ""
+		n.cutOff = false
 	case t.GetStep() == 0:
 		f.Step, f.Phase = 0, 0
 	case t.Step != f.Step:
@@ -133,7 +136,7 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 	n.look, n.Instance.Ring = t.Look, &agentv1.RingView{Source: "nodetool"}
 	for i := range len(r.nodes) + r.strangers {
 		m := member(i)
-		m.Up = i >= len(r.nodes) || !r.nodes[i].down
+		m.Up = i >= len(r.nodes) || !r.nodes[i].down && !r.nodes[i].cutOff
 		n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
 	}
 	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: &agentv1.Placement{Replicas: 3}}

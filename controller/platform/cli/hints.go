@@ -11,7 +11,7 @@ import (
 )
 
 // suggestedCommand matches a command about a cluster, up to its closing backquote or the end of its line.
-var suggestedCommand = regexp.MustCompile("\\bcsm (cluster|node|why|rollout|rotation|migration|db) [^`\n]*")
+var suggestedCommand = regexp.MustCompile("\\bcsm (cluster|node|why|rollout|rotation|migration|protection|db) [^`\n]*")
 
 // withTenant repeats the user's -T in the commands that a text suggests. Without it, they would act on a cluster of the same
 // name in the context's tenant.

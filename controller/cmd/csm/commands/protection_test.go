@@ -1,0 +1,92 @@
+package commands_test
+
+import (
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// joinSecured adds prod/n1, which its operators have secured except for the audit log. It has answered every request.
+func joinSecured(u user) *resttest.Agent {
+	settings := tlschange.Settings{Authenticator: tlschange.Passwords, Access: tlschange.Access{Authorizer: tlschange.Permissions}}.
+		After(tlschange.Require, false)
+	now := timestamppb.New(u.w.Log.Clock.Now())
+
+	facts := &agentv1.MigrationFacts{File: settings.Proto(), Running: settings.Proto(), StoreFolder: "/tls",
+		Proofs: &agentv1.ProtectionProofs{Prove: math.MaxInt64}}
+	for _, name := range append(settings.Protections(), tlschange.NoDefaultPassword) {
+		facts.Proofs.Proofs = append(facts.Proofs.Proofs,
+			&agentv1.ProtectionProof{Name: name, Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: now})
+	}
+
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	agent.Instance.Running, agent.Instance.Migration, agent.Instance.Clients = true, facts, &agentv1.ClientFacts{Time: now}
+	agent.Report()
+	return agent
+}
+
+func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := joinSecured(u)
+
+	u.prints(3, "protection prove prod")
+	u.prints(2, "protection keep prod --protection login")
+	u.prints(3, "protection keep prod --protection audit-log")
+	u.prints(0, "protection keep prod", protection.Names()...)
+	u.prints(0, "protection prove prod")
+	u.prints(0, "protection repair prod", "No agent reports")
+	u.prints(0, "cluster get prod", "required, tested")
+
+	agent.Instance.Migration.File.Authenticator = tlschange.NoLogins
+	agent.Report()
+	u.prints(2, "check cassandra", "authenticator must be PasswordAuthenticator")
+	u.prints(3, "protection repair prod", "may not edit")
+	u.prints(3, "migration plan prod --goal restart", "the restart turns off logins")
+
+	u.prints(2, "protection lower prod --protection logins --yes")
+	u.prints(0, "protection lower prod --protection logins --reason test --dry-run", "logins, permissions, no-default-password")
+	u.prints(0, "protection lower prod --protection logins --reason test --yes")
+	u.prints(0, "protection list prod")
+	u.prints(0, "check cassandra")
+	u.prints(0, "audit search --type protection.lower", "protection.lower")
+}
+
+func TestAnExportReplacesOnlyItsOwnFiles(t *testing.T) {
+	t.Parallel()
+	u, dir := newUser(t), t.TempDir()
+	joinSecured(u)
+	file := filepath.Join(dir, "n1.yaml")
+
+	u.prints(0, "protection export prod --out-dir "+dir)
+	u.prints(0, "protection export prod --format puppet --out-dir "+dir)
+	if got, _ := os.ReadFile(file); !strings.Contains(string(got), "authorizer: CassandraAuthorizer") {
+		t.Errorf("got %s, want the authorizer in it", got)
+	}
+
+	if err := os.WriteFile(file, []byte("rack: r1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	u.prints(2, "protection export prod --out-dir "+dir)
+}
+
+func TestARepeatedSecuringSavesNoPasswordThatCannotWork(t *testing.T) {
+	t.Parallel()
+	u, file := newUser(t), filepath.Join(t.TempDir(), "passwords.json")
+	joinSecured(u)
+	u.prints(0, "protection keep prod")
+
+	u.prints(3, "cluster secure prod --yes --passwords "+file, "--superuser ROLE")
+	if _, err := os.Stat(file); err == nil {
+		t.Error("got a passwords file, want none")
+	}
+}

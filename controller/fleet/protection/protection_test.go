@@ -1,0 +1,105 @@
+package protection
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+var strong = tlschange.Settings{Authenticator: tlschange.Passwords,
+	Access: tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}}.After(tlschange.Require, false)
+
+// sound returns a cluster of three whose nodes passed all attempts one, two and three minutes ago.
+func sound() Cluster {
+	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: Names(), Model: strong, Time: 1000}}
+	for i := range 3 {
+		f := &agentv1.MigrationFacts{File: strong.Proto(), Running: strong.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
+			Guard: &agentv1.GuardFacts{Required: Names(), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
+		for _, name := range without(Names(), []string{tlschange.RoleReplicas}) {
+			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
+				Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: timestamppb.New(c.Now.Add(-time.Duration(i+1) * time.Minute))})
+		}
+		c.Nodes = append(c.Nodes, Node{fmt.Sprint(c.Name, "/nodes/n", i+1), true, true, f})
+	}
+	return c
+}
+
+func (n Node) lose(name string) {
+	n.proof(name).Result = agentv1.ProtectionResult_PROTECTION_RESULT_LOST
+}
+
+func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*Cluster, *Node)
+		want   []string
+	}{
+		"nothing": {func(*Cluster, *Node) {}, nil},
+		"logins": {func(_ *Cluster, n *Node) { n.lose("logins"); n.lose("permissions") },
+			[]string{"error n2 accepts sessions without a login; `csm cluster secure prod -T t`"}},
+		"the agent leaves after a loss": {func(_ *Cluster, n *Node) { n.lose("logins"); n.Connected = false },
+			[]string{"error n2 accepts sessions"}},
+		"nodetool": {func(_ *Cluster, n *Node) { n.lose("audit-log") }, []string{"error n2 writes no audit log; run `nodetool enableauditlog`"}},
+		"the default password on two nodes": {func(c *Cluster, n *Node) { n.lose("no-default-password"); c.Nodes[2].lose("no-default-password") },
+			[]string{"error n2 accepts the default password"}},
+		"an older agent": {func(_ *Cluster, n *Node) {
+			n.Facts.Proofs, n.Facts.Guard, n.Facts.Running.ClientOptional = nil, nil, true
+		},
+			[]string{"error n2 accepts clients in plaintext;", "info the agent is too old"}},
+		"the file of a stopped node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.File.Authenticator = false, "" },
+			[]string{"error cassandra.yaml would weaken n2 at its next start: authenticator must be PasswordAuthenticator; `csm protection repair"}},
+		"a file that belongs to a tool": {func(_ *Cluster, n *Node) { n.Facts.ManageYaml, n.Facts.File.AuditLog = false, false },
+			[]string{"audit_logging_options.enabled must be true; CSM cannot repair it"}},
+		"an automatic repair": {func(c *Cluster, n *Node) { n.Facts.Guard.RepairTime = timestamppb.New(c.Now) },
+			[]string{"warning another program weakened"}},
+		"a new node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.Guard, n.Facts.File.AuditLog = false, nil, false }, nil},
+		"a restore from before the securing": {func(c *Cluster, n *Node) { c.Declared = Declared{}; n.lose("logins") },
+			[]string{"warning the agents keep protections", "error n2 accepts sessions"}},
+		"lowered, and the agents do not know yet": {func(c *Cluster, n *Node) { c.Declared = Declared{Time: 2000}; n.lose("logins") }, nil},
+		"one node claims a later list": {func(c *Cluster, n *Node) {
+			c.Declared, n.Facts.Guard.DeclareTime = Declared{Time: 2000}, timestamppb.New(c.Now)
+		}, nil},
+	} {
+		c := sound()
+		test.change(&c, &c.Nodes[1])
+
+		var got []string
+		for _, x := range c.Conditions() {
+			got = append(got, x.Severity+" "+x.Message+"; "+x.Remedy)
+		}
+		if !slices.EqualFunc(got, test.want, strings.Contains) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestTestedNeedsARecentAttemptOnEveryNode(t *testing.T) {
+	logins := func(c Cluster) Protection { return c.Protections()[slices.Index(Names(), "logins")] }
+	if got, want := logins(sound()).TestTime, sound().Now.Add(-3*time.Minute); !got.Equal(want) {
+		t.Errorf("got the time %v, want that of the oldest attempt, %v", got, want)
+	}
+
+	for name, test := range map[string]struct {
+		change func(*Node)
+		state  string
+	}{
+		"unreachable": {func(n *Node) { n.Connected = false }, "unknown"},
+		"stopped":     {func(n *Node) { n.Running = false }, "unknown"},
+		"lost":        {func(n *Node) { n.lose("logins") }, "partly"},
+		"no answer":   {func(n *Node) { n.proof("logins").Result = 0 }, "on"},
+		"old":         {func(n *Node) { n.proof("logins").Time.Seconds -= 86400 }, "on"},
+	} {
+		c := sound()
+		test.change(&c.Nodes[1])
+
+		if got := logins(c); got.State != test.state || !got.TestTime.IsZero() {
+			t.Errorf("%s: got %+v, want the state %s and no time", name, got, test.state)
+		}
+	}
+}
