@@ -42,6 +42,8 @@ type Status struct {
 	Broad       string     `json:"broad,omitempty"`
 	Mismatches  []Mismatch `json:"mismatches,omitempty"`
 	Replication Weakness   `json:"replication,omitzero"`
+	// MayReplicate is set if CSM's role may alter and repair system_auth.
+	MayReplicate bool `json:"mayReplicate,omitempty"`
 	// Problem says why the survey failed.
 	Problem string `json:"problem,omitempty"`
 }

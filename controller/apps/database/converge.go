@@ -103,7 +103,7 @@ func (s *Service) settle(ctx context.Context, cluster string, through []ringdb.N
 	plan, waits := diff(actual, all), map[string][]string{}
 	if len(plan.Statements) > 0 {
 		if waits, err = s.send(ctx, r, node, all, plan.Statements, now); err != nil {
-			return settlement{}, err
+			return settlement{}, r.explainReplicas(ctx, err)
 		}
 		if actual, _, err = r.read(ctx, []ringdb.Node{node}, all); err != nil {
 			return settlement{}, err

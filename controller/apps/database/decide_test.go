@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/database/replicas"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 )
@@ -101,11 +102,11 @@ func TestSystemAuthNeedsThreeReplicasInEachDataCentre(t *testing.T) {
 		{map[string]string{"class": topology, "a": "2"}, "aaa", "'a': 3}"},
 		{map[string]string{"class": topology, "a": "3", "b": "1"}, "aaaab", ""},
 	} {
-		var members []ringdb.Node
+		nodes := map[string]int{}
 		for _, dc := range c.nodes {
-			members = append(members, ringdb.Node{Datacenter: string(dc)})
+			nodes[string(dc)]++
 		}
-		if got := judgeReplication(c.options, members); !says(got.Remedy, c.remedy) {
+		if got := judgeReplication(replicas.Layout{Options: c.options, Nodes: nodes}, true); !says(got.Remedy, c.remedy) {
 			t.Errorf("%+v: %+v", c, got)
 		}
 	}

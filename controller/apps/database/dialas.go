@@ -14,7 +14,7 @@ func (s *Service) DialAs(ctx context.Context, cluster, role, password string) (c
 	if err != nil {
 		return nil, err
 	}
-	own := &link{}
+	own := s.personLink(cluster)
 	login := ringdb.Login{Role: role, Password: password,
 		TLS: func(host string) *tls.Config { return s.tlsConfig(own, Connection{Cluster: cluster}, host) }}
 	for _, i := range instances {
@@ -23,4 +23,18 @@ func (s *Service) DialAs(ctx context.Context, cluster, role, password string) (c
 		}
 	}
 	return nil, fault.From(err).Do("check that the nodes run, and that the controllers reach their CQL port")
+}
+
+// personLink holds the one client certificate of all sessions with a person's login, because issuance has an hourly limit.
+// Its pool stays empty.
+func (s *Service) personLink(cluster string) *link {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	key := cluster + "/person"
+	if s.links[key] == nil {
+		s.links[key] = &link{Pool: ringdb.NewPool(ringdb.Login{})}
+	}
+	s.links[key].lastUse = s.Clock.Now()
+	return s.links[key]
 }

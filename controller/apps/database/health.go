@@ -111,7 +111,7 @@ func (c Connection) Conditions(counts RoleCounts) (out []health.Condition) {
 		problem(roleDrift, drift).Fix("`csm db plan` shows the difference, and {} restores the roles", "csm db apply"+flag),
 		problem(roleBlocked, counts.activeProblem).
 			Fix("the role differs from its declaration, and apply cannot restore it; {} lists all such roles", "csm db plan"+flag),
-		problem(authReplicationWeak, c.Status.Replication.Message).Do(c.Status.Replication.Remedy),
+		c.replicationCondition(),
 		problem(databaseSettings, firstFew(c.Status.Warnings)),
 		problem(broadAccess, c.Status.Broad).Fix("{} finds the permissions that they use", "csm db observe"+flag+" --for 7d"),
 		problem(groupRemovalHeld, firstFew(held)).

@@ -44,6 +44,8 @@ var taskKinds = map[string]taskKind{
 	"survey": {(*Service).Survey, 30 * time.Second},
 	"follow": {(*Service).follow, 30 * time.Second},
 	"groups": {(*Service).SyncGroups, time.Minute},
+
+	"replicate": {(*Service).followMembers, 3 * time.Second},
 }
 
 // tasksDuringHold go on after a restore: they only read the ring, or end access that was revoked.
@@ -54,6 +56,7 @@ SELECT state, cluster, max(generation) FROM database_roles WHERE state IN ('pend
 UNION ALL SELECT 'expire', cluster, max(generation) FROM database_roles WHERE ` + expired + ` GROUP BY 2
 UNION ALL SELECT 'follow', cluster, max(generation) FROM database_roles WHERE state = 'active' AND source = 'bundle' GROUP BY 2
 UNION ALL SELECT 'survey', cluster, login_revision FROM databases
+UNION ALL SELECT 'replicate', cluster, login_revision FROM databases WHERE status ->> 'mayReplicate'
 UNION ALL SELECT 'groups', cluster, 0 FROM databases WHERE groups <> '[]'`
 
 func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
@@ -78,6 +81,7 @@ func (s *Service) dueTasks(ctx context.Context) (map[task]uint64, error) {
 // lead does the leader's work until ctx ends, or until no cluster is connected.
 func (s *Service) lead(ctx context.Context) error {
 	s.paces.Clear()
+	s.replicaProgress.Clear()
 	wake := s.Store.Watch(workSignal)
 	defer wake.Close()
 	ticker := s.Clock.NewTicker(tick)

@@ -132,7 +132,7 @@ func (r *ring) read(ctx context.Context, from []ringdb.Node, recorded []Role) (a
 		return err
 	})
 	if err != nil {
-		return nil, node, err
+		return nil, node, r.explainReplicas(ctx, err)
 	}
 	actual.Recorded = map[string]bool{}
 	for _, role := range recorded {

@@ -88,7 +88,7 @@ var (
 
 // Events lists the types of this package's audit events.
 var Events = []events.Type{eventConnect, eventSetUp, eventDisconnect, eventGroups, eventSet, eventActivate, eventDrift,
-	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn}
+	eventRepair, eventEnd, eventProve, eventHandBack, eventPassOn, eventReplicate}
 
 // Module returns the tables and commands.
 func Module() state.Module {

@@ -48,6 +48,8 @@ type Service struct {
 	sending sync.Map
 	// paces holds a *pace for each cluster.
 	paces sync.Map
+	// replicaProgress holds a replicaProgress for each secured cluster.
+	replicaProgress sync.Map
 }
 
 // New returns the service. It opens no connection.

@@ -91,6 +91,11 @@ func (s *Service) Statements(ctx context.Context, c Connection, replacePassword 
 // SetUp connects a cluster, and runs the statements as a superuser. It returns the keyspaces that CSM was granted.
 // A refusal changes nothing, and repeating the call is safe.
 func (s *Service) SetUp(ctx context.Context, cluster string, request Setup, actor string) (keyspaces []string, err error) {
+	return s.SetUpIn(ctx, nil, cluster, request, actor)
+}
+
+// SetUpIn is SetUp in an open session of the superuser. If conn is nil, it logs in.
+func (s *Service) SetUpIn(ctx context.Context, conn *ringdb.Conn, cluster string, request Setup, actor string) ([]string, error) {
 	if s.Rehearsal {
 		return nil, restored.ErrRehearsal()
 	}
@@ -107,11 +112,17 @@ func (s *Service) SetUp(ctx context.Context, cluster string, request Setup, acto
 	if err != nil {
 		return nil, err
 	}
-	conn, actual, err := s.logInAsSuperuser(ctx, c, instances, request)
+
+	var actual *roles.Ring
+	if conn != nil {
+		actual, err = conn.Ring(ctx)
+	} else if conn, actual, err = s.logInAsSuperuser(ctx, c, instances, request); err == nil {
+		defer conn.Close()
+	}
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
+
 	setup.ReplacePassword, setup.Authorizer, setup.Keyspaces = request.NewPassword, actual.Authorizer, request.Keyspaces
 	if len(setup.Keyspaces) == 0 && actual.Authorizer && !actual.GrantsData(c.Role) {
 		setup.Keyspaces = actual.ApplicationKeyspaces()
@@ -168,7 +179,7 @@ func (s *Service) reconnect(ctx context.Context, c Connection, newPassword bool,
 // authenticator may lock the role.
 func (s *Service) logInAsSuperuser(ctx context.Context, c Connection, instances []*agentv1.InstanceFacts,
 	request Setup) (*ringdb.Conn, *roles.Ring, error) {
-	own := &link{}
+	own := s.personLink(c.Cluster)
 	login := ringdb.Login{Role: request.Superuser, Password: request.Password,
 		TLS: func(host string) *tls.Config { return s.tlsConfig(own, c, host) }}
 	failure := fault.New(fault.Refused, "no-password-login", "no node takes a password over TLS; the cluster runs with %.100s",

@@ -57,6 +57,17 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 	if err != nil {
 		return err
 	}
+
+	// The replication comes first, because it can be why the other reads fail.
+	weakness, err := r.replication(ctx)
+	if err == nil && weakness.Message != "" {
+		weakness.Secured, err = s.keepsReplicas(ctx, cluster)
+	}
+	if err != nil {
+		return err
+	}
+	status.Replication = weakness
+
 	var mu sync.Mutex
 	capabilities, err := r.capabilities(ctx, func(c *ringdb.Conn) error {
 		open, err := c.Sessions(ctx)
@@ -69,11 +80,6 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 		return err
 	}
 	status.Capabilities = capabilities
-	weakness, err := r.replication(ctx)
-	if err != nil {
-		return err
-	}
-	status.Replication = weakness
 	// The records come first: a role that changes while the ring is read has another generation, so its report is ignored.
 	recorded, err := s.Roles(ctx, cluster)
 	if err != nil {
@@ -83,6 +89,7 @@ func (s *Service) inspect(ctx context.Context, cluster string, status *Status, u
 	if err != nil {
 		return err
 	}
+	status.MayReplicate = actual.MayReplicate()
 	status.Broad = describeBroadAccess(actual, recorded)
 	logins, err := s.bundleLogins(ctx, cluster, actual, recorded)
 	if err != nil {

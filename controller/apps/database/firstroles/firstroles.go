@@ -2,7 +2,7 @@
 // grants, and retires the role cassandra. Package migration decides when.
 //
 // It stores nothing. Each call reads the ring and does what is missing. It never changes the password of a role that the ring
-// already had, and it retires cassandra only in a session of the new superuser.
+// already had, and it retires cassandra only in a session of another superuser.
 package firstroles
 
 import (
@@ -10,6 +10,8 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
@@ -21,7 +23,8 @@ import (
 
 // Writer returns the function by which a migration works on roles.
 func Writer(db *database.Service) migration.RoleWriter {
-	return func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }
+	all := &jobs{write: func(ctx context.Context, work migration.RoleWork) ([]string, error) { return writer{db, work}.run(ctx) }}
+	return all.await
 }
 
 type writer struct {
@@ -33,93 +36,123 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 	if err := checkLogins(w.New()); err != nil {
 		return nil, err
 	}
-	conn, login, err := w.logIn(ctx)
+	if heir := cmp.Or(w.Superuser, w.Current); w.Retire && (heir == nil || heir.Role == tlschange.DefaultRole) {
+		return nil, errNoSuperuser("the role cassandra cannot retire itself")
+	}
+	if w.needsNoSuperuser(ctx) {
+		return w.Covered, w.db.Replicate(ctx, w.Cluster, w.Actor, nil)
+	}
+
+	s, err := w.logIn(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
+	defer s.conn.Close()
+	if err := s.verify(ctx, w.Current); err != nil {
+		return nil, err
+	}
+
 	if w.Replicate {
-		if err := replicate(ctx, conn); err != nil {
+		if err := w.db.Replicate(ctx, w.Cluster, w.Actor, s.conn); err != nil {
 			return nil, err
 		}
+		if s.actual, err = s.conn.Ring(ctx); err != nil { // before the repair, a replica may have lacked roles
+			return nil, fmt.Errorf("read the repaired roles: %w", err)
+		}
 	}
-	if covered, err = w.writeRoles(ctx, conn); err != nil || !w.Finish {
+	if covered, err = w.writeRoles(ctx, s); err != nil || !w.Finish {
 		return covered, err
 	}
-	return covered, w.finish(ctx, *cmp.Or(w.Superuser, login))
+	return covered, w.finish(ctx, s)
 }
 
-// logIn returns a session with the first login that the ring accepts. A node without logins accepts any.
-func (w writer) logIn(ctx context.Context) (*ringdb.Conn, *migration.RingLogin, error) {
-	shipped := &migration.RingLogin{Role: tlschange.DefaultRole, Password: tlschange.DefaultRole}
-	for _, l := range []*migration.RingLogin{w.Superuser, cmp.Or(w.Current, shipped)} {
-		if l == nil {
-			continue
+// needsNoSuperuser reports whether only the replication is due, and CSM's own role may change it.
+func (w writer) needsNoSuperuser(ctx context.Context) bool {
+	if !w.Replicate || w.Current != nil || len(w.New()) > 0 || w.KeepAccess || w.Finish {
+		return false
+	}
+	actual, err := w.db.ReadRing(ctx, w.Cluster)
+	return err == nil && actual.MayReplicate()
+}
+
+// ownRoles returns CSM's roles with the grant for the replication, or nil if the work leaves them alone.
+func (w writer) ownRoles(ctx context.Context) ([]database.OwnRole, error) {
+	if !w.Connect {
+		if _, err := w.db.Connection(ctx, w.Cluster); !w.Replicate || fault.HasReason(err, database.NotConnected) {
+			return nil, nil
 		}
-		if conn, err := w.db.DialAs(ctx, w.Cluster, l.Role, l.Password); !ringdb.WrongPassword(err) {
-			return conn, l, err
-		}
 	}
-	return nil, nil, errNoSuperuser(fmt.Sprintf("Cassandra refuses the login of %q", cmp.Or(w.Current, shipped).Role))
+
+	own, err := w.db.OwnRoles(ctx, w.Cluster, w.Actor)
+	if err != nil {
+		return nil, fmt.Errorf("describe CSM's roles: %w", err)
+	}
+	maps.Copy(own[0].Permissions, roles.ReplicationGrant())
+	return own, nil
 }
 
-func errNoSuperuser(why string) error {
-	return fault.New(fault.Refused, "superuser-needed", "CSM needs a superuser to write the roles: %s", why).
-		Do("run the command again with --superuser ROLE --password-file FILE")
-}
-
-func (w writer) writeRoles(ctx context.Context, conn *ringdb.Conn) (covered []string, err error) {
-	actual, err := conn.Ring(ctx)
-	if ringdb.Refused(err) {
-		return nil, errNoSuperuser("this role cannot read system_auth")
-	}
-	var own []database.OwnRole
-	if err == nil && w.Connect {
-		own, err = w.db.OwnRoles(ctx, w.Cluster, w.Actor)
-	}
+func (w writer) writeRoles(ctx context.Context, s *session) (covered []string, err error) {
+	own, err := w.ownRoles(ctx)
 	if err != nil {
 		return nil, err
 	}
-	rows, covered, err := missingRows(w.RoleWork, actual, own)
+
+	work := w.RoleWork
+	if s.verified && s.login == w.Superuser { // the login has proved the role and its password
+		work.Superuser = nil
+	}
+	rows, covered, err := missingRows(work, s.actual, own)
 	for _, r := range rows {
-		if err := r.insert(ctx, conn); err != nil {
+		if err := r.insert(ctx, s.conn, s.actual); err != nil {
 			return nil, err
 		}
 	}
 	return covered, err
 }
 
-// insert writes the grants first, so that a role that exists is complete.
-func (r row) insert(ctx context.Context, conn *ringdb.Conn) error {
+// insert writes what the ring lacks. The grants come first, so that a role that exists is complete.
+func (r row) insert(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
 	for on, permissions := range r.grants {
+		if !slices.ContainsFunc(permissions, func(p string) bool { return !slices.Contains(actual.Permissions[r.role][on], p) }) {
+			continue
+		}
 		if err := conn.InsertGrant(ctx, r.role, on, permissions); err != nil {
 			return err
 		}
 	}
-	if r.hash == "" {
+	if present := actual.Roles[r.role]; r.hash == "" || present.Login && present.PasswordHash == r.hash {
 		return nil
 	}
 	return conn.InsertRole(ctx, r.role, r.hash, r.superuser)
 }
 
 // finish needs the superuser's password from the request. That proves that a person holds it.
-func (w writer) finish(ctx context.Context, superuser migration.RingLogin) error {
-	conn, err := w.db.DialAs(ctx, w.Cluster, superuser.Role, superuser.Password)
-	if ringdb.WrongPassword(err) {
-		return fault.New(fault.Unavailable, "login-cached", "Cassandra does not accept the new password of %q yet", superuser.Role).
-			Do("try again after credentials_validity")
-	} else if err != nil {
-		return err
+func (w writer) finish(ctx context.Context, s *session) (err error) {
+	if !s.verified {
+		return fault.New(fault.Unavailable, "logins-off", "%s does not ask for a login yet", s.conn.Node.Address).
+			Do("try again when it has restarted")
 	}
-	defer conn.Close()
-	_, err = w.db.SetUp(ctx, w.Cluster, database.Setup{Superuser: superuser.Role, Password: superuser.Password}, w.Actor)
+
+	conn, superuser := s.conn, cmp.Or(w.Superuser, s.login)
+	if superuser != s.login {
+		conn, err = w.db.DialAs(ctx, w.Cluster, superuser.Role, superuser.Password)
+		if ringdb.WrongPassword(err) {
+			return fault.New(fault.Unavailable, "login-cached", "Cassandra does not accept the new password of %q yet", superuser.Role).
+				Do("try again after credentials_validity")
+		} else if err != nil {
+			return err
+		}
+		defer conn.Close()
+	}
+
+	_, err = w.db.SetUpIn(ctx, conn, w.Cluster, database.Setup{Superuser: superuser.Role}, w.Actor)
 	if err != nil || !w.Retire {
 		return err
 	}
-	actual, err := conn.Ring(ctx)
-	if err != nil {
-		return err
-	}
+	return retire(ctx, conn, s.actual)
+}
+
+func retire(ctx context.Context, conn *ringdb.Conn, actual *roles.Ring) error {
 	if shipped := actual.Roles[tlschange.DefaultRole]; !shipped.Login && !shipped.Superuser {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package firstroles
 
 import (
+	"context"
 	"strings"
 	"testing"
 
@@ -10,22 +11,39 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-func TestReplicasRiseOneAtATime(t *testing.T) {
-	type options = map[string]string
-	const simple, topology = "org.apache.cassandra.locator.SimpleStrategy", "org.apache.cassandra.locator.NetworkTopologyStrategy"
-	for _, c := range []struct {
-		have  options
-		sizes map[string]int
-		want  string
-	}{
-		{options{"class": simple, "replication_factor": "1"}, map[string]int{"a": 1}, ""},
-		{options{"class": simple, "replication_factor": "3"}, map[string]int{"a": 9}, ""},
-		{options{"class": simple, "replication_factor": "1"}, map[string]int{"a": 9, "b": 1}, "'a': 2, 'b': 1}"},
-		{options{"class": topology, "a": "2", "b": "5"}, map[string]int{"a": 9, "b": 9}, "'a': 3, 'b': 5}"},
-		{options{"class": topology, "a": "3"}, map[string]int{"a": 9}, ""},
-	} {
-		if _, got, _ := strings.Cut(nextReplication(c.have, c.sizes), ", "); got != c.want {
-			t.Errorf("%v on %v: %q; want %q", c.have, c.sizes, got, c.want)
+func TestWorkOutlastsItsRequest(t *testing.T) {
+	release, runs := make(chan struct{}), 0
+	all := &jobs{write: func(ctx context.Context, _ migration.RoleWork) ([]string, error) {
+		<-release
+		runs++
+		return nil, ctx.Err()
+	}}
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := all.await(ended, migration.RoleWork{}); !fault.Is(err, fault.Unavailable) {
+		t.Fatalf("first try: got %v, want a timeout", err)
+	}
+
+	close(release)
+	for want := 1; want <= 2; want++ { // a result serves only one try
+		if _, err := all.await(t.Context(), migration.RoleWork{}); err != nil || runs != want {
+			t.Errorf("got %d runs and error %v, want %d and none", runs, err, want)
+		}
+	}
+}
+
+func TestASuperuserIsCheckedAgainstItsHash(t *testing.T) {
+	hash, err := hashPassword("right")
+	if err != nil {
+		t.Fatal(err)
+	}
+	actual := &roles.Ring{Roles: map[string]roles.Actual{"dba": {Login: true, Superuser: true, PasswordHash: hash},
+		"shop": {Login: true, PasswordHash: hash}}}
+
+	for login, want := range map[string]bool{"dba right": false, "dba wrong": true, "shop right": true, "absent right": true} {
+		role, password, _ := strings.Cut(login, " ")
+		if got := fault.HasReason(checkSuperuser(actual, migration.RingLogin{Role: role, Password: password}), "superuser-needed"); got != want {
+			t.Errorf("%s: got refused %t, want %t", login, got, want)
 		}
 	}
 }

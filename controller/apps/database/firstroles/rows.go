@@ -78,6 +78,8 @@ func missingRows(w migration.RoleWork, actual *roles.Ring, own []database.OwnRol
 		case alike && bcrypt.CompareHashAndPassword([]byte(present.PasswordHash), []byte(l.Password)) == nil:
 			continue
 		case alike && slices.Contains(w.Created, l.Role): // the superuser's password was lost
+		case alike && r.superuser:
+			return nil, nil, errOtherPassword(l.Role)
 		case exists || slices.Contains(covered, l.Role):
 			return nil, nil, fault.New(fault.Conflict, "role-exists", "the name %q is taken, and CSM takes over no role", l.Role).
 				Do("use another name in the passwords file and in the command; an existing role keeps its access without --app")

@@ -2,6 +2,7 @@ package ringdb
 
 import (
 	"context"
+	"errors"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
@@ -45,4 +46,14 @@ func (c *Conn) RepairAuth(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// AlterAuth sends a statement that changes the replication of system_auth.
+func (c *Conn) AlterAuth(ctx context.Context, cql string) error {
+	err := c.session.Query(cql).ExecContext(ctx)
+	if answer, answered := errors.AsType[gocql.RequestError](err); answered && answer.Code() == gocql.ErrCodeConfig {
+		return fault.Wrap(err, fault.Conflict, "ring-refused", "%s refused to alter system_auth", c.Node.Address).
+			Do("try again when `nodetool status` shows every node as UN")
+	}
+	return c.explain(err)
 }

@@ -1,0 +1,70 @@
+package firstroles
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const (
+	// jobLimit bounds the work, and thus how long passwords stay in memory.
+	jobLimit = 5 * time.Minute
+	// keepResult is how long a result waits for the next try. After that, the ring must be read again.
+	keepResult = 30 * time.Second
+)
+
+// jobs lets work outlast its request. A cluster has one job at a time, and a retry of the same work waits for that job.
+type jobs struct {
+	write     migration.RoleWriter
+	byCluster sync.Map
+}
+
+type job struct {
+	digest [sha256.Size]byte
+	// done is closed when covered and err are set.
+	done    chan struct{}
+	covered []string
+	err     error
+}
+
+func (all *jobs) await(ctx context.Context, work migration.RoleWork) ([]string, error) {
+	encoded, err := json.Marshal(work)
+	if err != nil {
+		return nil, fmt.Errorf("encode the work on roles: %w", err)
+	}
+	own := &job{digest: sha256.Sum256(encoded), done: make(chan struct{})}
+
+	for {
+		stored, running := all.byCluster.LoadOrStore(work.Cluster, own)
+		if !running {
+			go all.run(context.WithoutCancel(ctx), own, work)
+		}
+
+		j := stored.(*job)
+		select {
+		case <-ctx.Done():
+			return nil, fault.New(fault.Unavailable, "timeout", "CSM is still writing the roles").Do("try again; the work continues meanwhile")
+		case <-j.done:
+		}
+		all.byCluster.CompareAndDelete(work.Cluster, j)
+		if j.digest == own.digest {
+			return j.covered, j.err
+		}
+	}
+}
+
+func (all *jobs) run(ctx context.Context, j *job, work migration.RoleWork) {
+	ctx, cancel := context.WithTimeout(ctx, jobLimit)
+	defer cancel()
+
+	j.covered, j.err = all.write(ctx, work)
+	close(j.done)
+	cluster := work.Cluster // the timer must not hold the passwords
+	time.AfterFunc(keepResult, func() { all.byCluster.CompareAndDelete(cluster, j) })
+}

@@ -1,0 +1,89 @@
+package firstroles
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
+	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// session is a connection that may write roles, and the ring as it was last read.
+type session struct {
+	conn   *ringdb.Conn
+	login  *migration.RingLogin
+	actual *roles.Ring
+	// verified is set if Cassandra checked the login. A node without logins accepts any.
+	verified bool
+}
+
+// logIn returns a session with the first login that the ring accepts.
+func (w writer) logIn(ctx context.Context) (*session, error) {
+	current := cmp.Or(w.Current, &migration.RingLogin{Role: tlschange.DefaultRole, Password: tlschange.DefaultRole})
+	for _, l := range []*migration.RingLogin{w.Superuser, current} {
+		if l == nil {
+			continue
+		}
+		if conn, err := w.db.DialAs(ctx, w.Cluster, l.Role, l.Password); !ringdb.WrongPassword(err) {
+			return &session{conn: conn, login: l}, err
+		}
+	}
+
+	if w.Superuser != nil && w.Current == nil && !slices.Contains(w.Created, w.Superuser.Role) {
+		if actual, err := w.db.ReadRing(ctx, w.Cluster); err == nil && actual.IsSuperuser(w.Superuser.Role) {
+			return nil, errOtherPassword(w.Superuser.Role)
+		}
+	}
+	return nil, errNoSuperuser(fmt.Sprintf("Cassandra refuses the login of %q", current.Role))
+}
+
+// verify reads the ring, and refuses a login that is not a superuser's. current may be nil.
+func (s *session) verify(ctx context.Context, current *migration.RingLogin) error {
+	settings, err := s.conn.Settings(ctx)
+	if err == nil {
+		s.actual, err = s.conn.Ring(ctx)
+	}
+	if ringdb.Refused(err) {
+		return errNoSuperuser(fmt.Sprintf("%q cannot read system_auth", s.login.Role))
+	} else if err != nil {
+		return fmt.Errorf("read the roles: %w", err)
+	}
+
+	s.verified = settings.Authenticator != "AllowAllAuthenticator"
+	switch {
+	case s.verified && !s.actual.IsSuperuser(s.login.Role):
+		return errNoSuperuser(fmt.Sprintf("%q is no superuser", s.login.Role))
+	case !s.verified && current != nil:
+		return checkSuperuser(s.actual, *current)
+	}
+	return nil
+}
+
+// checkSuperuser does the check that a node without logins leaves out.
+func checkSuperuser(actual *roles.Ring, l migration.RingLogin) error {
+	role := actual.Roles[l.Role]
+	if !role.Login || !actual.IsSuperuser(l.Role) {
+		return errNoSuperuser(fmt.Sprintf("%q is no superuser that can log in", l.Role))
+	}
+	if bcrypt.CompareHashAndPassword([]byte(role.PasswordHash), []byte(l.Password)) != nil {
+		return errNoSuperuser(fmt.Sprintf("the password of %q is wrong", l.Role))
+	}
+	return nil
+}
+
+func errNoSuperuser(why string) error {
+	return fault.New(fault.Refused, "superuser-needed", "CSM needs a superuser to write the roles: %s", why).
+		Do("run the command again with --superuser ROLE --password-file FILE")
+}
+
+func errOtherPassword(role string) error {
+	return fault.New(fault.Conflict, "role-exists", "the superuser %q exists already, with another password", role).
+		Do("run the command again with --superuser %s --password-file FILE", role)
+}
