@@ -33,10 +33,26 @@ func (s *Service) keepsReplicas(ctx context.Context, cluster string) (bool, erro
 	})
 }
 
+func (s *Service) checkNotFrozen(ctx context.Context, cluster string) error {
+	frozen, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (*freeze.Freeze, error) {
+		return freeze.At(ctx, q, cluster, s.Clock.Now())
+	})
+	if err != nil {
+		return fmt.Errorf("read the freezes of %s: %w", cluster, err)
+	}
+	if frozen != nil {
+		return frozen.Refusal()
+	}
+	return nil
+}
+
 // followMembers carries out the plan of a secured cluster. While nothing changes, it reads three local tables of one node.
 func (s *Service) followMembers(ctx context.Context, cluster string) error {
 	if secured, err := s.keepsReplicas(ctx, cluster); err != nil || !secured {
 		return err
+	}
+	if s.checkNotFrozen(ctx, cluster) != nil {
+		return errUnfinished
 	}
 	r, err := s.open(ctx, cluster)
 	if err != nil || r.Status.Problem != "" && !r.Status.Replication.Broken {
@@ -47,7 +63,7 @@ func (s *Service) followMembers(ctx context.Context, cluster string) error {
 	last, _ := stored.(replicaProgress)
 	now := replicaProgress{repaired: last.repaired}
 	err = r.Any(ctx, r.contactPoints, func(c *ringdb.Conn) error {
-		return s.replication(c, cluster, systemActor, r.contactPoints).run(ctx, &now)
+		return s.newReplicator(c, cluster, systemActor, r.contactPoints).run(ctx, &now)
 	})
 	if err != nil {
 		now.problem = describe(err)
@@ -75,7 +91,7 @@ func (s *Service) Replicate(ctx context.Context, cluster, actor string, session 
 	}
 
 	run := func(c *ringdb.Conn) error {
-		return s.replication(c, cluster, actor, agents).run(ctx, &replicaProgress{})
+		return s.newReplicator(c, cluster, actor, agents).run(ctx, &replicaProgress{})
 	}
 	if session != nil {
 		return run(session)
@@ -94,17 +110,11 @@ type replicator struct {
 	alter  func(ctx context.Context, cql string) error
 }
 
-func (s *Service) replication(c *ringdb.Conn, cluster, actor string, agents []ringdb.Node) replicator {
+func (s *Service) newReplicator(c *ringdb.Conn, cluster, actor string, agents []ringdb.Node) replicator {
 	read := func(ctx context.Context) (layout, error) { return readLayout(ctx, c, agents) }
 	alter := func(ctx context.Context, cql string) error {
-		frozen, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (*freeze.Freeze, error) {
-			return freeze.At(ctx, q, cluster, s.Clock.Now())
-		})
-		if err != nil {
-			return fmt.Errorf("read the freezes of %s: %w", cluster, err)
-		}
-		if frozen != nil {
-			return frozen.Refusal()
+		if err := s.checkNotFrozen(ctx, cluster); err != nil {
+			return err
 		}
 
 		// A statement without an answer may have taken effect, so only a refused one leaves no event.

@@ -140,7 +140,7 @@ func (c *cassandra) rows(table string) (rows []row) {
 // columnTypes has the columns that are not text.
 var columnTypes = map[string][]byte{"host_id": cqltest.UUID, "rpc_address": cqltest.Inet, "peer": cqltest.Inet,
 	"native_address": cqltest.Inet, "native_port": cqltest.Int, "can_login": cqltest.Boolean, "is_superuser": cqltest.Boolean,
-	"tokens": cqltest.TextSet, "member_of": cqltest.TextSet, "permissions": cqltest.TextSet}
+	"tokens": cqltest.TextSet, "member_of": cqltest.TextSet, "permissions": cqltest.TextSet, "replication": cqltest.TextMap}
 
 // project answers a SELECT of these columns.
 func project(rows []row, columns string) (a cqltest.Answer) {
