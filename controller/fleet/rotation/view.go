@@ -12,10 +12,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -75,13 +77,8 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		}
 	}
 
-	var doubts []ring.Doubt
-	if v.Members, doubts, err = s.loadMembers(); err != nil {
+	if v.Members, v.Doubts, err = s.loadMembers(); err != nil {
 		return v, err
-	}
-	v.shownDoubts = map[string]wording.Message{}
-	for _, d := range doubts {
-		v.Doubts, v.shownDoubts[d.Message] = append(v.Doubts, d.Message), d.Shown
 	}
 
 	if v.Wide = emergencyWidth(s.standings); v.Wide > 1 {
@@ -404,9 +401,14 @@ func (s *viewLoader) breakingClients() ([]Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	logins, err := record.UnaffectedLogins(s.ctx, s.q, s.r.cluster, outgoing)
+	if err != nil {
+		return nil, err
+	}
+
 	var out []Client
 	more, err := s.validCertificates(outgoing, func(l lookup.Living) {
-		if !have[l.Subject] && !ofBundles(l) {
+		if own := l.Internal && logins[ledger.CommonNameOf(l.Subject)]; !own && !have[l.Subject] && !ofBundles(l) {
 			id := fmt.Sprintf("%.16x", l.SHA256)
 			out = append(out, Client{Name: id, Until: l.NotAfter, Named: named[id],
 				shown: wording.Message{Code: wording.ClientOfOutgoingCA, Client: l.Subject, Time: l.NotAfter},
