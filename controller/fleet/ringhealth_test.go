@@ -393,3 +393,24 @@ func TestAnAnswerToTheNewestQuestionWakesWhoWaits(t *testing.T) {
 		t.Error("no message says of the answer")
 	}
 }
+
+func TestReportsLeaveOutARemovedNodeOnceItHasLeftTheRing(t *testing.T) {
+	t.Parallel()
+	w, nodes, _ := threeHealthy(t)
+	expectNodes := func(want int) {
+		t.Helper()
+		facts, err := w.Facts(ctx, cluster)
+		if members := len(w.health().Members); err != nil || len(facts) != want || members != want {
+			t.Fatalf("got facts of %d nodes and %d members (%v), want %d", len(facts), members, err, want)
+		}
+	}
+
+	nodes["n3"].must(w.Revoke(ctx, cluster+"/nodes/n3", "decommissioned", ann))
+	expectNodes(3)
+
+	for i, name := range []string{"n1", "n2"} {
+		nodes[name].look(i+1, 1, 2)
+		nodes[name].must(nodes[name].connect())
+	}
+	expectNodes(2)
+}

@@ -51,7 +51,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			return err
 		}
 		for _, node := range moved {
-			effects = append(effects, cli.Short(node)+": gets a certificate for its new address now")
+			effects = append(effects, cli.Short(node)+": gets a certificate for its addresses now")
 		}
 		if len(effects) == 0 {
 			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
@@ -77,12 +77,14 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 	})
 }
 
-// movedNodes returns the nodes whose certificate from CSM lacks an address that they use.
+// movedNodes returns the nodes whose certificate from CSM lacks an address that they use, or whose first one was refused for that.
 func movedNodes(s *cli.Session, cluster string) (moved []string, err error) {
 	nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	for _, n := range nodes {
-		if slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == "address-not-certified" }) &&
-			n.State == "active" {
+		uncertified := slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == "address-not-certified" })
+		waiting := slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Type == "names-required" }) &&
+			slices.ContainsFunc(n.Stores, func(store api.Store) bool { return store.State == "absent" })
+		if n.State == "active" && n.Agent.Mode == "manage" && (uncertified || waiting) {
 			moved = append(moved, n.Name)
 		}
 	}
