@@ -301,6 +301,11 @@ drill-secure: ## secure a stock ring of three under load, past a fallback link a
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/securedrill
 	@exec $(BIN)/securedrill -bin $(BIN)
 
+.PHONY: drill-life
+drill-life: ## keep a secured ring secured under load: new and replaced nodes, old files, the default superuser, a second data centre
+	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/lifedrill
+	@exec $(BIN)/lifedrill -bin $(BIN)
+
 drill-hsm: ## lose, hang, slow down and empty the HSMs of a CA while certificates are issued (2 minutes)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/cmd/hsmdrill
 	@test/setup.sh test

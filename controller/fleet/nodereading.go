@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -18,18 +19,19 @@ import (
 
 // A nodeLoader fills in the nodes of one read transaction. It caches the data that they share.
 type nodeLoader struct {
-	f          *Fleet
-	q          state.Querier
-	now        time.Time
-	freezes    freeze.List
-	lifecycles map[string]trust.Lifecycle
-	pushed     map[string]map[string]bool // by cluster, then by node
-	blockers   move.Blockers
+	f           *Fleet
+	q           state.Querier
+	now         time.Time
+	freezes     freeze.List
+	lifecycles  map[string]trust.Lifecycle
+	pushed      map[string]map[string]bool // by cluster, then by node
+	blockers    move.Blockers
+	protections map[string]protection.Declared
 }
 
 func newNodeLoader(ctx context.Context, q state.Querier, now time.Time) (r *nodeLoader, err error) {
 	r = &nodeLoader{q: q, now: now, lifecycles: map[string]trust.Lifecycle{}, pushed: map[string]map[string]bool{},
-		blockers: move.Blockers{}}
+		blockers: move.Blockers{}, protections: map[string]protection.Declared{}}
 	r.freezes, err = freeze.ListAt(ctx, q, r.now)
 	return r, err
 }
@@ -83,8 +85,31 @@ func (r *nodeLoader) addConditions(ctx context.Context, n *Node) (err error) {
 	if facts.Recorded, err = readConditions(ctx, r.q, n.Name, n.Frozen, r.now); err != nil {
 		return fmt.Errorf("read the conditions of %s: %w", n.Name, err)
 	}
+	losses, err := r.judgeProtections(ctx, n)
+	if err != nil {
+		return err
+	}
+
+	facts.Recorded = append(facts.Recorded, losses...)
 	n.Conditions, n.Liveness = facts.Conditions(r.now), facts.Liveness()
 	return nil
+}
+
+func (r *nodeLoader) judgeProtections(ctx context.Context, n *Node) (_ []Condition, err error) {
+	if !n.expectsAgent() {
+		return nil, nil
+	}
+
+	declared, known := r.protections[n.Cluster]
+	if !known {
+		if declared, err = protection.Read(ctx, r.q, n.Cluster); err != nil {
+			return nil, err
+		}
+		r.protections[n.Cluster] = declared
+	}
+
+	node := protection.Node{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running, Facts: n.migration}
+	return node.Conditions(declared, r.now), nil
 }
 
 // addDetails adds everything that the API shows for a node.

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // Cluster is one Cassandra ring.
@@ -76,6 +77,7 @@ type Node struct {
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
+	migration *agentv1.MigrationFacts
 	lifecycle trust.Lifecycle
 	// last is the newest move, if it ended without success. failures is the number of recent failed moves of its store.
 	last     *Move

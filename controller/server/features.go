@@ -105,7 +105,7 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
 	{migration.Module(), func(s Services) feature.Feature {
-		return migrationapi.Feature(s.Env, nil, firstroles.Writer(s.Database))
+		return migrationapi.Feature(s.Env, firstroles.Reader(s.Database), firstroles.Writer(s.Database))
 	}},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},

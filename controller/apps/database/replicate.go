@@ -118,7 +118,8 @@ func (s *Service) newReplicator(c *ringdb.Conn, cluster, actor string, agents []
 		}
 
 		// A statement without an answer may have taken effect, so only a refused one leaves no event.
-		if err = c.AlterAuth(ctx, cql); !ringdb.Refused(err) {
+		err := c.AlterAuth(ctx, cql)
+		if !ringdb.Refused(err) {
 			event := eventReplicate.On(Name(cluster)).With("statement", cql)
 			if err != nil {
 				event = event.With("error", fault.From(err).Message)

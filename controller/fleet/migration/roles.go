@@ -31,7 +31,7 @@ type RingLogin struct {
 	Password string `json:"password" minLength:"1" maxLength:"1024" example:"X7KQ2M4ZP6RW3TBN5VHC2JDA4F"`
 }
 
-// RingLogins are the passwords that a person holds. The controllers use them during one request, and store none.
+// RingLogins are the passwords that a person holds. The controllers keep them in memory while they write, and store none.
 type RingLogins struct {
 	Superuser    *RingLogin  `json:"superuser,omitempty" doc:"the new superuser; another password replaces a lost one"`
 	Applications []RingLogin `json:"applications,omitempty" maxItems:"50" doc:"roles to create, with access to all keyspaces"`

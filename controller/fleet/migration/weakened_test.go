@@ -78,7 +78,7 @@ func TestARepeatedRunRestartsOnlyTheReopenedNodeAndKeepsTheWayBack(t *testing.T)
 
 	r.until(migration.RolledBack)
 	r.must(r.InheritProtections(t.Context()))
-	if got := r.protections().Conditions(); len(got) > 0 {
+	if got := r.protections().Status().Conditions; len(got) > 0 {
 		t.Errorf("after the rollback: got %v, want no condition", got)
 	}
 }

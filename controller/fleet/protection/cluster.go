@@ -69,7 +69,7 @@ func (c Cluster) forgotten() []string {
 	return slices.DeleteFunc(without(Names(), c.Declared.Required), func(name string) bool {
 		knowing := 0
 		for _, n := range c.Nodes {
-			if g := n.Facts.GetGuard(); slices.Contains(g.GetRequired(), name) && g.GetDeclareTime().AsTime().UnixMilli() > c.Declared.Time {
+			if slices.Contains(n.laterList(c.Declared), name) {
 				knowing++
 			}
 		}
@@ -80,7 +80,7 @@ func (c Cluster) forgotten() []string {
 // Model returns the settings from which a repair takes its values.
 func (c Cluster) Model() tlschange.Settings {
 	if len(c.forgotten()) > 0 {
-		return c.strongest()
+		return c.strongest().Raised(c.Required(), usual)
 	}
 	return c.Declared.Model
 }
@@ -101,6 +101,26 @@ func (c Cluster) HasLost(name string) bool {
 }
 
 func (n Node) id() string { return resource.Last(n.Name) }
+
+// laterList returns the agent's own list if it is newer than the declaration, as after a restore.
+func (n Node) laterList(d Declared) []string {
+	if g := n.Facts.GetGuard(); g != nil && g.DeclareTime.AsTime().UnixMilli() > d.Time {
+		return g.Required
+	}
+	return nil
+}
+
+// usual has the values of `csm cluster secure`. They stand in for a model that a restore has lost.
+var usual = tlschange.Settings{Authenticator: tlschange.Passwords,
+	Access: tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}}.After(tlschange.Require, false)
+
+// obeys returns the protections that the node must have, and their values.
+func (n Node) obeys(d Declared) (required []string, model tlschange.Settings) {
+	if later := n.laterList(d); len(later) > 0 {
+		return Effective(later), usual
+	}
+	return d.Required, d.Model
+}
 
 // running returns nil if Cassandra is stopped or its settings are unknown.
 func (n Node) running() *tlschange.Settings {

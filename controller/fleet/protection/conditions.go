@@ -16,11 +16,11 @@ const repairNoticeFor = time.Hour
 const runbook = "protection-lost"
 
 var (
-	protectionLost = health.Define(health.Kind{Type: "protection-lost", Scope: health.Node, Severity: health.Error,
+	protectionLost = health.Define(health.Kind{Type: "protection-lost", Scope: health.Node, Severity: health.Error, Urgent: true,
 		Check: health.CheckCassandra, Runbook: runbook, Doc: "Cassandra runs without a protection that its cluster requires."})
-	defaultPasswordBack = health.Define(health.Kind{Type: "default-password-accepted", Scope: health.Cluster, Severity: health.Error,
+	defaultPasswordBack = health.Define(health.Kind{Type: "default-password-accepted", Scope: health.Cluster, Severity: health.Error, Urgent: true,
 		Check: health.CheckCassandra, Runbook: runbook, Doc: "A protected cluster accepts the default password of the role cassandra."})
-	fileWeakened = health.Define(health.Kind{Type: "settings-weakened", Scope: health.Node, Severity: health.Error,
+	fileWeakened = health.Define(health.Kind{Type: "settings-weakened", Scope: health.Node, Severity: health.Error, Urgent: true,
 		Check: health.CheckCassandra, Runbook: runbook, Doc: "cassandra.yaml lacks a protection that the cluster requires."})
 	fileRepaired = health.Define(health.Kind{Type: "settings-repaired", Scope: health.Node, Severity: health.Warning, Advice: true,
 		Check: health.CheckCassandra, Runbook: runbook, Doc: "Within the last hour, the agent has repaired a weakened cassandra.yaml."})
@@ -31,13 +31,13 @@ var (
 		Doc: "The agents keep protections that the restored state of the controllers lacks."})
 )
 
-// Conditions returns where the cluster differs from what it must have.
+// Conditions returns the problems that all nodes of the cluster share.
 func (c Cluster) Conditions() (out []health.Condition) {
 	required := c.Required()
 	if len(required) == 0 {
 		return nil
 	}
-	id, model := resource.Last(c.Name), c.Model()
+	id := resource.Last(c.Name)
 
 	if names := c.forgotten(); len(names) > 0 {
 		out = append(out, protectionsForgotten.On(c.Name, "the agents keep protections that are newer than the restored backup: %s",
@@ -50,11 +50,16 @@ func (c Cluster) Conditions() (out []health.Condition) {
 		out = append(out, defaultPasswordBack.On(c.Name, "%s accepts the default password of the role cassandra", c.Nodes[i].id()).
 			Fix("retire the role with {}", "csm cluster secure "+id))
 	}
-
-	for _, n := range c.Nodes {
-		out = append(out, slices.Concat(n.losses(required), n.fileProblems(required, model, c.Now), n.untested(required, c.Now))...)
-	}
 	return out
+}
+
+// Conditions returns where one node differs from what its cluster has declared.
+func (n Node) Conditions(d Declared, now time.Time) []health.Condition {
+	required, model := n.obeys(d)
+	if len(required) == 0 {
+		return nil
+	}
+	return slices.Concat(n.losses(required), n.fileProblems(required, model, now), n.untested(required, now))
 }
 
 func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }

@@ -13,14 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-var strong = tlschange.Settings{Authenticator: tlschange.Passwords,
-	Access: tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}}.After(tlschange.Require, false)
-
 // sound returns a cluster of three whose nodes passed all attempts one, two and three minutes ago.
 func sound() Cluster {
-	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: Names(), Model: strong, Time: 1000}}
+	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: Names(), Model: usual, Time: 1000}}
 	for i := range 3 {
-		f := &agentv1.MigrationFacts{File: strong.Proto(), Running: strong.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
+		f := &agentv1.MigrationFacts{File: usual.Proto(), Running: usual.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
 			Guard: &agentv1.GuardFacts{Required: Names(), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
 		for _, name := range without(Names(), []string{tlschange.RoleReplicas}) {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
@@ -70,7 +67,7 @@ func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
 		test.change(&c, &c.Nodes[1])
 
 		var got []string
-		for _, x := range c.Conditions() {
+		for _, x := range c.Status().Conditions {
 			got = append(got, x.Severity+" "+x.Message+"; "+x.Remedy)
 		}
 		if !slices.EqualFunc(got, test.want, strings.Contains) {

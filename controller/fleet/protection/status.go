@@ -44,13 +44,14 @@ type WeakerFile struct {
 
 // Status judges the cluster.
 func (c Cluster) Status() ClusterProtections {
-	d, required, model := c.Declared, c.Required(), c.Model()
+	d, required := c.Declared, c.Required()
 	s := ClusterProtections{Cluster: c.Name, Nodes: len(c.Nodes), Protections: c.Protections(), DeclareTime: state.Time(d.Time),
 		Actor: d.Actor, Reason: d.Reason, Conditions: append([]health.Condition{}, c.Conditions()...),
 		WeakerFiles: []WeakerFile{}, Proving: []string{}, Repairing: []string{}}
 
 	for _, n := range c.Nodes {
-		if changes := n.weakerKeys(required, model); len(changes) > 0 {
+		s.Conditions = append(s.Conditions, n.Conditions(d, c.Now)...)
+		if changes := n.weakerKeys(n.obeys(d)); len(changes) > 0 {
 			s.WeakerFiles = append(s.WeakerFiles, WeakerFile{n.Name, changes, n.whyNoRepair()})
 		}
 		if p := n.Facts.GetProofs(); n.Connected && n.Running && p != nil && len(required) > 0 && p.Prove < d.Prove {

@@ -39,6 +39,8 @@ type Kind struct {
 	OfRecords bool
 
 	Alerting Alerting
+	// Urgent means that its alert does not wait to see whether the problem lasts.
+	Urgent bool
 	// AlertType is the type of its alerts. It defaults to Type.
 	AlertType string
 	Observer  Observer

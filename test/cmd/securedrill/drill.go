@@ -20,7 +20,7 @@ type drill struct {
 	began          time.Time
 	checks, broken int
 
-	load *load
+	load *plainring.Load
 	// forgotten is the client that stays in plaintext. passwordless has only a certificate.
 	forgotten, passwordless *gocql.Session
 	tls                     *tls.Config
@@ -53,19 +53,19 @@ func (d *drill) show(ctx context.Context, args ...string) error {
 }
 
 func (d *drill) run(ctx context.Context) (err error) {
-	if d.load, err = startLoad(ctx, d.Driver(nil)); err != nil {
+	if d.load, err = plainring.StartLoad(ctx, d.Driver(nil)); err != nil {
 		return err
 	}
-	defer d.load.stop()
+	defer d.load.Stop()
 	for _, step := range []func(context.Context) error{d.firstPass, d.secondPass, d.clearGate, d.canary, d.checkRing,
 		d.compareCIS} {
 		if err := step(ctx); err != nil {
 			return err
 		}
 	}
-	r := d.load.stop()
-	d.check(r.sent > 0 && r.failed == 0, "%d queries sent at QUORUM, %d failed %v; the driver sent %d of them to a second node",
-		r.sent, r.failed, r.errors, r.retried)
+	r := d.load.Stop()
+	d.check(r.Sent > 0 && r.Failed == 0, "%d queries sent at QUORUM, %d failed %v; the driver sent %d of them to a second node",
+		r.Sent, r.Failed, r.Errors, r.Retried)
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (d *drill) secondPass(ctx context.Context) (err error) {
 	if d.tls, err = d.ClientTLS(ctx); err != nil {
 		return err
 	}
-	if err := d.load.moveTo(d.as("shop")); err != nil {
+	if err := d.load.MoveTo(d.as("shop")); err != nil {
 		return err
 	}
 	d.say("the application now uses its certificate and password; planted: one client stays in plaintext")

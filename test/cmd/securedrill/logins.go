@@ -43,7 +43,7 @@ func (d *drill) canary(ctx context.Context) error {
 	if at := strings.Index(out, "shop is secured"); at >= 0 {
 		fmt.Print(out[at:])
 	}
-	d.check(strings.Count(out, "every node refused") == 4, "with that client gone, the command ended with the agents' four proofs")
+	d.check(strings.Count(out, "every node refused") == 7, "with that client gone, the command ended with the agents' proofs")
 	return err
 }
 

@@ -3,6 +3,7 @@
 package released_test
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
 // shortLived is a little less than the 30 days of the fourth fixture's silence, role binding and certificates.
@@ -63,6 +65,20 @@ func (e *deployment) goesOnSecured() {
 		e.prints("access list -o json", "user:ada", "expireTime")
 		e.renewsItself()
 	}
+	e.inheritsProtections()
+}
+
+func (e *deployment) inheritsProtections() {
+	e.t.Helper()
+	e.must(e.API.Do(e.t.Context(), http.MethodPost, "/v1/system:finalizeUpgrade", map[string]string{"reason": "test"}, nil))
+
+	e.must(controllers.Eventually(e.t.Context(), patience, func() error {
+		out, err := e.Run(e.t.Context(), "protection", "list", "shop", "-o", "json")
+		if err == nil && strings.Count(out, `"required": true`) != 9 {
+			return fmt.Errorf("got %s, want nine required protections", out)
+		}
+		return err
+	}))
 }
 
 // keepsSettings checks what never expires.

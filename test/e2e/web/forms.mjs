@@ -332,7 +332,8 @@ forms(
 const elsewhere = {
   'operator.mjs': `onboardCluster planRetireRotation retireRotation planSecureMigration secureMigration setMigrationLogins
     planMigration startMigration pauseMigration abortMigration setUpDatabase checkDatabase connectDatabase
-    disconnectDatabase observeDatabaseUsage proposeDatabaseRoles`,
+    disconnectDatabase observeDatabaseUsage proposeDatabaseRoles keepProtections lowerProtections proveProtections
+    repairProtections`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
     closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle`,
   'migration.mjs': 'resumeMigration backMigration',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { after } from 'node:test'
 import { connect } from 'node:tls'
@@ -94,9 +94,23 @@ scenario('shop: the operator secures a cluster', async () => {
   await button(page, 'Add an application').waitFor()
   await button(page, 'Confirm the passwords').waitFor(restarts)
   await submit(page, 'Confirm the passwords', { File: passwords })
-  await page.getByRole('table', { name: 'Proofs of securing' }).waitFor(restarts)
+  await page.getByText('Every node refused the default password').waitFor(restarts)
   await see(page, /Required, tested/)
   await look(page, 'secure-done')
+})
+
+scenario('shop: the protections are lowered, kept, tried and repaired', async () => {
+  await submit(page, 'Lower', { 'Stop requiring': 'audit-log', Reason: 'test' })
+  await submit(page, 'Keep the protections')
+  await submit(page, 'Try now')
+  await page.getByText('Every node has its audit log on').waitFor(restarts)
+
+  const file = nodes.shop.Config
+  writeFileSync(file, readFileSync(file, 'utf8').replace('CassandraAuthorizer', 'AllowAllAuthorizer'))
+  await see(page, /authorizer must be CassandraAuthorizer/)
+  await look(page, 'settings-weakened')
+  await submit(page, 'Repair the files')
+  await page.getByText(/authorizer must be/).waitFor({ state: 'detached' })
 })
 
 scenario('shop: the saved password works, and the operator manages roles', async () => {

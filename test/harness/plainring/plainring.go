@@ -45,6 +45,8 @@ type Options struct {
 	Relayed bool
 	// Local are the keys of each instance in agent.yaml. Empty means manage_yaml and the hook.
 	Local string
+	// Spares is the number of further addresses, for nodes that come later.
+	Spares int
 	// Say prints progress.
 	Say func(string)
 }
@@ -56,6 +58,8 @@ type System struct {
 	Ring   *ring.Ring
 	Agents []*controllers.Agent
 	Relay  *Relay
+	// Unused holds the spare addresses.
+	Unused []netip.Addr
 	stop   []func()
 
 	mu       sync.Mutex
@@ -85,11 +89,14 @@ func Join(ctx context.Context, plane *controllers.Plane, hosts *process.Range, o
 
 func (s *System) start(ctx context.Context) error {
 	// The ring's hosts come first, then the relay's, then the controllers'.
-	hosts, err := process.Claim(170, s.Nodes+1+s.Controllers, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
+	hosts, err := process.Claim(170, s.Nodes+1+s.Controllers+s.Spares, ring.StoragePort, ring.NativePort, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		return err
 	}
 	s.stop = append(s.stop, hosts.Release)
+	for i := range s.Spares {
+		s.Unused = append(s.Unused, hosts.Host(s.Nodes+s.Controllers+2+i))
+	}
 	return s.startOn(ctx, hosts)
 }
 

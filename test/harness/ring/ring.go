@@ -153,6 +153,12 @@ func (r *Ring) Rebuild(n *Node) error {
 	return r.write(n, "")
 }
 
+// Upgrade gives a node another release for its next start, and replaces its configuration as a package manager may.
+func (r *Ring) Upgrade(n *Node, to *Distribution) error {
+	r.dist, n.dist = to, to
+	return r.write(n, "")
+}
+
 // write makes a node's folders and configuration.
 func (r *Ring) write(n *Node, token string) error {
 	for _, d := range []string{"conf", "tls", "logs", "data", "bin"} {

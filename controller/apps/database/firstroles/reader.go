@@ -23,7 +23,14 @@ func Reader(db *database.Service) migration.RoleReader {
 			return migration.RingRoles{}, fmt.Errorf("read the replication of system_auth: %w", err)
 		}
 
-		found := migration.RingRoles{Names: slices.Sorted(maps.Keys(actual.Roles)), Replicated: len(steps) == 0 && actual.MayReplicate(),
+		connection, err := db.Connection(ctx, cluster)
+		if err != nil {
+			return migration.RingRoles{}, fmt.Errorf("read the connection: %w", err)
+		}
+
+		// An earlier release gave CSM's role no right to replicate. That asks for a superuser only once a data centre is coming.
+		needsGrant := connection.Status.Replication.Joining && !actual.MayReplicate()
+		found := migration.RingRoles{Names: slices.Sorted(maps.Keys(actual.Roles)), Replicated: len(steps) == 0 && !needsGrant,
 			DefaultRoleActive: actual.Roles[tlschange.DefaultRole].Login || actual.Roles[tlschange.DefaultRole].Superuser}
 		for _, name := range found.Names {
 			if name != tlschange.DefaultRole && actual.Roles[name].Login && actual.IsSuperuser(name) {

@@ -85,6 +85,10 @@ func (t *ConditionTracker) Run(ctx context.Context, d Delays) error {
 		if p.worse {
 			delay = d.Raise
 		}
+		// An alert that only spreads still waits, so that one run of Ansible is not a page for each node.
+		if health.KindOf(c.change.Type).Urgent && !slices.ContainsFunc(open, func(a Alert) bool { return a.Name == c.change.Name }) {
+			delay = 0
+		}
 		if c.differs() && (now.Sub(p.since) < delay || c.batches(d.Resolve, now)) {
 			waiting[c.change.Name] = p
 		} else {

@@ -119,7 +119,7 @@ export default function ClusterScreen() {
       {problemsLead && nextSteps}
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
       {!problemsLead && nextSteps}
-      {managed && idle && <Protection cluster={name} migrations={migrations} nodes={members ?? []} />}
+      {!!members?.length && <Protection cluster={name} nodes={members} idle={managed && idle} />}
       {cluster && !!members?.length && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
     </Page>

@@ -29,13 +29,14 @@ export function ClusterSummary({ summary }: { summary: Summary }) {
   )
 }
 
-function describeProtection({ state, nodes, testTime }: Schemas['Protection'], total: number) {
+function describeProtection({ state, nodes, required, testTime }: Schemas['Protection'], total: number) {
   if (testTime)
     return (
       <>
         Required, tested <Time value={testTime} />
       </>
     )
+  if (required && (state === 'off' || state === 'partly')) return `Lost: in force on ${nodes} of ${total} nodes`
   return {
     on: 'Required by the settings, not tested',
     off: 'Not required',

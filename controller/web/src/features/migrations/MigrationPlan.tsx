@@ -15,10 +15,10 @@ const describeChange = ({ section, key, to, password }: Schemas['KeyChange']) =>
   `${[section, key].filter(Boolean).join('.')}: ${password ? '(a new password)' : (to ?? '(removed)')}`
 
 /** The edits of cassandra.yaml, once for all nodes that share them. */
-export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'node' | 'changes'>[] }) {
+export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'node' | 'changes' | 'loads'>[] }) {
   const groups = groupBy(
-    nodes.filter(({ changes }) => changes?.length),
-    ({ changes }) => changes?.map(describeChange).join('\n') ?? '',
+    nodes.filter(({ changes, loads }) => (loads ?? changes)?.length),
+    ({ changes, loads }) => (loads ?? changes)?.map(describeChange).join('\n') ?? '',
   )
   if (groups.length === 0) return null
   return (
@@ -38,18 +38,24 @@ export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'no
 }
 
 export function MigrationPlan({ plan: { blockers, passes, secure } }: { plan: Schemas['MigrationPlan'] }) {
-  if (secure?.securedBy) return <Notice tone="idle" title="CSM has secured this cluster already" />
+  if (secure?.securedBy) return <Notice tone="idle" title="Nothing is missing. “Try now” tests the protections again" />
   const nodes = passes?.flatMap((pass) => pass.nodes ?? []) ?? []
   const byHand = [
     ...new Set(
       nodes
-        .filter(({ hook, manageYaml, changes }) => !hook || (!manageYaml && changes?.length))
+        .filter(({ hook, noRestart, manageYaml, changes }) => !(hook || noRestart) || (!manageYaml && changes?.length))
         .map(({ node }) => lastId(node)),
     ),
   ]
   return (
     <>
       <Findings findings={blockers} tone="bad" />
+      <Findings
+        tone="bad"
+        findings={nodes
+          .filter(({ loses }) => loses?.length)
+          .map(({ node, loses }) => ({ message: `The restart of ${lastId(node)} turns off ${loses?.join(', ')}` }))}
+      />
       <Findings findings={secure?.warnings?.map((message) => ({ message }))} />
       {byHand.length > 0 && (
         <Notice tone="warn" title={`You edit or restart ${someOf(byHand)} yourself`}>

@@ -50,7 +50,9 @@ export function Passwords({
   const needed = !!awaits?.some(({ code }) => code === 'passwords-needed')
   const again = !!secure?.rolesWritten
   const fileName = `${lastId(cluster)}-passwords.json`
-  const withSuperuser = !secure?.stages?.some(({ name, state }) => name === 'superuser' && state === 'skipped')
+  const superuserStage = secure?.stages?.find(({ name }) => name === 'superuser')?.state
+  const hadSuperuser = superuserStage === 'done' && !secure?.roles?.length // from before this migration
+  const withSuperuser = superuserStage !== 'skipped' && !hadSuperuser
   return (
     <Action
       operation={api.setMigrationLogins}
@@ -88,7 +90,7 @@ export function Passwords({
           placeholder: 'orders, billing',
           description: 'Each gets a password, and access to all keyspaces until you narrow it',
         },
-        { key: 'role', label: 'Present superuser', placeholder: 'Only if cassandra has lost its default password' },
+        { key: 'role', label: 'Present superuser', required: hadSuperuser, placeholder: hadSuperuser ? 'admin' : 'Only if cassandra has lost its default password' },
         { key: 'password', label: 'Its password', type: 'password', required: true, when: ({ role }) => !!role },
       ]}
       plan={async (values) => complete(values, secure?.roles ?? [])}

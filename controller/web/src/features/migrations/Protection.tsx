@@ -1,23 +1,23 @@
 import { Stack, Text } from '@mantine/core'
 import type { Schemas } from '@/api'
-import { count, groupBy } from '@/text/format'
+import { api, useRead } from '@/api'
+import { useCan } from '@/session/permissions'
+import { capitalize, groupBy, splitList } from '@/text/format'
+import { lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
 import { DataTable } from '@/ui/DataTable'
 import { Findings } from '@/ui/Notice'
 import { Section } from '@/ui/Page'
-import { Prose } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
 import { Secure, StartMigration } from './StartMigration'
 
-interface Props {
-  cluster: string
-  migrations: Schemas['Migration'][]
-  nodes: Schemas['Node'][]
-}
-
-/** What securing has proved, what is still open, and the changes that restart nodes. */
-export function Protection({ cluster, migrations, nodes }: Props) {
-  const [newest] = migrations.filter(({ goal }) => goal !== 'restart').sort((a, b) => b.revision - a.revision)
-  const proofs = (newest?.state === 'done' && newest.secure?.proofs) || []
+/** The protections that a cluster must keep, what is still open, and the changes that restart nodes. */
+export function Protection({ cluster, nodes, idle }: { cluster: string; nodes: Schemas['Node'][]; idle: boolean }) {
+  const { data } = useRead(api.getProtections, cluster, {
+    follows: [cluster],
+    enabled: useCan(api.getProtections, cluster),
+  })
+  const required = data?.protections?.filter(({ required }) => required) ?? []
   const findings = nodes
     .flatMap(({ instance }) => instance.findings ?? [])
     .filter(({ severity }) => severity !== 'info')
@@ -25,33 +25,109 @@ export function Protection({ cluster, migrations, nodes }: Props) {
     message: `Still open: ${message}`,
     remedy,
   }))
+
+  if (!idle && required.length === 0) return null
   return (
     <Section
       title="Encryption and logins"
       actions={
         <>
-          <StartMigration cluster={cluster} small />
-          <Secure cluster={cluster} />
+          {data && <ProtectionActions status={data} />}
+          {idle && <StartMigration cluster={cluster} small />}
+          {idle && <Secure cluster={cluster} />}
         </>
       }
     >
-      {proofs.length === 0 ? (
-        <Text c="dimmed">CSM has not tested what this cluster refuses. “Secure” shows which protections it lacks.</Text>
+      {required.length === 0 ? (
+        <Text c="dimmed">CSM does not test what this cluster refuses. “Secure” shows which protections it lacks.</Text>
       ) : (
         <Stack>
           <DataTable
-            label="Proofs of securing"
+            label="Required protections"
             fixedOrder
-            rows={proofs}
+            rows={required}
             columns={{
-              Attempt: ({ title }) => <Prose text={title} />,
-              Result: ({ nodes }) => `Refused by ${count(nodes, 'node')}`,
-              Tested: ({ time }) => <Time value={time} />,
+              Protection: ({ title }) => capitalize(title),
+              Result: (protection) => describeResult(protection, data?.nodes ?? 0),
+              'Last tried': ({ testTime }) => testTime && <Time value={testTime} />,
             }}
           />
           <Findings findings={stillOpen} />
         </Stack>
       )}
     </Section>
+  )
+}
+
+function describeResult({ state, nodes, proof, testTime, untested }: Schemas['Protection'], total: number) {
+  if (!proof) return 'Checked on the Database page'
+  if (state === 'off' || state === 'partly') return `Lost: in force on ${nodes} of ${total} nodes`
+  if (testTime) return `Every node ${proof}`
+  return untested ? `Not tried on ${untested}` : 'Unknown'
+}
+
+function ProtectionActions({
+  status: { cluster, protections, weakerFiles, conditions },
+}: {
+  status: Schemas['ClusterProtections']
+}) {
+  const required = protections?.filter(({ required }) => required).map(({ name }) => name) ?? []
+  const canKeep =
+    protections?.some(({ required, state }) => !required && state === 'on') ||
+    conditions?.some(({ type }) => type === 'protections-forgotten')
+  const id = lastId(cluster)
+  return (
+    <>
+      <Action
+        operation={api.repairProtections}
+        name={cluster}
+        label="Repair the files"
+        description="The agents write the required settings into cassandra.yaml. No node restarts."
+        small
+        hidden={!weakerFiles?.length}
+        command={() => ['protection', 'repair', id]}
+        doneText="The agents were asked"
+      />
+      <Action
+        operation={api.proveProtections}
+        name={cluster}
+        label="Try now"
+        description="Each agent tries the required protections on its own node."
+        small
+        hidden={required.length === 0}
+        command={() => ['protection', 'prove', id]}
+        doneText="The agents were asked"
+      />
+      <Action
+        operation={api.keepProtections}
+        name={cluster}
+        label="Keep the protections"
+        description="CSM requires the protections that all nodes run with, and pages if one is lost. No node restarts."
+        small
+        hidden={!canKeep}
+        body={() => ({})}
+        command={() => ['protection', 'keep', id]}
+        doneText="Required from now on"
+      />
+      <Action
+        operation={api.lowerProtections}
+        name={cluster}
+        label="Lower"
+        title={`Lower the protections of ${id}`}
+        small
+        danger
+        hidden={required.length === 0}
+        fields={[{ key: 'names', label: 'Stop requiring', type: 'list', pick: required, required: true }, reasonField]}
+        body={({ names, reason = '' }) => ({ names: splitList(names), reason })}
+        command={({ names, reason }) => [
+          'protection',
+          'lower',
+          id,
+          ['--protection', splitList(names).join(',')],
+          ['--reason', reason],
+        ]}
+        doneText="Lowered"
+      />
+    </>
   )
 }

@@ -1,6 +1,6 @@
 //go:build linux
 
-package main
+package plainring
 
 import (
 	"context"
@@ -17,14 +17,14 @@ const (
 	pairEvery = 200 * time.Millisecond
 )
 
-// tally counts queries. A read that does not return what was written has failed.
-type tally struct {
-	sent, failed, retried int
-	errors                []string
+// Tally counts queries. A read that does not return what was written has failed.
+type Tally struct {
+	Sent, Failed, Retried int
+	Errors                []string
 }
 
-// load writes and reads at QUORUM. Unlike package workload it lets the driver try another node, because nodes restart.
-type load struct {
+// Load writes and reads at QUORUM. Unlike package workload it lets the driver try another node, because nodes restart.
+type Load struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
@@ -33,12 +33,13 @@ type load struct {
 	session *gocql.Session
 
 	mu sync.Mutex
-	tally
+	Tally
 }
 
-func startLoad(ctx context.Context, c *gocql.ClusterConfig) (*load, error) {
-	l := &load{}
-	if err := l.moveTo(c); err != nil {
+// StartLoad creates the keyspace shop, with three replicas in dc1, and begins the queries.
+func StartLoad(ctx context.Context, c *gocql.ClusterConfig) (*Load, error) {
+	l := &Load{}
+	if err := l.MoveTo(c); err != nil {
 		return nil, err
 	}
 	for _, statement := range []string{
@@ -61,8 +62,8 @@ func startLoad(ctx context.Context, c *gocql.ClusterConfig) (*load, error) {
 	return l, nil
 }
 
-// moveTo replaces the connections, like a rolling deployment of the application.
-func (l *load) moveTo(c *gocql.ClusterConfig) error {
+// MoveTo replaces the connections, like a rolling deployment of the application.
+func (l *Load) MoveTo(c *gocql.ClusterConfig) error {
 	c.QueryObserver = l
 	next, err := c.CreateSession()
 	if err != nil {
@@ -78,7 +79,7 @@ func (l *load) moveTo(c *gocql.ClusterConfig) error {
 	return nil
 }
 
-func (l *load) pair(worker, n int) {
+func (l *Load) pair(worker, n int) {
 	l.inUse.RLock()
 	defer l.inUse.RUnlock()
 	l.count(l.session.Query(`INSERT INTO shop.counts (worker, n) VALUES (?, ?)`, worker, n).Exec())
@@ -90,28 +91,29 @@ func (l *load) pair(worker, n int) {
 	l.count(err)
 }
 
-func (l *load) count(err error) {
+func (l *Load) count(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.sent++; err == nil {
+	if l.Sent++; err == nil {
 		return
 	}
-	if l.failed++; len(l.errors) < 5 {
-		l.errors = append(l.errors, time.Now().Format(time.TimeOnly)+" "+err.Error())
+	if l.Failed++; len(l.Errors) < 5 {
+		l.Errors = append(l.Errors, time.Now().Format(time.TimeOnly)+" "+err.Error())
 	}
 }
 
 // ObserveQuery implements gocql.QueryObserver.
-func (l *load) ObserveQuery(_ context.Context, q gocql.ObservedQuery) {
+func (l *Load) ObserveQuery(_ context.Context, q gocql.ObservedQuery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if q.Attempt == 1 {
-		l.retried++
+		l.Retried++
 	}
 }
 
-func (l *load) stop() tally {
+// Stop ends the queries, and returns their count.
+func (l *Load) Stop() Tally {
 	l.cancel()
 	l.done.Wait()
-	return l.tally
+	return l.Tally
 }

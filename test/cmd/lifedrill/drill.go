@@ -1,0 +1,150 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	gocql "github.com/apache/cassandra-gocql-driver/v2"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+	"github.com/cassandra-security-manager/csm/test/harness/process"
+)
+
+type drill struct {
+	*plainring.System
+	began     time.Time
+	tls       *tls.Config
+	passwords map[string]string
+	// stock is the first cassandra.yaml of n2.
+	stock []byte
+	pages chan page
+	// delays has one line for each weakening.
+	delays []string
+	// joined are the agents of later nodes, oldest first.
+	joined []*process.Process
+}
+
+func (d *drill) say(format string, args ...any) {
+	fmt.Printf("%4.0f s  %s\n", time.Since(d.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+func (d *drill) as(role string) *gocql.ClusterConfig {
+	c := d.Login(d.tls, role, d.passwords[role])
+	c.Hosts, c.HostFilter = c.Hosts[:d.Nodes], gocql.DataCenterHostFilter("dc1")
+	return c
+}
+
+func (d *drill) run(ctx context.Context) error {
+	defer func() {
+		for _, agent := range d.joined {
+			agent.Kill()
+		}
+	}()
+	if err := d.secure(ctx); err != nil {
+		return fmt.Errorf("secure the cluster: %w", err)
+	}
+	if err := d.connectPager(ctx); err != nil {
+		return fmt.Errorf("connect the pager: %w", err)
+	}
+
+	load, err := plainring.StartLoad(ctx, d.as("shop"))
+	if err != nil {
+		return fmt.Errorf("start the load: %w", err)
+	}
+
+	for _, step := range []func(context.Context) error{d.addNode, d.putOldFileBack, d.restartWithOldFile, d.reviveDefaultRole,
+		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.checkNothingIsLeft} {
+		if err = step(ctx); err != nil {
+			break
+		}
+	}
+
+	r := load.Stop()
+	fmt.Printf("\nseconds from each weakening to its page:\n%s", strings.Join(d.delays, ""))
+	fmt.Printf("queries failed: %d of %d at QUORUM (the driver sent %d to a second node)\n", r.Failed, r.Sent, r.Retried)
+	if err == nil && r.Failed > 0 {
+		return fmt.Errorf("queries failed: %v", r.Errors)
+	}
+	return err
+}
+
+func (d *drill) secure(ctx context.Context) (err error) {
+	if d.stock, err = os.ReadFile(d.Ring.Nodes[1].Config); err != nil {
+		return err
+	}
+	if _, err = d.enter(ctx, "csm cluster secure shop --app shop --quiet-period 0s"); err != nil {
+		return err
+	}
+	if d.tls, err = d.ClientTLS(ctx); err != nil {
+		return err
+	}
+	d.passwords, err = d.SavedPasswords()
+	return err
+}
+
+var planHash = regexp.MustCompile(`"planHash": "(\w+)"|--plan (\w+)`)
+
+// enter runs a command line of csm and confirms it. After a dry run, it runs the plan.
+func (d *drill) enter(ctx context.Context, line string) (string, error) {
+	d.say("$ %s", line)
+	args := strings.Fields(strings.Replace(line, " --dry-run", "", 1))[1:]
+	if !strings.Contains(line, "--dry-run") {
+		return d.CSM(ctx, append(args, "--yes")...)
+	}
+
+	out, err := d.CSM(ctx, append(args, "--dry-run")...)
+	hash := planHash.FindStringSubmatch(out)
+	if hash == nil {
+		return "", cmp.Or(err, fmt.Errorf("got %q, want the hash of a plan", out))
+	}
+	return d.CSM(ctx, append(args, "--plan", hash[1]+hash[2])...)
+}
+
+// show is enter, and prints the answer.
+func (d *drill) show(ctx context.Context, line string) error {
+	out, err := d.enter(ctx, line)
+	for text := range strings.Lines(out) {
+		fmt.Print("          ", text)
+	}
+	return err
+}
+
+// problems returns the cluster's warnings and errors.
+func (d *drill) problems(ctx context.Context) (found []api.DoctorFinding, err error) {
+	out, failure := d.CSM(ctx, "doctor", "-o", "json") // its exit code tells of findings
+	var all []api.DoctorFinding
+	if err := json.Unmarshal([]byte(out), &all); err != nil {
+		return nil, cmp.Or(failure, err)
+	}
+
+	for _, f := range all {
+		if f.Severity != "info" && strings.Contains(f.Resource, "/clusters/shop") {
+			found = append(found, f)
+		}
+	}
+	return found, nil
+}
+
+func (d *drill) checkNothingIsLeft(ctx context.Context) error {
+	err := controllers.Eventually(ctx, 2*time.Minute, func() error {
+		found, err := d.problems(ctx)
+		for _, f := range found {
+			if f.Severity == "critical" || !strings.Contains(f.Resource, "/nodes/") || strings.HasSuffix(f.Resource, "/"+remoteNode) {
+				return fmt.Errorf("a problem remains: %s: %s", f.Resource, f.Message)
+			}
+		}
+		return err
+	})
+	return cmp.Or(err, d.show(ctx, "csm protection prove shop"), d.show(ctx, "csm cluster get shop"))
+}
