@@ -32,6 +32,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/connection"
+	"github.com/cassandra-security-manager/csm/agent/guard"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/lease"
 	"github.com/cassandra-security-manager/csm/agent/links"
@@ -125,9 +126,10 @@ type Node struct {
 	instJVM    *cassandra.JVM // the description that inst was read with
 	presence   cassandra.Presence
 	stores     []*agentv1.StoreFacts
-	passwords  []*agentv1.Finding   // stores whose password change is not finished
-	births     map[string]time.Time // hex leaf -> notBefore
-	outcomes   uint32               // moves reported since the start
+	passwords  []*agentv1.Finding       // stores whose password change is not finished
+	births     map[string]time.Time     // hex leaf -> notBefore
+	certified  map[string]leafAddresses // by store
+	outcomes   uint32                   // moves reported since the start
 	attempts   map[string]*decide.Attempt
 	unanswered unansweredClaims
 	trace      moveTrace // of the current action
@@ -152,6 +154,7 @@ type Node struct {
 	links      linkWork
 	waits      pollWait
 	migration  migration
+	guard      *guard.Guard
 
 	mu         stdsync.Mutex
 	online     nodestatus.Link
@@ -159,6 +162,8 @@ type Node struct {
 	frozenBy   *agentv1.Frozen // from the latest target, or from the previous run until a target arrives
 	released   string
 	suspended  string
+	revoked    bool     // the controllers have refused the identity for good
+	required   []string // the guard's list
 	skew       skew
 	succession succession
 	reopen     bool // refused claims may be retried
@@ -213,7 +218,7 @@ func Open(o Options) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{o: o, folder: f, log: o.Logger.With("instance", o.Instance.StateName()), wake: make(chan struct{}, 1),
-		tasks:  make(chan *agentv1.ProofTask, 32),
+		tasks: make(chan *agentv1.ProofTask, 32), certified: map[string]leafAddresses{},
 		births: map[string]time.Time{}, attempts: map[string]*decide.Attempt{}, unanswered: unansweredClaims{},
 		failures: map[string]int{}, rest: map[string]time.Time{}, actions: map[string]decide.Action{},
 		stamps: map[string]string{}, waiting: map[string]chan *agentv1.Proof{}, early: map[string]*agentv1.Proof{},
@@ -236,6 +241,7 @@ func Open(o Options) (*Node, error) {
 	n.frozenBy, n.released = f.Stop()
 	n.openLinks()
 	n.openMigration()
+	n.openGuard()
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
@@ -320,7 +326,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.flush(ctx)
 	n.adoptRoots()
 	n.renewIdentity(ctx)
-	n.migrate(ctx)
+	n.tendConfig(ctx)
 	n.sendFacts()
 	acted := false
 	var next time.Time
@@ -385,6 +391,10 @@ func (n *Node) look(ctx context.Context, full bool) {
 	if full {
 		n.instJVM = n.currentJVM()
 		inst, findings, err := n.o.Read()
+		if err != nil {
+			inst = nil
+		}
+		inst = n.observeConfig(inst)
 		n.inst, n.instErr = inst, err
 		if err != nil {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
@@ -394,7 +404,6 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.followManifest(ctx, inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
-		n.migration.runner.Observe(n.inst)
 		n.looked = n.o.Clock.Now()
 	}
 	n.watchClock()
@@ -419,6 +428,9 @@ func (n *Node) look(ctx context.Context, full bool) {
 	if full {
 		n.stores = n.stores[:0]
 		watched := []string{n.o.Instance.Config, n.o.Config.HoldFile}
+		if real, err := filepath.EvalSymlinks(n.o.Instance.Config); err == nil {
+			watched = append(watched, real)
+		}
 		if n.o.Watched != "" {
 			watched = append(watched, n.o.Watched)
 		}
@@ -505,7 +517,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 		return n.factsWithoutConfig()
 	}
 	f := n.inst.Facts(!n.presence.Down())
-	f.Migration = n.migration.runner.Facts()
+	f.Migration = n.migrationFacts()
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()
