@@ -7212,6 +7212,13 @@ components:
     Instance:
       additionalProperties: false
       properties:
+        allows:
+          description: 'what agent.yaml allows: edit, restart and, in a cluster with protections, repair'
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         broadcastAddress:
           type: string
         clusterName:
@@ -12844,6 +12851,9 @@ components:
           format: int64
           minimum: 0
           type: integer
+        internodeProof:
+          description: 'what verifies the trust of its internode port: handshake, reload or none'
+          type: string
         name:
           type: string
         node:

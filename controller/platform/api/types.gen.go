@@ -1748,6 +1748,7 @@ type InstallIssuerRequest struct {
 }
 
 type Instance struct {
+	Allows           []string  `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
 	BroadcastAddress string    `json:"broadcastAddress,omitzero"`
 	ClusterName      string    `json:"clusterName,omitzero"`
 	ConfigPath       string    `json:"configPath,omitzero"`
@@ -1763,8 +1764,6 @@ type Instance struct {
 	Running          bool      `json:"running"`
 	StoragePort      int       `json:"storagePort,omitzero"`
 	Version          string    `json:"version,omitzero"`
-
-	Allows []string `json:"allows,omitzero"`
 }
 
 type InventoryEndpoint struct {

@@ -1748,6 +1748,7 @@ type InstallIssuerRequest struct {
 }
 
 type Instance struct {
+	Allows           []string  `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
 	BroadcastAddress string    `json:"broadcastAddress,omitzero"`
 	ClusterName      string    `json:"clusterName,omitzero"`
 	ConfigPath       string    `json:"configPath,omitzero"`
@@ -2668,13 +2669,14 @@ type PlanClient struct {
 }
 
 type PlanMember struct {
-	HostID      string   `json:"hostId"`
-	Incarnation int64    `json:"incarnation,omitzero"`
-	Name        string   `json:"name"`
-	Node        string   `json:"node,omitzero"`
-	State       string   `json:"state"`
-	Unprovable  []string `json:"unprovable,omitzero"`
-	Up          bool     `json:"up"`
+	HostID         string   `json:"hostId"`
+	Incarnation    int64    `json:"incarnation,omitzero"`
+	InternodeProof string   `json:"internodeProof,omitzero"` // what verifies the trust of its internode port: handshake, reload or none
+	Name           string   `json:"name"`
+	Node           string   `json:"node,omitzero"`
+	State          string   `json:"state"`
+	Unprovable     []string `json:"unprovable,omitzero"`
+	Up             bool     `json:"up"`
 }
 
 type PlannedNode struct {
