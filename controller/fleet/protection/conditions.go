@@ -13,17 +13,15 @@ import (
 // repairNoticeFor is how long an automatic repair is reported.
 const repairNoticeFor = time.Hour
 
-const runbook = "protection-lost"
-
 var (
 	protectionLost = health.Define(health.Kind{Type: "protection-lost", Scope: health.Node, Severity: health.Error, Urgent: true,
-		Check: health.CheckCassandra, Runbook: runbook, Doc: "Cassandra runs without a protection that its cluster requires."})
+		Check: health.CheckCassandra, Doc: "Cassandra runs without a protection that its cluster requires."})
 	defaultPasswordBack = health.Define(health.Kind{Type: "default-password-accepted", Scope: health.Cluster, Severity: health.Error, Urgent: true,
-		Check: health.CheckCassandra, Runbook: runbook, Doc: "A protected cluster accepts the default password of the role cassandra."})
+		Check: health.CheckCassandra, Doc: "A protected cluster accepts the default password of the role cassandra."})
 	fileWeakened = health.Define(health.Kind{Type: "settings-weakened", Scope: health.Node, Severity: health.Error, Urgent: true,
-		Check: health.CheckCassandra, Runbook: runbook, Doc: "cassandra.yaml lacks a protection that the cluster requires."})
+		Check: health.CheckCassandra, Doc: "cassandra.yaml lacks a protection that the cluster requires."})
 	fileRepaired = health.Define(health.Kind{Type: "settings-repaired", Scope: health.Node, Severity: health.Warning, Advice: true,
-		Check: health.CheckCassandra, Runbook: runbook, Doc: "Within the last hour, the agent has repaired a weakened cassandra.yaml."})
+		Check: health.CheckCassandra, Doc: "Within the last hour, the agent has repaired a weakened cassandra.yaml."})
 	protectionUntested = health.Define(health.Kind{Type: "protection-untested", Scope: health.Node, Severity: health.Info,
 		Check: health.CheckCassandra, Doc: "The agent cannot try a required protection."})
 	protectionsForgotten = health.Define(health.Kind{Type: "protections-forgotten", Scope: health.Cluster, Severity: health.Warning,

@@ -31,7 +31,7 @@ func (d *drill) join(ctx context.Context, datacenter, command string, jvm ...str
 	if err != nil {
 		return err
 	}
-	line, err := d.enter(ctx, command+" --script=false --ip "+n.Address.String())
+	line, err := d.enter(ctx, command+" --script=false --ip 127.0.0.1,"+n.Address.String()) // links on loopback come from 127.0.0.1
 	if err != nil {
 		return err
 	}
