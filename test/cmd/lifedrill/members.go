@@ -31,7 +31,9 @@ func (d *drill) join(ctx context.Context, datacenter, command string, jvm ...str
 	if err != nil {
 		return err
 	}
-	line, err := d.enter(ctx, command+" --script=false --ip 127.0.0.1,"+n.Address.String()) // links on loopback come from 127.0.0.1
+
+	// This host has several Cassandras, and their links come from 127.0.0.1.
+	line, err := d.enter(ctx, fmt.Sprintf("%s --script=false --ip %s,127.0.0.1 --config %s", command, n.Address, n.Config))
 	if err != nil {
 		return err
 	}
@@ -39,7 +41,7 @@ func (d *drill) join(ctx context.Context, datacenter, command string, jvm ...str
 	// The environment stands for the host's own /etc.
 	agent, err := process.Start(process.Spec{Name: "agent of " + n.Name, Path: "sh", Args: []string{"-c", line}, Dir: n.Dir,
 		Log: filepath.Join(n.Dir, "agent.log"), Env: []string{"PATH=" + d.Bin + ":" + os.Getenv("PATH"),
-			"CSM_AGENT_CONFIG=" + filepath.Join(n.Dir, "agent.yaml"), "CASSANDRA_CONF=" + filepath.Dir(n.Config)}})
+			"CSM_AGENT_CONFIG=" + filepath.Join(n.Dir, "agent.yaml")}})
 	if err != nil {
 		return err
 	}
