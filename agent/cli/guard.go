@@ -65,9 +65,13 @@ func guardStart(ctx context.Context, cmd *cobra.Command, conf config.Config, in 
 	if err != nil {
 		return warn("protections-unknown", "the protections were not checked: "+err.Error(), "")
 	}
-	if g.BeforeStart(ctx, whyStoppedOffline(conf, in, cli.Of(cmd).Now())) {
-		return warn("file-repaired", "cassandra.yaml was weaker than the cluster requires; repaired "+strings.Join(g.Status().Keys, ", "),
-			"give the settings of `csm protection export` to the tool that writes the file")
+	if now := cli.Of(cmd).Now(); g.BeforeStart(ctx, now, whyStoppedOffline(conf, in, now)) {
+		s := g.Status()
+		message := "cassandra.yaml was weaker than the cluster requires; repaired " + strings.Join(s.Keys, ", ")
+		if s.Problem != "" {
+			message += ". The controllers will not learn of it: " + s.Problem
+		}
+		return warn("file-repaired", message, "give the settings of `csm protection export` to the tool that writes the file")
 	}
 	if message, remedy := g.Status().Weakness(); message != "" {
 		return warn("file-weaker", message, remedy)

@@ -201,7 +201,13 @@ func TestRepairsGoOnWithoutControllersUntilTheFileIsContested(t *testing.T) {
 		t.Errorf("got %v, want a contested file and the repaired keys", f)
 	}
 
-	n.BeforeStart(t.Context(), nil)
+	started := n.view.Now.Add(time.Minute)
+	n.BeforeStart(t.Context(), started, nil)
+	n.startAgent("uid", true)
+	if n.run(); !n.Facts().RepairTime.AsTime().Equal(started) {
+		t.Errorf("repair time: got %v, want that of the start, %v", n.Facts().RepairTime.AsTime(), started)
+	}
+
 	n.view.Now = n.view.Now.Add(7 * time.Hour)
 	n.run()
 	n.write(stock)
@@ -220,7 +226,7 @@ func TestARefusedRepairIsAnsweredAndWritesNothing(t *testing.T) {
 		yaml := prepare(n)
 		n.write(yaml)
 		n.request()
-		n.BeforeStart(t.Context(), n.view.Held)
+		n.BeforeStart(t.Context(), n.view.Now, n.view.Held)
 
 		if got := n.Facts().Problem; !strings.Contains(got, problem) || n.yaml() != yaml {
 			t.Errorf("got problem %q and changed file %t, want %q and false", got, n.yaml() != yaml, problem)
@@ -301,4 +307,14 @@ func TestAFileThatWasRevertedBeforeTheListArrivedGetsOnlyStoresThatExist(t *test
 	n.must(os.WriteFile(filepath.Join(n.site.StoreFolder, "node-keystore.p12"), nil, 0o600))
 	n.request()
 	n.expectRepaired(true)
+}
+
+func TestAPasswordThatOpensNoStoreIsNotSaved(t *testing.T) {
+	n := newSecuredNode(t, true)
+	n.view.WrongPassword = true
+	n.write(strings.ReplaceAll(securedByHand, "007007", "from-ansible"))
+
+	if n.write(stock); !strings.Contains(n.yaml(), "007007") {
+		t.Errorf("got\n%s\nwant the password of the truststore", n.yaml())
+	}
 }

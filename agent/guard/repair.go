@@ -35,11 +35,14 @@ type View struct {
 	Held error
 	// Listens is true if any port of Cassandra listens.
 	Listens bool
+	// WrongPassword is true if a password in the file does not open its store. Such a file must not replace the saved keys.
+	WrongPassword bool
 }
 
 // Advance answers a request, or repairs the file if it may. If it returns true, the caller must read the file again.
 func (g *Guard) Advance(ctx context.Context, v View) (reread bool) {
 	defer g.save()
+	g.takeNotice()
 
 	weaker := len(g.Lacking()) > 0
 	if !weaker && g.settings() != nil {
@@ -109,14 +112,13 @@ func (g *Guard) repairUnasked(ctx context.Context, v View) (repaired bool) {
 	g.note(err)
 	g.retryAt = v.Now.Add(retryAfter) // ends when the file is seen with its protections
 	if err == nil && !g.isNew(v) {
-		g.Repairs = append(g.Repairs[max(len(g.Repairs)-maxRepairs+1, 0):], v.Now)
-		g.RepairedKeys = g.weakerKeys()
+		g.recordRepair(v.Now, g.weakerKeys())
 	}
 	return err == nil
 }
 
-// BeforeStart repairs a weaker file if agent.yaml allows that, even a contested one. It saves nothing, because the agent may run.
-func (g *Guard) BeforeStart(ctx context.Context, held error) (repaired bool) {
+// BeforeStart repairs a weaker file if agent.yaml allows that, even a contested one. It runs outside the agent.
+func (g *Guard) BeforeStart(ctx context.Context, now time.Time, held error) (repaired bool) {
 	if !g.automatic || len(g.Lacking()) == 0 {
 		return false
 	}
@@ -125,7 +127,9 @@ func (g *Guard) BeforeStart(ctx context.Context, held error) (repaired bool) {
 	if err == nil {
 		err = g.runner.Repair(ctx, g.Required, g.Model)
 	}
-	g.note(err)
+	if g.note(err); err == nil {
+		g.note(g.leaveNotice(now))
+	}
 	return err == nil
 }
 
@@ -174,7 +178,7 @@ func (g *Guard) note(err error) {
 // keepKeys saves the security options of a good file, in the state folder and with the helper.
 func (g *Guard) keepKeys(ctx context.Context, v View) {
 	r := g.runner
-	if g.settings() == nil || !g.informed && len(g.Required) == 0 {
+	if g.settings() == nil || v.WrongPassword || !g.informed && len(g.Required) == 0 {
 		return
 	}
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -66,6 +67,7 @@ func (n *Node) tendConfig(ctx context.Context) {
 
 	before := n.guard.Facts()
 	v := guard.View{Now: n.now(), Held: n.whyHeld(), Listens: !n.presence.Down()}
+	v.WrongPassword = slices.ContainsFunc(n.passwords, func(f *agentv1.Finding) bool { return f.Code == "store-password" })
 	if len(n.guard.Required) > 0 {
 		v.Request = target.GetProtection()
 	}
