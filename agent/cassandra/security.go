@@ -8,21 +8,14 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
 	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
-const serverPrefix, clientPrefix = "server_encryption_options.", "client_encryption_options."
+const serverPrefix, clientPrefix = cql.ServerOptions, cql.ClientOptions
 
 // Security holds the security options that only a restart changes, by their names in system_views.settings. It has no secret.
 type Security map[string]string
-
-var defaultClasses = map[string]string{"authenticator": "AllowAllAuthenticator", "authorizer": "AllowAllAuthorizer",
-	"network_authorizer": "AllowAllNetworkAuthorizer"}
-
-// tlsSwitches are the TLS options that the file and the table spell alike.
-var tlsSwitches = []string{serverPrefix + "internode_encryption", serverPrefix + "optional", serverPrefix + "require_client_auth",
-	serverPrefix + "require_endpoint_verification", clientPrefix + "enabled", clientPrefix + "optional",
-	clientPrefix + "require_client_auth"}
 
 func (r *reader) security(top *snakeyaml.Mapping) {
 	n, c := &r.inst.Internode, &r.inst.Client
@@ -37,7 +30,7 @@ func (r *reader) security(top *snakeyaml.Mapping) {
 		suites, _ := snakeyaml.AsMapping(top.Get(strings.TrimSuffix(prefix, "."))).List("cipher_suites")
 		s[prefix+"cipher_suites"], s[prefix+"accepted_protocols"] = strings.Join(suites, ","), strings.Join(section.Protocols, ",")
 	}
-	for name, unset := range defaultClasses {
+	for name, unset := range cql.DefaultClasses {
 		class, _, _ := top.Class(name)
 		s[name] = cmp.Or(strings.TrimPrefix(class, authPackage), unset)
 	}
@@ -46,17 +39,15 @@ func (r *reader) security(top *snakeyaml.Mapping) {
 }
 
 // SecurityFromTable picks the options from the rows of system_views.settings. It returns nil if one is missing, as in 4.0.
-func SecurityFromTable(rows map[string]string) Security {
+func SecurityFromTable(rows cql.Settings) Security {
 	s := Security{}
-	for _, name := range tlsSwitches {
-		value := strings.ToLower(rows[name])
-		if value == "" {
+	for _, name := range cql.TLSSwitches {
+		if s[name] = rows.Switch(name); s[name] == "" {
 			return nil
 		}
-		s[name] = cmp.Or(map[string]string{"required": "true", "not_required": "false"}[value], value)
 	}
-	for name, unset := range defaultClasses {
-		s[name] = cmp.Or(strings.TrimPrefix(cmp.Or(rows[name+".class_name"], rows[name]), authPackage), unset)
+	for name := range cql.DefaultClasses {
+		s[name] = rows.Class(name)
 	}
 	return s
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -24,7 +25,7 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 		return readiness.NodeReport{}, err
 	}
 	n := readiness.Node{Name: in.StateName(), Scanned: true, Agent: &agentv1.AgentFacts{Mode: conf.AgentMode()},
-		Instance: inst.Facts(!node.Detect(ctx, inst).Down())}
+		Instance: inst.Facts(!node.Detect(ctx, inst).Down()), File: inst.Security.Proto()}
 	for _, s := range inst.Stores {
 		n.Stores = append(n.Stores, installer.Facts(install.Site{Instance: inst, Store: s}))
 	}
@@ -37,6 +38,16 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 		if p, err := readiness.Parse(f.DER); err == nil {
 			n.Found = append(n.Found,
 				readiness.Found{Parsed: p, Path: f.Path, Entry: f.Entry, HasPrivateKey: f.HasPrivateKey, Mode: uint32(f.Mode)})
+		}
+	}
+
+	configured := slices.ContainsFunc(conf.Cassandra, func(c config.Instance) bool { return c.Config == in.Config })
+	if !configured {
+		n.Agent = nil
+		for _, f := range n.Instance.Findings {
+			if f.Code == "outside-roots" { // it blocks only an agent, and this node has none
+				f.Blocks, f.Severity = false, string(readiness.Info)
+			}
 		}
 	}
 	return readiness.Judge([]readiness.Node{n}, now).Nodes[0], nil

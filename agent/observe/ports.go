@@ -125,15 +125,5 @@ func dial(ctx context.Context, p cassandra.Port) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return drainingConn{c.(*net.TCPConn)}, nil
-}
-
-// drainingConn reads to the end before it closes. Unread data would reset the connection, which Cassandra logs as an ERROR.
-type drainingConn struct{ *net.TCPConn }
-
-func (c drainingConn) Close() error {
-	if c.CloseWrite() == nil && c.SetReadDeadline(time.Now().Add(time.Second)) == nil {
-		_, _ = io.CopyN(io.Discard, c.TCPConn, 64<<10)
-	}
-	return c.TCPConn.Close()
+	return probe.Draining(c), nil
 }

@@ -17,9 +17,6 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// maxSettings bounds the rows read from system_views.settings.
-const maxSettings = 2000
-
 // readSettings takes the settings from a file that is older than the process, and corrects them by Cassandra's own table.
 func (n Node) readSettings(ctx context.Context, s *saved) {
 	started := n.Process.Started
@@ -69,13 +66,9 @@ func (n Node) anonymousOptions(port probe.Result) cql.Options {
 }
 
 func readTable(ctx context.Context, conn *cql.Conn) cassandra.Security {
-	rows, more, err := conn.Query(ctx, "SELECT name, value FROM system_views.settings", cql.One, maxSettings)
-	if err != nil || more {
+	all, err := conn.Settings(ctx)
+	if err != nil {
 		return nil
-	}
-	all := map[string]string{}
-	for _, r := range rows {
-		all[r.Text("name")] = r.Text("value")
 	}
 	return cassandra.SecurityFromTable(all)
 }

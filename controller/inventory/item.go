@@ -55,6 +55,8 @@ type Item struct {
 	Issuer, Cluster, Node, Template string
 	IssueTime                       time.Time
 	Revoked                         bool
+	// KeySince is the start of the tenant's first certificate for the same key. It needs Query.KeyAges, and is zero if unknown.
+	KeySince time.Time
 	// Sealed is ledger.Certificate.Sealed: the subject and the names must not go into a command.
 	Sealed bool
 

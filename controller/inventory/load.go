@@ -35,7 +35,7 @@ type loader struct {
 }
 
 // load returns the entries of those keys that exist, in the same order. They still need complete.
-func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err error) {
+func load(ctx context.Context, tx state.Querier, keys []key, keyAges bool) (out []*entry, err error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
@@ -45,7 +45,11 @@ func load(ctx context.Context, tx state.Querier, keys []key) (out []*entry, err 
 		l.entries[[2]string{k.Tenant, string(k.SHA256)}] = e
 		l.args, out = append(l.args, k.SHA256), append(out, e)
 	}
-	for _, step := range []func(context.Context) error{l.addLedger, l.addFiles, l.addEndpoints} {
+	steps := []func(context.Context) error{l.addLedger, l.addFiles, l.addEndpoints}
+	if keyAges {
+		steps = append(steps, l.addKeyAges)
+	}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -134,6 +138,19 @@ func (l loader) addLedger(ctx context.Context) error {
 		if store != "" {
 			e.Uses = append(e.Uses, Use{Source: Store, Resource: e.Node, Location: store, HasKey: true, Since: e.IssueTime})
 		}
+		return nil
+	})
+}
+
+func (l loader) addKeyAges(ctx context.Context) error {
+	if known, err := state.InForce(ctx, l.tx, ledger.KeyAges); err != nil || !known {
+		return err
+	}
+
+	var since int64
+	query := `SELECT c.tenant, c.sha256, ` + ledger.KeySinceSQL + ` FROM certificates c WHERE +c.key_sha256 <> x'' AND c.sha256 IN ` + l.sums
+	return l.each(ctx, query, []any{&since}, func(e *entry) error {
+		e.KeySince = state.Time(since)
 		return nil
 	})
 }

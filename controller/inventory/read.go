@@ -28,6 +28,8 @@ type Query struct {
 	Now time.Time
 	// From and Before bound the time of expiry, unless they are zero.
 	From, Before time.Time
+	// KeyAges fills Item.KeySince.
+	KeyAges bool
 	// Keep filters the items, and may change them. It is optional.
 	Keep func(*Item) bool
 }
@@ -101,7 +103,7 @@ func Page(ctx context.Context, store state.Viewer, q Query, size int, token stri
 // Get returns the item with a full SHA-256, even if it has expired and is unused.
 func Get(ctx context.Context, store state.Viewer, bodies ledger.BodySource, tenant string, sha256 []byte) (Item, error) {
 	entries, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([]*entry, error) {
-		return load(ctx, q, []key{{SHA256: sha256, Tenant: tenant}})
+		return load(ctx, q, []key{{SHA256: sha256, Tenant: tenant}}, false)
 	})
 	if err == nil {
 		entries, err = complete(ctx, store, bodies, entries)
@@ -138,7 +140,7 @@ func (q Query) readChunk(ctx context.Context, store state.Viewer, after key) (c 
 	err = store.View(ctx, func(ctx context.Context, tx state.Querier) error {
 		var keys []key
 		if keys, c.next, err = q.readKeys(ctx, tx, after); err == nil {
-			c.entries, err = load(ctx, tx, keys)
+			c.entries, err = load(ctx, tx, keys, q.KeyAges)
 		}
 		return err
 	})

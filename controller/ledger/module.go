@@ -15,7 +15,8 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			{Number: foundSince, SQL: foundSinceSchema, Opens: "the inventory shows since when a certificate is in a file"},
 			{Number: SealedBodies, SQL: sealedSchema, Opens: "certificates that are readable only in their tenant's regions"},
 			{Number: tenantBlocksTable, SQL: tenantBlocksSchema, Opens: "a list of compromised keys for each tenant"},
-			{Number: Batches, SQL: tailSchema, Opens: "faster issuing: many certificates share one write"}},
+			{Number: Batches, SQL: tailSchema, Opens: "faster issuing: many certificates share one write"},
+			{Number: KeyAges, SQL: keyAgesSchema, Opens: "compliance counts the age of a key from its first certificate"}},
 		Alterations: []state.Alteration{
 			{Number: SerialsPerIssuer, Rebuild: "certificates", SQL: serialsPerIssuer,
 				Opens: "certificates of other CAs whose serial numbers another issuer uses too"},
@@ -39,7 +40,7 @@ func Module(issuers Issuers, guards ...Guard) state.Module {
 			state.Handle(r, upsertFound)
 		},
 		TenantData: []state.TenantData{
-			{Tables: "certificates revocations compromised_keys tenant_compromised_keys issue_counts",
+			{Tables: "certificates revocations compromised_keys tenant_compromised_keys issue_counts key_ages",
 				Readable: "Every certificate: fingerprint, serial, key hash and algorithm, issuer, template, validity, revocation, " +
 					"requester, request ID",
 				Kept: "certificates stay until retention removes them"},

@@ -129,12 +129,14 @@ var errBadReceipt = fault.New(fault.Invalid, "bad-receipt", "the list of archive
 
 // removeArchived tells no watch: the certificate still exists, and reads as before.
 func removeArchived(a *state.Apply, seq, revision int64, names []int64) error {
-	var issuer string
-	var serial []byte
+	var issuer, tenant string
+	var serial, key []byte
+	var notBefore int64
 	var stored State
 	found, err := state.Found(a.QueryRow(`DELETE FROM certificates WHERE seq = ? AND revision = ?
 		AND NOT EXISTS (SELECT 1 FROM found_certificates f WHERE f.sha256 = certificates.sha256)
-		RETURNING issuer, serial, state`, seq, revision).Scan(&issuer, &serial, &stored))
+		RETURNING issuer, serial, state, tenant, key_sha256, not_before`, seq, revision).
+		Scan(&issuer, &serial, &stored, &tenant, &key, &notBefore))
 	if err != nil {
 		return err
 	}
@@ -142,6 +144,9 @@ func removeArchived(a *state.Apply, seq, revision int64, names []int64) error {
 		return fault.New(fault.Stale, "certificate-changed", "a certificate changed while it was archived").Do("try again")
 	}
 	if err := deleteSealed(a, seq); err != nil {
+		return err
+	}
+	if err := keepKeyAge(a, tenant, key, notBefore); err != nil {
 		return err
 	}
 	if stored == Revoked {

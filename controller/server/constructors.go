@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/complianceapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmapi"
@@ -105,8 +106,11 @@ func (s Services) rules() feature.Feature {
 }
 
 func (s Services) fleet() feature.Feature {
+	reports := s.readiness()
+	reports.Fleet = assess.NodesWithRoles{Nodes: s.Fleet, Roles: s.Database.SummarizeRoles}
+
 	return fleetapi.Feature(fleetapi.Deps{Env: s.Env, Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		Readiness: s.readiness(), CapToken: s.Logins.CapToken})
+		Readiness: reports, CapToken: s.Logins.CapToken})
 }
 
 func (s Services) gateways() feature.Feature {
@@ -180,7 +184,8 @@ func (s Services) compliance() feature.Feature {
 
 func (s Services) complianceDeps() complianceapi.Deps {
 	return complianceapi.Deps{Fleet: s.Fleet, Readiness: s.readiness(), Rollouts: s.Rollouts,
-		Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger, Keyring: s.Keyring, Login: s.Config.Login}
+		Authorities: s.Authorities, Issuance: s.Issuance, Ledger: s.Ledger, Keyring: s.Keyring, Login: s.Config.Login,
+		Roles: s.Database.SummarizeRoles}
 }
 
 func (s Services) approvals() feature.Feature {

@@ -1,13 +1,14 @@
-// Package cql is a minimal client of the native protocol, for reading from the agent's own Cassandra.
+// Package cql is a minimal client of the native protocol, with which agents and `csm examine` read system tables.
 //
 // It implements version 4, which all releases from 4.0 to 6.0 support: OPTIONS (for package probe), STARTUP, SASL PLAIN
 // login, and paged QUERY. It sends a password only over the TLS that the caller sets up to verify the node, or in
-// plaintext to this host. A connection serves one health check. Each answer is limited in size, and the context limits
+// plaintext to this host, unless the caller allows more. Each answer is limited in size, and the context limits
 // the time. There are no prepared statements, retries or caches. README.md explains why the agent does not use the
 // driver.
 package cql
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -37,6 +38,10 @@ type Options struct {
 	// Username and Password are sent if the node asks for a login.
 	Username string
 	Password []byte
+	// AllowPlaintext lets the password go to another host without TLS.
+	AllowPlaintext bool
+	// Driver replaces DriverName.
+	Driver string
 }
 
 // Conn is one connection. It is not safe for concurrent use.
@@ -101,7 +106,8 @@ func (c *Conn) Close() { c.c.Close() }
 
 func (c *Conn) login(o Options) error {
 	var b body
-	b.texts([2]string{"CQL_VERSION", "3.0.0"}, [2]string{"DRIVER_NAME", DriverName}, [2]string{"DRIVER_VERSION", cli.Version})
+	b.texts([2]string{"CQL_VERSION", "3.0.0"}, [2]string{"DRIVER_NAME", cmp.Or(o.Driver, DriverName)},
+		[2]string{"DRIVER_VERSION", cli.Version})
 	op, answer, err := c.call(opStartup, b)
 	var e *Error
 	if errors.As(err, &e) && e.Code == codeBadCredentials { // 6.0 checks the certificate at STARTUP (CASSANDRA-18857)
@@ -122,7 +128,7 @@ func (c *Conn) login(o Options) error {
 		return fault.New(fault.Refused, "cql-no-login", "Cassandra requires a login (%.100s) and agent.yaml has none", c.Authenticator).
 			Do("add cql: {username: ..., password: file:/etc/csm/cql.password} to the instance in agent.yaml")
 	}
-	if o.TLS == nil && !sameHost(c.c) {
+	if o.TLS == nil && !o.AllowPlaintext && !sameHost(c.c) {
 		return fault.New(fault.Refused, "cql-plaintext-remote",
 			"the CQL port %s is not on this host and speaks plaintext: the password stays here", o.Address).
 			Do("turn on client_encryption_options")

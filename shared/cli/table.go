@@ -65,6 +65,9 @@ func paint(s string, st Style, color bool) string {
 	return escapes[st] + s + "\x1b[0m"
 }
 
+// Paint returns s in the style if color is true, and otherwise unchanged.
+func (st Style) Paint(s string, color bool) string { return paint(s, st, color) }
+
 // Pairs are lines of "key: value" for one thing, aligned.
 type Pairs [][2]string
 

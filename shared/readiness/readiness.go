@@ -76,6 +76,8 @@ type Node struct {
 	Instance *agentv1.InstanceFacts
 	Stores   []*agentv1.StoreFacts
 	Found    []Found
+	// File holds the settings in cassandra.yaml, for a report that has no observation of the running node.
+	File *agentv1.SecuritySettings
 	// Names are those that the node's next certificate carries; nil where they are not known.
 	Names *HostNames
 	// AllowedKeys are the kinds of key that its template allows; empty allows all.
@@ -185,7 +187,7 @@ type check func(*judge)
 
 // checks lists all checks. Findings of equal severity are reported in this order.
 var checks = []check{(*judge).membership, (*judge).configuration, (*judge).version, (*judge).jmx, (*judge).clients, (*judge).stores,
-	(*judge).running, (*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
+	(*judge).running, (*judge).logins, (*judge).nextNames, (*judge).nextKey, (*judge).otherFiles}
 
 func (j *judge) add(f Concern) { j.report.Findings = append(j.report.Findings, f) }
 

@@ -34,7 +34,7 @@ func (j *judge) running() {
 		}
 	}
 	if o.GetAnonymousSession() {
-		j.add(Concern{Severity: Warning, Code: "no-login", Message: "the cql port opens a session without a login", Evidence: when,
+		j.add(Concern{Severity: Warning, Code: NoLogin, Message: "the cql port opens a session without a login", Evidence: when,
 			Remedy: "once all clients have a login, set authenticator in cassandra.yaml and restart node by node"})
 	}
 }

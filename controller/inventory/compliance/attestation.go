@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -27,28 +28,12 @@ CREATE TABLE compliance_attestations (
 	PRIMARY KEY (tenant, profile, control)
 ) STRICT;`
 
-// Attestation is a person's statement that the manual part of a control is met.
-type Attestation struct {
-	Actor      string    `json:"actor"`
-	Evidence   string    `json:"evidence" doc:"what the person checked, and where the records are"`
-	AttestTime time.Time `json:"attestTime"`
-	ExpireTime time.Time `json:"expireTime"`
-}
-
-// Statement returns what a person attests. An attestation does not count once this wording has changed.
-func (c ControlResult) Statement() string { return c.Title + ": " + c.Manual }
-
-type attested struct{ profile, control, statement string }
-
-// Attestations holds a tenant's attestations, including the expired ones.
-type Attestations map[attested]*Attestation
-
 // ReadAttestations returns the attestations of a tenant, given by its ID.
 func ReadAttestations(ctx context.Context, q state.Querier, tenant string) (Attestations, error) {
 	all := Attestations{}
-	_, err := state.Collect(ctx, q, func(r state.Scanner) (k attested, err error) {
+	_, err := state.Collect(ctx, q, func(r state.Scanner) (k verdict.Attested, err error) {
 		var a Attestation
-		err = r.Scan(&k.profile, &k.control, &k.statement, &a.Actor, &a.Evidence,
+		err = r.Scan(&k.Profile, &k.Control, &k.Statement, &a.Actor, &a.Evidence,
 			state.Millis(&a.AttestTime), state.Millis(&a.ExpireTime))
 		all[k] = &a
 		return k, err

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -55,9 +56,6 @@ type Violation struct {
 	Places       []string  `json:"places,omitempty" doc:"some places of the certificate; its successor there inherits the finding"`
 }
 
-// DefaultProblem words the failure of a rule that has only a title.
-func DefaultProblem(title string) string { return "Not met: " + title }
-
 // RiskReason is one part of a risk score.
 type RiskReason struct {
 	Points int    `json:"points"`
@@ -66,9 +64,9 @@ type RiskReason struct {
 
 // The actions of remedies.
 const (
-	Renew   = "renew"
-	Rollout = "rollout"
-	Revoke  = "revoke"
+	Renew   = verdict.Renew
+	Rollout = verdict.Rollout
+	Revoke  = verdict.Revoke
 )
 
 // Actions lists all actions.
@@ -87,11 +85,8 @@ type FindingException struct {
 	ExpireTime time.Time `json:"expireTime"`
 }
 
-// Levels lists the levels of risk and the severities of rules, from low to critical.
-var Levels = []string{"low", "medium", "high", "critical"}
-
 // LevelOf returns the level of a risk score.
-func LevelOf(risk int) string { return Levels[min(risk/25, len(Levels)-1)] }
+func LevelOf(risk int) string { return verdict.Levels[min(risk/25, len(verdict.Levels)-1)] }
 
 // FindingName returns the name of a new finding of a rule about a subject.
 func FindingName(tenant, rule, subject string) string {
@@ -129,7 +124,7 @@ func scanFinding(r state.Scanner, now time.Time) (RiskFinding, error) {
 		return f, err
 	}
 	err := json.Unmarshal(body, &f.Violation)
-	f.Problem = cmp.Or(f.Problem, DefaultProblem(f.Title))
+	f.Problem = cmp.Or(f.Problem, verdict.DefaultProblem(f.Title))
 	f.Owner, f.Assigned, f.CreateTime = cmp.Or(owner, f.Owner), owner != "", state.Time(created)
 	if e.ExpireTime = state.Time(until); until != 0 {
 		f.Exception = &e
@@ -155,7 +150,7 @@ func CountOpen(ctx context.Context, q state.Querier, now time.Time) (map[[2]stri
 	_, err = state.Collect(ctx, q, func(r state.Scanner) (tenant string, err error) {
 		var rule RuleResult
 		err = r.Scan(&tenant, state.JSON(&rule))
-		for level, n := range (Assessment{Rules: []RuleResult{rule}}).CountOpen(nil) {
+		for level, n := range (Assessment{Rules: []RuleResult{rule}}).CountOpenIn(nil) {
 			counts[[2]string{tenant, level}] += n
 		}
 		return tenant, err

@@ -54,7 +54,7 @@ func Record(ctx context.Context, log state.Log, tenant string, previous, next As
 		}
 		sendAbove(0)
 	}
-	before, after := previous.rows(), next.rows()
+	before, after := rowsOf(previous), rowsOf(next)
 	for key := range before {
 		if after[key] == nil {
 			after[key] = nil
@@ -71,7 +71,7 @@ func Record(ctx context.Context, log state.Log, tenant string, previous, next As
 	return err
 }
 
-func (a Assessment) rows() map[string][]byte {
+func rowsOf(a Assessment) map[string][]byte {
 	rows := map[string][]byte{}
 	for _, r := range a.Rules {
 		rows[ruleKey+r.ID] = encode(r)

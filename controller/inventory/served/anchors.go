@@ -1,7 +1,6 @@
 package served
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/pem"
 	"os"
@@ -9,19 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/validation"
 )
 
-// NewValidator trusts the tenant's roots, the self-signed certificates that it has imported, and the controller's public roots.
-func NewValidator(ctx context.Context, store state.Viewer, tenant string, now time.Time) (*Validator, error) {
-	ders, err := state.Select(ctx, store, state.Bytes, `SELECT i.certificate FROM authorities a JOIN issuers i ON i.authority = a.name
-		WHERE a.tenant = ?1 AND a.state <> 'retired' AND i.kind = 'root'
-		UNION SELECT coalesce((SELECT der FROM found_bodies WHERE sha256 = f.sha256), (SELECT der FROM certificates WHERE sha256 = f.sha256))
-		FROM found_certificates f
-		WHERE f.node > 'tenants/' || ?1 || '/imports/' AND f.node < 'tenants/' || ?1 || '/imports0'
-		AND f.subject = f.issuer_subject`, tenant)
-	return (&Validator{anchors: publicRoots(), now: now}).Trusting(ders), err
+// NewValidator trusts this machine's public roots, and the anchors, given in DER.
+func NewValidator(now time.Time, anchors [][]byte) *Validator {
+	return (&Validator{anchors: publicRoots(), now: now}).Trusting(anchors)
 }
 
 // Trusting returns a validator that has further anchors, given in DER.

@@ -165,7 +165,11 @@ func spellOut(s string, selects func(rune) bool) string {
 
 // byline says whose report this is.
 func (d *Document) byline() string {
-	return fmt.Sprintf("Tenant %s  ·  %s  ·  %s", d.Tenant, d.Time.UTC().Format("2 January 2006, 15:04 UTC"), d.Actor)
+	line := d.Time.UTC().Format("2 January 2006, 15:04 UTC") + "  ·  " + d.Actor
+	if d.Tenant == "" {
+		return line
+	}
+	return "Tenant " + d.Tenant + "  ·  " + line
 }
 
 // WriteJSON writes the whole document.

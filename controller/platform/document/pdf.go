@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -119,7 +120,7 @@ func (p *printer) head(d *Document) {
 
 func (p *printer) footers(d *Document) {
 	s := style{regular, 7.5, muted}
-	title := p.printable(s, shorten(d.Title, p.width/2)+"  ·  "+d.Tenant)
+	title := p.printable(s, shorten(d.Title, p.width/2)+"  ·  "+cmp.Or(d.Tenant, d.Actor))
 	for page, pages := 1, p.pdf.PageCount(); page <= pages; page++ {
 		p.pdf.SetPage(page)
 		p.fill(rule, margin, p.bottom+14, p.width, 0.6, 0)

@@ -64,6 +64,11 @@ func (s *Server) Start(t testing.TB) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(s.Serve(l))
+}
+
+// Serve answers on l until stop is called.
+func (s *Server) Serve(l net.Listener) (stop func()) {
 	if s.TLS != nil {
 		l = tls.NewListener(l, s.TLS)
 	}
@@ -80,11 +85,11 @@ func (s *Server) Start(t testing.TB) {
 			wg.Go(func() { defer c.Close(); s.serve(c) })
 		}
 	})
-	t.Cleanup(func() {
+	return func() {
 		l.Close()
 		conns.Range(func(c, _ any) bool { c.(net.Conn).Close(); return true })
 		wg.Wait()
-	})
+	}
 }
 
 // Address is host:port.
@@ -114,7 +119,7 @@ func (s *Server) Startup() map[string]string {
 func (s *Server) serve(c net.Conn) {
 	for {
 		h := make([]byte, 9)
-		if _, err := io.ReadFull(c, h); err != nil {
+		if _, err := io.ReadFull(c, h); err != nil || h[0] == 0x16 { // Cassandra also hangs up on an unexpected TLS hello
 			return
 		}
 		b := make([]byte, binary.BigEndian.Uint32(h[5:]))

@@ -51,7 +51,7 @@ var commonWords = []struct{ word, meaning, synonyms string }{
 // plural lists parts. --for is how long an activity runs.
 var ownWords = map[string]string{
 	"csm": `access account acme api app approval audit bundle ca certificate check compliance context db doctor
-		events gateway help inventory job key login logout manual migration node notify pipeline report
+		events examine gateway help inventory job key login logout manual migration node notify pipeline report
 		rollout rotation system tenant user version whoami why`,
 	"csm access":               "can-i grant report role trust-rule",
 	"csm access role":          "permissions",
@@ -126,16 +126,16 @@ const otherFlags = `
 	as ask at audience automatic backup bake bearer-file before-start bind blackout budget build bundle by-rack ca ca-file
 	ca-pin canary cassandra cassandra-name cert certificate chain challenge chart checkpoint claim client-cert-file
 	client-key-file cluster code columns config config-map consistent context controller controllers cql-password-file cql-port
-	cql-user cqlsh critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow
+	cql-user cqlsh cqlshrc critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow
 	discard display-name dns domain dry-run due each email emergency end enforce entry event every everywhere evidence except
 	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings failure-budget fatal-only
 	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal group group-by
-	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping instance ip
-	ip-addresses issuer issuer-ca jump jwks keep keep-audit keep-certificates key key-file key-format key-out key-password-file
+	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping insecure instance internode-port ip
+	ip-addresses issuer issuer-ca jmx-port jump jwks keep keep-audit keep-certificates key key-file key-format key-out key-password-file
 	key-protection key-uri keys keyspace kind known-hosts label level levels limit link log-format log-level markdown max-cas
 	max-certificates-per-day max-clusters max-connections max-nodes max-rate max-requests-per-second max-unavailable
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions
-	no-password no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once open operator
+	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once open operator
 	order-by output overlap owner parent password-file password-stdin passwords path-length pem pending permission permit pin
 	pki-url plaintext plan pod-prefix policy port ports probe-timeout profile protected public-key purpose quiet quiet-period
 	raise-after rate reason recipient recovery-out recovery-share region regions rehearsal rejoin release remove renewed-by
@@ -143,8 +143,8 @@ const otherFlags = `
 	retire retry-login revocation revoke role rolled-back rollout root rule run-as runs same-person scope script second-key
 	secret secret-file security self-renewal send server server-key service service-account service-account-dir severity share
 	signatures since skip source start state state-dir status stay store store-as stores strict subject sum superuser system
-	table template temporary tenant timeout title tls-port to token token-file trust trust-file trust-rule type upload-dir uri
-	url usage uses vault-key verbose verify verify-endpoints version wait warning web-url why width wildcards window windows
+	table template temporary tenant timeout title tls-port to token token-file trust trust-file trust-rule try-default-password
+	type upload-dir uri url usage uses vault-key verbose verify verify-endpoints version wait warning web-url why width wildcards window windows
 	withdraw witness work-dir workers yes`
 
 // judgeWord returns why a command or flag must not follow parent, or "".

@@ -45,6 +45,7 @@ func (b *bench) parts() []part {
 		{"directory", b.directory},
 		{"tracing", b.tracing},
 		{"scan", b.scan},
+		{"examine", b.examine},
 		{"push", b.push},
 		{"bundles", b.bundles},
 		{"certificates", b.certificates},

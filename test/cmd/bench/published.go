@@ -17,6 +17,10 @@ var published = map[string][]row{
 		{"Retire the old root", "retire of the old root"},
 		{"Failed queries and connections while retiring", "retire of the old root: failed queries and connections"},
 	},
+	"examine": {
+		{"Examine three real nodes", "examine, three nodes"},
+		{"Examine a hundred stand-ins", "examine, 100 stand-ins"},
+	},
 	"links": {
 		{"Failed queries without cuts", "control: failed queries"},
 		{"Failed queries with drained connections", "drained: failed queries"},

@@ -57,8 +57,8 @@ func (d *drill) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer d.load.stop()
-	for _, step := range []func(context.Context) error{d.firstPass, d.secondPass, d.clearGate, d.canary, d.checkRing,
-		d.compareCIS} {
+	for _, step := range []func(context.Context) error{d.examineBefore, d.firstPass, d.secondPass, d.clearGate, d.canary, d.checkRing,
+		d.examineAfter, d.compareCIS} {
 		if err := step(ctx); err != nil {
 			return err
 		}

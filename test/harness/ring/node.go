@@ -87,7 +87,10 @@ func (d *Distribution) daemonArgs(n *Node, record bool) ([]string, error) {
 	}
 	args := append(append([]string{}, d.Limits...), d.java,
 		"-Xms256m", "-Xmx256m", "-Xss384k", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:MaxDirectMemorySize=128m",
-		"-XX:+ExitOnOutOfMemoryError", "-XX:+PerfDisableSharedMem", "@"+filepath.Join(d.Dir, d.Release.arguments()))
+		"-XX:+ExitOnOutOfMemoryError", "-XX:+PerfDisableSharedMem")
+	if d.Release.jre != jre8 { // it has neither modules nor files of arguments
+		args = append(args, "@"+filepath.Join(d.Dir, d.Release.arguments()))
+	}
 	if record {
 		// The JVM archives no classes while an agent may change them, so jamm stays out.
 		args = append(args, "-XX:ArchiveClassesAtExit="+d.archive()+".new")

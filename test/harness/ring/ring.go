@@ -162,7 +162,8 @@ func (r *Ring) write(n *Node, token string) error {
 	}
 	err := render("cassandra.yaml.tmpl", n.Config, map[string]any{
 		"Cluster": r.Cluster, "Token": token, "Address": n.Address, "StoragePort": StoragePort, "NativePort": NativePort,
-		"Seed":      netip.AddrPortFrom(r.Addresses[0], StoragePort),
+		"Seed":     netip.AddrPortFrom(r.Addresses[0], StoragePort),
+		"Before40": r.dist.Release.Version < "4", "Before41": r.dist.Release.Version < "4.1",
 		"Passwords": r.Passwords, "PlaintextClients": r.PlaintextClients, "Plaintext": r.Plaintext,
 		"Format": n.Format, "DiskAccessMode": !strings.HasPrefix(r.dist.Release.Version, "4."), "Keystore": n.Keystore,
 		"Truststore": n.Truststore, "Password": n.Password,

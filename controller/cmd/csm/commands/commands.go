@@ -35,6 +35,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/ledgercli"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup/backupcli"
 	"github.com/cassandra-security-manager/csm/controller/ops/drill/drillcli"
+	"github.com/cassandra-security-manager/csm/controller/ops/examine/examinecli"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/notifycli"
 	"github.com/cassandra-security-manager/csm/controller/ops/pipelinecli"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/reportcli"
@@ -55,6 +56,7 @@ import (
 // Root returns the csm command with all its subcommands.
 func Root() *cobra.Command {
 	root := cli.Root(
+		examinecli.Command,
 		systemcli.Status,
 		systemcli.Doctor,
 		systemcli.Check,

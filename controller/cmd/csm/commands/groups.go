@@ -21,7 +21,8 @@ var groups = []struct{ title, commands string }{
 }
 
 // firstDay opens `csm --help`.
-const firstDay = `  csm login ada                                   # log in; "csm context set" names the controllers
+const firstDay = `  csm examine 10.0.0.1                            # show how safe a cluster is; needs no controller
+  csm login ada                                   # log in; "csm context set" names the controllers
   csm cluster create prod --ca root               # add a cluster
   csm cluster join-command prod/n1 --ip 10.0.0.1  # print the line that joins a node
   csm cluster adopt prod                          # take over the certificates of a cluster that has TLS

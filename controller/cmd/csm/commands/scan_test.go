@@ -38,10 +38,10 @@ func TestAScanPutsACertificateIntoTheInventory(t *testing.T) {
 	u.omits("scan endpoints lab", "no longer a target")
 	u.prints(0, "scan run lab --wait")
 	u.prints(0, "scan endpoints lab", "is not for wrong.test", "not a trusted CA")
-	u.prints(0, "compliance assess")
+	u.prints(10, "compliance status --fail-on not-met", "baseline 1") // it assesses first
 	u.prints(0, "finding list --rule chain-name", "wrong.test")
 	u.omits("finding list --rule chain-name", "example.com@")
-	u.prints(10, "compliance status --fail-on not-met", "baseline 1")
+	u.prints(0, "compliance status pci-dss 3.7.5", "does not fetch the revocation lists")
 	u.prints(0, "compliance status pci-dss 3.7.8 --fail-on not-met")
 	u.prints(10, "compliance status pci-dss 3.7.8 --fail-on unknown")
 	u.prints(2, "compliance status --fail-on met")

@@ -206,12 +206,8 @@ func findingChanges(trackers []*tracker, before []compliance.RiskFinding) (all [
 
 // profileResult leaves attestations and reasons to readers, so that a profile's result fits into one command.
 func profileResult(p *catalog.Profile, enforced bool, a *compliance.Assessment) compliance.ProfileResult {
-	out := compliance.ProfileResult{ID: p.ID(), Title: p.Title, Note: p.Note, Enforced: enforced}
-	for _, c := range p.Controls {
-		out.Controls = append(out.Controls,
-			compliance.ControlResult{ID: c.ID, Title: c.Title, Rules: append([]string{}, c.Rules...), Manual: c.Manual})
-	}
-	out.Decide(a, nil, a.Time)
+	out := p.Decide(a)
+	out.Enforced = enforced
 	for i := range out.Controls {
 		out.Controls[i].Reason = ""
 	}

@@ -108,7 +108,7 @@ func TestOnlyTheHighestRisksAreStored(t *testing.T) {
 	counts, err := state.Read(t.Context(), f.log.Store, func(ctx context.Context, q state.Querier) (map[[2]string]int, error) {
 		return compliance.CountOpen(ctx, q, f.log.Clock.Now())
 	})
-	if err != nil || counts[[2]string{"default", "high"}] != 1001 || s.assessment.CountOpen(s.findings)["high"] != 1001 {
+	if err != nil || counts[[2]string{"default", "high"}] != 1001 || compliance.CountOpenIn(s.assessment, s.findings)["high"] != 1001 {
 		t.Errorf("the counts are not totals: %v, %v", counts, err)
 	}
 	rows := 0

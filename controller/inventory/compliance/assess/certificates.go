@@ -2,11 +2,6 @@ package assess
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/rsa"
-	"crypto/x509"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,10 +9,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -37,13 +31,18 @@ const noBody = "the ledger's ring has lost the certificate or is down"
 var bodyFacts = map[string]string{"hybrid": noBody, "signature": noBody, "key_type": noBody, "key_bits": noBody,
 	"dns": noBody, "ips": noBody, "uris": noBody}
 
+// foreignFacts are the facts that another CA's certificate lacks.
+var foreignFacts = map[string]string{"revocation_checked": "CSM does not fetch the revocation lists of other CAs",
+	"key_age": "CSM knows it for its own certificates, once the upgrade is finalized"}
+
 // Certificates is the source of the inventory's certificates. It leaves out a node's replaced certificates, and CAs that
 // were only found in a truststore or a chain: a JVM's truststore alone holds over a hundred.
 func Certificates(store state.Viewer, bodies ledger.BodySource) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		s := &Subject{Kind: catalog.Certificate, Facts: catalog.Facts{}, Targets: map[string]string{}}
 		ctx = ledger.OptionalBodies(ctx)
-		return inventory.Each(ctx, store, inventory.Query{Tenant: tenant, Bodies: bodies, Now: now}, func(i inventory.Item) error {
+		query := inventory.Query{Tenant: tenant, Bodies: bodies, Now: now, KeyAges: true}
+		return inventory.Each(ctx, store, query, func(i inventory.Item) error {
 			hasKey := slices.ContainsFunc(i.Uses, func(u inventory.Use) bool { return u.HasKey })
 			if !i.Idle() && (hasKey || i.Status != inventory.Unmanaged || !i.Certificate.IsCA) {
 				describeItem(s, i, now)
@@ -59,15 +58,16 @@ func describeItem(s *Subject, i inventory.Item, now time.Time) {
 	c, f, managed := i.Certificate, s.Facts, i.Status != inventory.Unmanaged
 	clear(f)
 	clear(s.Targets)
-	s.Resource, s.Label, s.Owner = i.Name(), c.Subject.String(), strings.Join(i.Owners, ", ")
-	f["subject"], f["issuer"], f["cluster"] = s.Label, c.Issuer.String(), resource.Last(i.Cluster)
-	f["self_signed"], f["hybrid"] = certificate.SelfIssued(c), certificate.Hybrid(c.Extensions)
-	f["signature"] = certificate.SignatureName(c.Raw, c.SignatureAlgorithm)
-	f["dns"], f["ips"], f["uris"] = c.DNSNames, texts(c.IPAddresses), texts(c.URIs)
-	f["age"], f["lifetime"], f["remaining"] = now.Sub(c.NotBefore), c.NotAfter.Sub(c.NotBefore), c.NotAfter.Sub(now)
-	f["managed"], f["revoked"] = managed, i.Revoked
-	addKeyFacts(f, c)
-	if s.Missing = nil; i.Outline != nil {
+	facts.AddCertificate(f, c, now)
+	s.Resource, s.Label, s.Owner = i.Name(), f["subject"].(string), strings.Join(i.Owners, ", ")
+	f["cluster"], f["managed"], f["revoked"] = resource.Last(i.Cluster), managed, i.Revoked
+	if managed {
+		f["revocation_checked"] = true
+	}
+	if !i.KeySince.IsZero() {
+		f["key_age"] = now.Sub(i.KeySince)
+	}
+	if s.Missing = foreignFacts; i.Outline != nil {
 		f["self_signed"], f["key_algorithm"], s.Missing = false, i.Outline.Algorithm, bodyFacts
 		for unknown := range bodyFacts {
 			delete(f, unknown)
@@ -125,30 +125,4 @@ func dateByScans(s *Subject, uses []inventory.Use) {
 			s.Source, s.Observed, s.MaxAge, s.Unknown = "scan "+resource.Last(u.Resource), u.SeenTime, MaxScanAge, u.Missed
 		}
 	}
-}
-
-func texts[T fmt.Stringer](values []T) []string {
-	out := make([]string, len(values))
-	for i, v := range values {
-		out[i] = v.String()
-	}
-	return out
-}
-
-// addKeyFacts adds nothing for a kind of key that CSM does not know.
-func addKeyFacts(f catalog.Facts, c *x509.Certificate) {
-	key := certificate.KeyOf(c)
-	switch k := key.(type) {
-	case *rsa.PublicKey:
-		f["key_type"], f["key_bits"] = "RSA", k.N.BitLen()
-	case *ecdsa.PublicKey:
-		f["key_type"], f["key_bits"] = "ECDSA", k.Params().BitSize
-	case ed25519.PublicKey:
-		f["key_type"], f["key_bits"] = "Ed25519", 256
-	case *algorithm.PublicKey:
-		f["key_type"] = "post-quantum"
-	default:
-		return
-	}
-	f["key_algorithm"] = algorithm.Name(key)
 }

@@ -1,13 +1,16 @@
 package assess
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -25,7 +28,7 @@ func TestAPortIsFreeOfWeakChoicesOnlyAfterAnExhaustiveScan(t *testing.T) {
 		"weak":          {probe.Result{Protocols: []string{"TLS 1.0"}, WeakSuites: []string{"TLS_RSA_WITH_RC4_128_SHA"}}, true},
 	} {
 		c.result.Encryption = "optional"
-		f := endpointFacts("192.0.2.1:9042", c.result)
+		f := facts.OfEndpoint("192.0.2.1:9042", c.result)
 		if (f["protocols"] != nil) != c.known || (f["weak_suites"] != nil) != c.known {
 			t.Errorf("%s: %v", name, f)
 		}
@@ -55,12 +58,32 @@ func TestRulesThatNeedABodyAreUnknownWhileTheLedgersRingIsDown(t *testing.T) {
 		rows.Module())
 	now := l.Clock.Now()
 	rows.Insert(t, l, "certificates", statetest.Row{"sha256": make([]byte, 32), "tenant": "default", "state": "active",
-		"algorithm": "P-384", "not_before": now.UnixMilli(), "not_after": now.Add(800 * day).UnixMilli(), "der": []byte{}})
+		"algorithm": "P-384", "key_sha256": []byte("key"),
+		"not_before": now.UnixMilli(), "not_after": now.Add(800 * day).UnixMilli(), "der": []byte{}})
 	var got []string
 	err := Certificates(l.Store, ringDown{})(t.Context(), "default", now, func(s *Subject) {
 		got = append(got, verdict(t, s), s.Missing["signature"])
 	})
 	if want := []string{"lifetime key-strength? signature?", noBody}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
+func TestARenewalKeepsTheAgeOfItsKey(t *testing.T) {
+	t.Parallel()
+	var rows statetest.Seeder
+	l := statetest.New(t, ledger.Module(authority.Issuers{}), authority.Module(), fleet.Module(), scan.Module(), access.Module(),
+		rows.Module())
+	now := l.Clock.Now()
+	for i, start := range []time.Time{now.Add(-800 * day), now} {
+		id := bytes.Repeat([]byte{byte(i + 1)}, 32)
+		rows.Insert(t, l, "certificates", statetest.Row{"seq": i + 1, "sha256": id, "serial": id, "request": id, "key_sha256": []byte("key"),
+			"tenant": "default", "state": "active", "not_before": start.UnixMilli(), "not_after": start.Add(30 * day).UnixMilli(), "der": []byte{}})
+	}
+
+	var got []string
+	err := Certificates(l.Store, ringDown{})(t.Context(), "default", now, func(s *Subject) { got = append(got, verdict(t, s)) })
+	if want := []string{"key-age key-strength? signature?"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
 	}
 }

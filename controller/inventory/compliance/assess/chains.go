@@ -3,7 +3,7 @@ package assess
 import (
 	"context"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 )
 
@@ -16,13 +16,8 @@ func validate(ctx context.Context, v *served.Validator, host string, chains [][]
 }
 
 func describeChain(s *Subject, host string, v *served.Verdict) {
-	if s.Facts = (catalog.Facts{"host": host}); v == nil {
-		return
-	}
-	s.Facts["problems"], s.Facts["trust_problems"] = v.Invalid, v.Untrusted
-	if v.Unnamed {
+	s.Facts = facts.OfChain(host, v)
+	if v != nil && v.Unnamed {
 		s.Missing = map[string]string{"name_problems": "the certificate lacks the address; scan the port by the name that clients use"}
-	} else {
-		s.Facts["name_problems"] = v.WrongName
 	}
 }

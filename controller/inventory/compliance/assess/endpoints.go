@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -37,7 +38,7 @@ func Endpoints(store state.Viewer) Source {
 		if err != nil || len(scans) == 0 {
 			return err
 		}
-		validator, err := served.NewValidator(ctx, store, tenant, now)
+		validator, err := scan.NewValidator(ctx, store, tenant, now)
 		if err != nil {
 			return err
 		}
@@ -111,7 +112,7 @@ func mergeSightings(names []sighting) *Subject {
 		}
 	}
 	why := cmp.Or(r.Problem, needsDeep)
-	s.Facts, s.Missing = endpointFacts(oldest.Address, r), map[string]string{"tls": why, "protocols": why, "weak_suites": why}
+	s.Facts, s.Missing = facts.OfEndpoint(oldest.Address, r), map[string]string{"tls": why, "protocols": why, "weak_suites": why}
 	return s
 }
 
@@ -174,22 +175,4 @@ func takeScannedChains(names []sighting, take func(*Subject)) {
 		}
 		take(s)
 	}
-}
-
-// endpointFacts leaves out a list that shows no weakness unless the scan has tried every weak choice.
-func endpointFacts(address string, r probe.Result) catalog.Facts {
-	f := catalog.Facts{"address": address, "service": string(r.Service)}
-	if a, err := netip.ParseAddrPort(address); err == nil {
-		f["port"] = int(a.Port())
-	}
-	if e := string(r.Encryption); e != "unknown" {
-		f["tls"], f["plaintext"] = e != "plaintext", e != "tls"
-	}
-	if r.Exhaustive || slices.ContainsFunc(r.Protocols, func(p string) bool { return p != "TLS 1.2" && p != "TLS 1.3" }) {
-		f["protocols"] = r.Protocols
-	}
-	if r.Exhaustive || len(r.WeakSuites) > 0 {
-		f["weak_suites"] = r.WeakSuites
-	}
-	return f
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/probe"
@@ -19,7 +20,7 @@ import (
 // NodeChains is the source of the chains that managed nodes serve. The CAs in a node's truststores are trusted for it.
 func NodeChains(store state.Viewer, f *fleet.Fleet, reports ringreadiness.Sources) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
-		validator, err := served.NewValidator(ctx, store, tenant, now)
+		validator, err := scan.NewValidator(ctx, store, tenant, now)
 		if err != nil {
 			return err
 		}

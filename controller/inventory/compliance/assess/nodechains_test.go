@@ -12,7 +12,7 @@ import (
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
-	"github.com/cassandra-security-manager/csm/controller/inventory/served"
+	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -23,7 +23,7 @@ import (
 func TestANodesChainMustLeadToACAInItsTruststore(t *testing.T) {
 	t.Parallel()
 	log := statetest.New(t, keyring.Module(), authority.Module(), ledger.Module(authority.Issuers{}), fleet.Module())
-	validator, err := served.NewValidator(t.Context(), log.Store, "default", statetest.Start)
+	validator, err := scan.NewValidator(t.Context(), log.Store, "default", statetest.Start)
 	if err != nil {
 		t.Fatal(err)
 	}

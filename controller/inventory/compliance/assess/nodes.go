@@ -7,6 +7,7 @@ import (
 	ringreadiness "github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -68,22 +69,12 @@ func withPorts(node Subject, o *agentv1.Observation) []Subject {
 		s := node
 		s.Kind, s.Resource, s.Label = catalog.Endpoint, node.Resource+"/ports/"+string(service), string(service)+" port of "+node.Label
 		s.Facts, s.Missing = catalog.Facts{"service": string(service)}, nil
-		if address, r := observedPort(o, service); address != "" {
-			s.Facts = endpointFacts(address, r)
+		if address, r := facts.ObservedPort(o, service); address != "" {
+			s.Facts = facts.OfEndpoint(address, r)
 		} else if s.Unknown == "" && !s.Gone {
 			s.Unknown = "the agent cannot connect to the port"
 		}
 		out = append(out, s)
 	}
 	return out
-}
-
-// observedPort returns an empty address if the agent has no result for the service.
-func observedPort(o *agentv1.Observation, service probe.Service) (address string, r probe.Result) {
-	for _, p := range o.GetPorts() {
-		if r := probe.Unpack(p.Result); r.Service == service {
-			return p.Address, r
-		}
-	}
-	return "", probe.Result{Encryption: probe.Unknown}
 }

@@ -48,7 +48,7 @@ func eachStore(ctx context.Context, f *fleet.Fleet, cluster string, take func(fl
 }
 
 // Rings is the source of rings and their nodes.
-func Rings(f *fleet.Fleet, reports ringreadiness.Sources) Source {
+func Rings(f *fleet.Fleet, reports ringreadiness.Sources, roles RoleReader) Source {
 	return func(ctx context.Context, tenant string, now time.Time, take func(*Subject)) error {
 		return eachCluster(ctx, f, tenant, func(c *fleet.Cluster) error {
 			nodes, err := f.Facts(ctx, c.Name)
@@ -77,10 +77,12 @@ func Rings(f *fleet.Fleet, reports ringreadiness.Sources) Source {
 					overdue++
 				}
 			})
-			take(&Subject{Kind: catalog.Ring, Resource: c.Name, Label: resource.Last(c.Name), Exposure: holdsData,
+			s := &Subject{Kind: catalog.Ring, Resource: c.Name, Label: resource.Last(c.Name), Exposure: holdsData,
 				Source: compliance.FromRecords, Unknown: unknown, Targets: map[string]string{compliance.Rollout: c.Name},
 				Facts: catalog.Facts{"name": resource.Last(c.Name), "authority": resource.Last(c.Authority), "nodes": c.Nodes,
-					"unmanaged_stores": unmanaged, "overdue_stores": overdue}})
+					"unmanaged_stores": unmanaged, "overdue_stores": overdue}}
+			roles.addFacts(ctx, s, nodes, now)
+			take(s)
 			return err
 		})
 	}

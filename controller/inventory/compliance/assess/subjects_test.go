@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 )
@@ -218,7 +219,7 @@ func TestWhatTheBaselineFindsInAPort(t *testing.T) {
 		"exhaustive, both weak": {probe.Result{Encryption: "tls", Protocols: old, WeakSuites: []string{"RC4"}, Exhaustive: true},
 			"protocols suites"},
 	} {
-		if got := verdict(t, &Subject{Kind: catalog.Endpoint, Facts: endpointFacts("192.0.2.1:9042", c.result)}); got != c.want {
+		if got := verdict(t, &Subject{Kind: catalog.Endpoint, Facts: facts.OfEndpoint("192.0.2.1:9042", c.result)}); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

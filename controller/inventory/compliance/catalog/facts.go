@@ -33,8 +33,8 @@ type Facts map[string]any
 // schema lists the facts of each kind of subject by their types. docs/guides/compliance.md describes them.
 var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 	Chain: {strings: "host", lists: "problems trust_problems name_problems"},
-	Certificate: {bools: "ca self_signed managed revoked in_use served hybrid", ints: "key_bits",
-		strings: "subject issuer key_type key_algorithm signature cluster", lists: "dns ips uris", durations: "age lifetime remaining"},
+	Certificate: {bools: "ca self_signed managed revoked revocation_checked in_use served hybrid", ints: "key_bits",
+		strings: "subject issuer key_type key_algorithm signature cluster", lists: "dns ips uris", durations: "age key_age lifetime remaining"},
 	Endpoint:  {bools: "tls plaintext", ints: "port", strings: "address service", lists: "protocols weak_suites"},
 	Key:       {strings: "purpose algorithm protection", durations: "age"},
 	Authority: {bools: "root publishes_revocations", strings: "name algorithm second_key", durations: "remaining"},
@@ -44,7 +44,8 @@ var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 		strings: "name cluster version internode_encryption client_auth authenticator authorizer network_authorizer " +
 			"user group java_version log_level",
 		ints: "major_version", lists: "concerns weak_tls_settings privileges", durations: "java_age"},
-	Ring: {ints: "nodes unmanaged_stores overdue_stores", strings: "name authority"},
+	Ring: {ints: "nodes unmanaged_stores overdue_stores", strings: "name authority", bools: "default_password default_superuser",
+		lists: "superusers inherited_superusers broad_roles"},
 	Access: {bools: "require_mfa", ints: "min_password_length max_failures", lists: "approval_actions",
 		durations: "lockout session_idle disable_unused_after"},
 	System: {bools: "fips_mode audit_log", durations: "audit_retention"},

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -50,6 +51,18 @@ func (p *Profile) ID() string { return p.id }
 
 // Document returns the profile as it was written.
 func (p *Profile) Document() string { return p.document }
+
+// Decide returns the results of the profile's controls, from the rules of a and without attestations.
+func (p *Profile) Decide(a *verdict.Assessment) verdict.ProfileResult {
+	out := verdict.ProfileResult{ID: p.ID(), Title: p.Title, Note: p.Note}
+	for _, c := range p.Controls {
+		out.Controls = append(out.Controls,
+			verdict.ControlResult{ID: c.ID, Title: c.Title, Rules: append([]string{}, c.Rules...), Manual: c.Manual})
+	}
+
+	out.Decide(a, nil, a.Time)
+	return out
+}
 
 //go:embed builtin/*.yaml
 var files embed.FS

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
@@ -34,14 +34,14 @@ type Rule struct {
 }
 
 // NotApplicable is the result for a subject that a rule's When does not select.
-const NotApplicable = compliance.NotApplicable
+const NotApplicable = verdict.NotApplicable
 
 // Evaluate returns the result for one subject and its cost. err explains an unknown result.
-func (r *Rule) Evaluate(ctx context.Context, f Facts) (result compliance.Result, cost uint64, err error) {
+func (r *Rule) Evaluate(ctx context.Context, f Facts) (result verdict.Result, cost uint64, err error) {
 	if r.when != nil {
 		var applies bool
 		if applies, cost, err = r.when.Holds(ctx, f); err != nil {
-			return compliance.Unknown, cost, err
+			return verdict.Unknown, cost, err
 		} else if !applies {
 			return NotApplicable, cost, nil
 		}
@@ -49,11 +49,11 @@ func (r *Rule) Evaluate(ctx context.Context, f Facts) (result compliance.Result,
 	met, more, err := r.require.Holds(ctx, f)
 	switch {
 	case err != nil:
-		return compliance.Unknown, cost + more, err
+		return verdict.Unknown, cost + more, err
 	case met:
-		return compliance.Met, cost + more, nil
+		return verdict.Met, cost + more, nil
 	}
-	return compliance.NotMet, cost + more, nil
+	return verdict.NotMet, cost + more, nil
 }
 
 // Evidence shows the facts that the rule requires something of, and those that it lacks. cause is Evaluate's error.
@@ -95,13 +95,13 @@ func (r *Rule) compile(p *config.Problems, key string, trusted bool) {
 	r.Severity = cmp.Or(r.Severity, "medium")
 	checkText(p, key+".title", r.Title, 1, maxTitle)
 	checkText(p, key+".problem", r.Problem, 0, maxTitle)
-	r.Problem = cmp.Or(r.Problem, compliance.DefaultProblem(r.Title))
+	r.Problem = cmp.Or(r.Problem, verdict.DefaultProblem(r.Title))
 	checkText(p, key+".advice", r.Advice, 0, maxNote)
-	checkChoice(p, key+".severity", r.Severity, compliance.Levels)
+	checkChoice(p, key+".severity", r.Severity, verdict.Levels)
 	if !checkChoice(p, key+".subject", r.Subject, slices.Sorted(maps.Keys(schema))) {
 		return
 	}
-	possible := map[string][]string{Certificate: {compliance.Renew, compliance.Revoke}, Ring: {compliance.Rollout}}[r.Subject]
+	possible := map[string][]string{Certificate: {verdict.Renew, verdict.Revoke}, Ring: {verdict.Rollout}}[r.Subject]
 	for _, action := range r.Actions {
 		if !slices.Contains(possible, action) {
 			p.Add(key+".actions", fmt.Sprintf("%.40q is no remedy for the subject %s", action, r.Subject),

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 )
 
 func TestEvidenceUsesOrdinaryWords(t *testing.T) {
@@ -32,7 +32,7 @@ func TestEvidenceUsesOrdinaryWords(t *testing.T) {
 
 func TestEachBuiltInRuleIsWordedAsAProblem(t *testing.T) {
 	for _, r := range BuiltIn()[0].Rules {
-		if r.Problem == compliance.DefaultProblem(r.Title) {
+		if r.Problem == verdict.DefaultProblem(r.Title) {
 			t.Errorf("%s lacks the key problem", r.ID)
 		}
 	}

@@ -62,6 +62,7 @@ type Deps struct {
 	Ledger      ledger.Ledger
 	Keyring     *keyring.Keyring
 	Login       login.Config
+	Roles       assess.RoleReader
 }
 
 type service struct {
@@ -78,7 +79,7 @@ func NewAssessor(env feature.Env, d Deps) *assess.Assessor {
 	approvals := approval.New(env.Store, env.Log, env.Clock)
 	return &assess.Assessor{Store: env.Store, Log: env.Log, Clock: env.Clock, Certificates: assess.Certificates(env.Store, d.Ledger),
 		Sources: []assess.Source{assess.Settings(env.Store, d.Login, approvals), assess.Authorities(d.Authorities),
-			assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness), assess.Endpoints(env.Store),
+			assess.DataKeys(d.Keyring), assess.Rings(d.Fleet, d.Readiness, d.Roles), assess.Endpoints(env.Store),
 			assess.NodeChains(env.Store, d.Fleet, d.Readiness)}}
 }
 

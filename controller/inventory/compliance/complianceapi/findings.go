@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -122,7 +123,7 @@ func (s *service) changeFinding(ctx context.Context, p FindingPath, command prot
 
 const findingFilters = "state=, level=, rule=, owner="
 
-var findingChoices = map[string][]string{"state": {compliance.Open, compliance.Accepted}, "level": compliance.Levels}
+var findingChoices = map[string][]string{"state": {compliance.Open, compliance.Accepted}, "level": verdict.Levels}
 
 func (s *service) listFindings(ctx context.Context, a *rest.API, in *tenantList) (*rest.PageOutput[compliance.RiskFinding], error) {
 	all, err := state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) ([]compliance.RiskFinding, error) {

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -31,7 +32,7 @@ func (s *service) metrics() feature.Metrics {
 			}
 			feature.Gauge(to, assessedAt, float64(standing.Assessed.Unix()), tenant)
 			feature.Gauge(to, stopped, float64(state.Flag(standing.StoppedBy != "")), tenant)
-			for _, level := range compliance.Levels {
+			for _, level := range verdict.Levels {
 				feature.Gauge(to, findings, float64(open[[2]string{tenant, level}]), tenant, level)
 			}
 		}

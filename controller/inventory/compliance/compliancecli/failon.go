@@ -2,14 +2,18 @@ package compliancecli
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobscli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -19,7 +23,7 @@ var failingResults = map[string][]string{"not-met": {"not-met"}, "unknown": {"no
 // withFailOn runs `csm compliance status`, and judges the assessment that it has printed.
 func withFailOn(a *cli.App, c *cobra.Command) *cobra.Command {
 	level := c.Flags().String("fail-on", "",
-		"exit with 10 at this result or a worse one: not-met or unknown; without PROFILE, the enforced profiles count")
+		"assess now, and exit with 10 at this result or a worse one: not-met or unknown; without PROFILE, the enforced profiles count")
 	return a.Run(c, func(s *cli.Session, args []string) error {
 		if !c.Flags().Changed("fail-on") {
 			return showStatus(s, args)
@@ -27,12 +31,43 @@ func withFailOn(a *cli.App, c *cobra.Command) *cobra.Command {
 		if failingResults[*level] == nil {
 			return fault.New(fault.Invalid, "usage", "--fail-on cannot be %.40q", *level).Do("use not-met or unknown")
 		}
+
+		notAssessed := assessNow(s)
+		if notAssessed != nil {
+			s.Say("warning: using the latest assessment: %v", notAssessed)
+		}
+
 		v, raw, err := cli.Get(s, op.GetAssessment(s.TenantName()))
 		if err != nil {
 			return err
 		}
-		return cmp.Or(printStatus(s, v, raw, args), checkControls(v.Profiles, args, failingResults[*level]))
+		return cmp.Or(printStatus(s, v, raw, args), checkControls(v.Profiles, args, failingResults[*level]),
+			checkAge(s.Now().Sub(v.Time), notAssessed))
 	})
+}
+
+// maxAge is how old an assessment may be for a caller that cannot start one: three of the controllers' own intervals.
+const maxAge = 15 * time.Minute
+
+// assessNow returns once a new assessment is recorded.
+func assessNow(s *cli.Session) error {
+	if s.DryRun {
+		return errors.New("--dry-run starts no assessment")
+	}
+
+	job, _, err := cli.Send(s, op.RunAssessment(s.TenantName()))
+	if err != nil {
+		return err
+	}
+	return jobscli.Await(s, job.Name)
+}
+
+func checkAge(age time.Duration, notAssessed error) error {
+	if notAssessed == nil || age <= maxAge {
+		return nil
+	}
+	return fault.New(fault.Stale, "assessment-outdated", "the assessment is %s old, and no new one was made: %v", ui.Span(age), notAssessed).
+		Do("run `csm compliance assess`, which needs the permission assessment:run")
 }
 
 func checkControls(profiles []api.ProfileResult, args, failing []string) error {

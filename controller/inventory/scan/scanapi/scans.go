@@ -6,7 +6,6 @@ import (
 	"net/http"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
-	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
@@ -71,7 +70,7 @@ func (s api) listEndpoints(ctx context.Context, found scan.Scan, in *storedapi.L
 	if err := rest.PlainList(in.List, "endpoints"); err != nil {
 		return nil, err
 	}
-	validator, err := served.NewValidator(ctx, s.scanner.Store, found.Tenant, s.scanner.Clock.Now())
+	validator, err := scan.NewValidator(ctx, s.scanner.Store, found.Tenant, s.scanner.Clock.Now())
 	if err != nil {
 		return nil, err
 	}

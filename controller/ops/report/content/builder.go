@@ -154,9 +154,9 @@ func (q *Query) groups(ctx context.Context, r Reader, s *document.ReportSection)
 	total := func(key string) float64 { return math.Round(totals[key]*1000) / 1000 }
 	for _, key := range keys {
 		if by.Type == document.Number && key != "(none)" {
-			s.Table.Add(numbers[key], total(key))
+			s.Table.Add(numbers[key], key.Total())
 		} else {
-			s.Table.Add(key, total(key))
+			s.Table.Add(key, key.Total())
 		}
 	}
 	if by.Type == document.Time {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -89,7 +90,7 @@ func (c Certificate) places() string {
 	for _, u := range c.Uses {
 		lines = append(lines, Place(u))
 	}
-	return firstLines(lines, maxPlaces)
+	return sections.FirstLines(lines, maxPlaces)
 }
 
 var certificateFields = []ReportField{

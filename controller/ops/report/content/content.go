@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -96,22 +97,6 @@ func errTooManyRows() error {
 		Do("narrow it with --filter, or group its rows")
 }
 
-func column(name, title string, kind document.Type) document.ReportColumn {
-	return document.ReportColumn{Name: name, Title: title, Type: kind}
-}
-
-func dataColumn(name string) document.ReportColumn {
-	return document.ReportColumn{Name: name, Title: name, Type: document.Text, DataOnly: true}
-}
-
-// figure returns a count that has its tone unless it is zero.
-func figure(label string, n int, tone document.Tone) document.ReportFigure {
-	if n == 0 {
-		tone = ""
-	}
-	return document.ReportFigure{Label: label, Value: document.Format(n, ""), Tone: tone}
-}
-
 func oneSeries(kind, name string, labels []string, value func(label string) float64) *document.ReportChart {
 	series := document.ReportSeries{Name: name, Values: []float64{}}
 	for _, l := range labels {
@@ -119,3 +104,6 @@ func oneSeries(kind, name string, labels []string, value func(label string) floa
 	}
 	return &document.ReportChart{Kind: kind, Labels: labels, Series: []document.ReportSeries{series}}
 }
+
+// Short names for what every table uses.
+var column, dataColumn, figure = sections.Column, sections.DataColumn, sections.Figure

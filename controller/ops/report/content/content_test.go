@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -244,7 +245,7 @@ func TestAVerdictNamesTheWorstResult(t *testing.T) {
 		{Met: 3, Unknown: 1}:            "1 of 4 unknown",
 		{Met: 3, Unknown: 2, NotMet: 1}: "1 of 6 not met",
 	} {
-		if got := Verdict(compliance.RuleResult{Tally: tally}); got != want {
+		if got := sections.Verdict(compliance.RuleResult{Tally: tally}); got != want {
 			t.Errorf("%+v: got %q, want %q", tally, got, want)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 )
@@ -65,7 +66,7 @@ func (r Reader) measureCompliance(ctx context.Context) (*trend.DailyFigures, err
 			f.Accepted++
 		}
 	}
-	f.Findings = a.CountOpen(findings)
+	f.Findings = compliance.CountOpenIn(a, findings)
 	return f, err
 }
 
@@ -124,7 +125,7 @@ func (r Reader) Posture(ctx context.Context, days int) (*document.Document, erro
 		}
 	}
 	summary.Text = []string{fmt.Sprintf("%sThe assessment of %s UTC has %s, and %s with an unknown result. %s", known,
-		a.Time.UTC().Format(minuteLayout), count(openFindings(today), "open finding"), count(unknown, "rule"), worstProblem(problems))}
+		a.Time.UTC().Format(sections.MinuteLayout), count(openFindings(today), "open finding"), count(unknown, "rule"), worstProblem(problems))}
 	summary.Figures = append(summary.Figures, figure("Open findings", openFindings(today), document.Warning),
 		figure("Critical findings", today.Findings["critical"], document.Bad))
 	d.Sections = []document.ReportSection{summary, covered.section(), fixSection(problems), trendSection(history),

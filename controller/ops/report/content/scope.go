@@ -12,11 +12,10 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
-
-const minuteLayout = "2 Jan 2006, 15:04"
 
 // scope holds what a report looked at.
 type scope map[group]*coverage
@@ -130,7 +129,7 @@ func (c coverage) period() string {
 	if c.undated == c.count {
 		return "never"
 	}
-	period := strings.Join(slices.Compact([]string{c.oldest.UTC().Format(minuteLayout), c.newest.UTC().Format(minuteLayout)}), " to ")
+	period := strings.Join(slices.Compact([]string{c.oldest.UTC().Format(sections.MinuteLayout), c.newest.UTC().Format(sections.MinuteLayout)}), " to ")
 	if c.undated > 0 {
 		period += fmt.Sprintf("; %d never", c.undated)
 	}

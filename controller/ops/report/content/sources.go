@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
@@ -55,7 +56,7 @@ func visitAll[T any](all []T, row func(T) []any, visit func([]any) error) error 
 }
 
 var findingFields = []ReportField{
-	field("level", "Level", document.Status, compliance.Levels...),
+	field("level", "Level", document.Status, verdict.Levels...),
 	field("risk", "Risk", document.Number),
 	field("title", "Requirement", document.Text),
 	field("subject", "Subject", document.Text),
@@ -83,7 +84,7 @@ func (r Reader) findingRows(ctx context.Context, visit func([]any) error) error 
 	}
 	// The state only counts a rule's findings beyond compliance.MaxFindings. They get rows too, so that counts are totals.
 	for _, rule := range a.Rules {
-		for _, level := range slices.Backward(compliance.Levels) {
+		for _, level := range slices.Backward(verdict.Levels) {
 			for range rule.UnlistedByLevel[level] {
 				if err := visit([]any{level, nil, rule.Title, "(named in the compliance report)", "", compliance.Open, rule.ID, "", nil, "",
 					problemOf(rule)}); err != nil {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 )
 
@@ -18,14 +18,14 @@ const firstFixes = 5
 func problemsOf(rules []compliance.RuleResult) []compliance.RuleResult {
 	failing := slices.DeleteFunc(slices.Clone(rules), func(r compliance.RuleResult) bool { return r.Tally.NotMet <= r.Excepted })
 	slices.SortStableFunc(failing, func(a, b compliance.RuleResult) int {
-		return cmp.Or(slices.Index(compliance.Levels, b.Severity)-slices.Index(compliance.Levels, a.Severity),
+		return cmp.Or(slices.Index(verdict.Levels, b.Severity)-slices.Index(verdict.Levels, a.Severity),
 			b.Tally.NotMet-a.Tally.NotMet)
 	})
 	return failing
 }
 
 func problemOf(r compliance.RuleResult) string {
-	return cmp.Or(r.Problem, compliance.DefaultProblem(r.Title))
+	return cmp.Or(r.Problem, verdict.DefaultProblem(r.Title))
 }
 
 // worstProblem returns the sentence that ends a summary.
@@ -42,7 +42,7 @@ func fixSection(problems []compliance.RuleResult) document.ReportSection {
 		column("severity", "Severity", document.Status), column("problem", "Problem", document.Text),
 		column("affected", "Affects", document.Text), column("advice", "What to do", document.Text)}}
 	for _, r := range problems[:min(len(problems), firstFixes)] {
-		affected := fmt.Sprintf("%d of %d", r.Tally.NotMet, total(r.Tally))
+		affected := fmt.Sprintf("%d of %d", r.Tally.NotMet, r.Tally.Total())
 		if len(r.Evidence) > 0 && r.Evidence[0].Result == compliance.NotMet {
 			if r.Tally.NotMet == 1 {
 				affected = r.Evidence[0].Label
@@ -55,28 +55,10 @@ func fixSection(problems []compliance.RuleResult) document.ReportSection {
 	return document.ReportSection{Title: "What to fix first", Table: t}
 }
 
-func total(t compliance.Tally) int { return t.Met + t.NotMet + t.Unknown }
-
 // count returns a number with its noun, whose plural must end in s.
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-// firstLines joins the first n lines, and says how many more there are.
-func firstLines(lines []string, n int) string {
-	if len(lines) > n {
-		lines = append(lines[:n:n], fmt.Sprintf("and %d more", len(lines)-n))
-	}
-	return strings.Join(lines, "\n")
-}
-
-// timeCell leaves the cell of a zero time empty.
-func timeCell(t time.Time) any {
-	if t.IsZero() {
-		return nil
-	}
-	return t.UTC()
 }

@@ -8,11 +8,9 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
-
-// maxEvidence bounds the rows of evidence for each of met, not met and unknown, so that passes never crowd out failures.
-const maxEvidence = 40_000
 
 // survey is an assessment with everything that it looked at.
 type survey struct {
@@ -20,7 +18,7 @@ type survey struct {
 	// evidence holds the subjects of each rule, by the rule's ID.
 	evidence map[string][]compliance.RuleEvidence
 	scope    scope
-	ports    []port
+	ports    []sections.Port
 	// sampled says why only the samples of the recorded assessment are known. It is empty otherwise.
 	sampled string
 }
@@ -42,7 +40,7 @@ func (r Reader) survey(ctx context.Context, profile string) (survey, error) {
 	}
 	kept := map[compliance.Result]int{}
 	all, err := assessor.Survey(ctx, r.Tenant, func(rule string, e compliance.RuleEvidence) {
-		if kept[e.Result]++; kept[e.Result] <= maxEvidence || len(s.evidence[rule]) < printedEvidence {
+		if kept[e.Result]++; kept[e.Result] <= sections.MaxEvidence || len(s.evidence[rule]) < sections.PrintedEvidence {
 			s.evidence[rule] = append(s.evidence[rule], e)
 		}
 	})

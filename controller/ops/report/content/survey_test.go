@@ -37,7 +37,7 @@ func TestAComplianceReportOpensWithItsScopeAndHoldsEverySubject(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).withOldPorts(120)
 	r := f.must(f.Compliance(t.Context(), "pci-dss"))
-	period := f.Now.UTC().Add(-119*time.Hour).Format(minuteLayout) + " to " + f.Now.UTC().Format(minuteLayout)
+	period := f.Now.UTC().Add(-119*time.Hour).Format(sections.MinuteLayout) + " to " + f.Now.UTC().Format(sections.MinuteLayout)
 	for got, want := range map[string]string{
 		r.Sections[0].Text[0]:          "CSM assessed 0 nodes, 120 ports",
 		r.rows("Scope", 4):             "Ports scan dmz 120 " + period,
@@ -74,12 +74,12 @@ func TestReportsCountFindingsThatTheStateDoesNotList(t *testing.T) {
 
 func TestPortsThatAcceptTheSameShareARowAndAPartialListSaysSo(t *testing.T) {
 	t.Parallel()
-	var ports []port
+	var ports []sections.Port
 	for _, host := range []string{"192.0.2.1", "shop.test"} {
 		ports = append(ports, describePort(inventory.Port{Host: host, Address: "192.0.2.1:443", Result: probe.Result{
 			Encryption: probe.Optional, Protocols: []string{"TLS 1.3"}, Exhaustive: true, Suites: []string{"TLS_AES_128_GCM_SHA256"}}}))
 	}
-	sections := portSections(ports)
+	sections := sections.Ports(ports)
 	want := "[[192.0.2.1:443\nshop.test at 192.0.2.1:443 plaintext\nTLS 1.3 TLS_AES_128_GCM_SHA256\n(others not tried)]]"
 	if got := fmt.Sprint(sections[0].Table.Rows); got != want || len(sections[1].Table.Rows) != 2 {
 		t.Errorf("printed %q, attached %v", got, sections[1].Table.Rows)

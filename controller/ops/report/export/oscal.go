@@ -11,7 +11,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
-	"github.com/cassandra-security-manager/csm/controller/ops/report/content"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 )
 
 const oscalVersion = "1.2.3"
@@ -70,12 +70,12 @@ func profileResult(a compliance.Assessment, p compliance.ProfileResult) object {
 		return o
 	}
 	byRule := map[string]object{}
-	for _, r := range content.RulesOf(a, p) {
-		byRule[r.ID] = observe(r.ID, r.Title+": "+content.Verdict(r))
+	for _, r := range sections.RulesOf(a, p) {
+		byRule[r.ID] = observe(r.ID, r.Title+": "+sections.Verdict(r))
 		var evidence []object
 		for _, e := range r.Evidence {
 			evidence = append(evidence, object{"description": markup(e.Label + ": " + string(e.Result) + "; " + e.Detail),
-				"remarks": markup("Observed (UTC): " + content.Observation(e))})
+				"remarks": markup("Observed (UTC): " + sections.Observation(e))})
 		}
 		setList(byRule[r.ID], "relevant-evidence", evidence)
 	}
@@ -94,7 +94,7 @@ func profileResult(a compliance.Assessment, p compliance.ProfileResult) object {
 			}
 		}
 		if c.Attestation != nil {
-			o := observe("Attestation of control "+c.ID, content.Attested(*c.Attestation))
+			o := observe("Attestation of control "+c.ID, sections.Attested(*c.Attestation))
 			o["methods"], o["collected"] = []string{"EXAMINE"}, timestamp(c.Attestation.AttestTime)
 			related = append(related, object{"observation-uuid": o["uuid"]})
 		}

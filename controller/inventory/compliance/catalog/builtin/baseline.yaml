@@ -21,10 +21,10 @@ controls:
     rules: [node-internode-encrypted, node-client-encrypted, endpoint-encrypted, node-jmx-protected]
   - id: "4"
     title: Peers and clients are authenticated
-    rules: [node-internode-authenticated, node-authentication, certificate-from-ca]
+    rules: [node-internode-authenticated, node-authentication, ring-default-password, certificate-from-ca]
   - id: "5"
     title: Keys are private and replaced
-    rules: [node-keys-private, certificate-lifetime, key-age]
+    rules: [node-keys-private, certificate-lifetime, certificate-key-age, key-age]
   - id: "6"
     title: Nodes run with safe settings
     rules: [node-restarted, node-tls-settings, node-private-ca, node-authorization, node-not-root]
@@ -54,8 +54,8 @@ rules:
     problem: A revoked certificate is still in use
     subject: certificate
     severity: critical
-    when: certificate.in_use && certificate.managed && !certificate.ca
-    require: '!certificate.revoked'
+    when: certificate.in_use && !certificate.ca
+    require: '!certificate.revoked && certificate.revocation_checked'
     advice: Replace the certificate. Cassandra does not check revocation by default.
     actions: [renew]
   - id: certificate-key-strength
@@ -85,6 +85,15 @@ rules:
     require: certificate.lifetime <= duration("17545h")
     advice: Issue a certificate with a shorter lifetime, for a new key.
     actions: [renew, revoke]
+  - id: certificate-key-age
+    title: The keys of CSM's leaf certificates were first certified at most two years ago
+    problem: A certificate was renewed for a key that is more than two years old
+    subject: certificate
+    severity: medium
+    when: certificate.managed && !certificate.ca && !certificate.revoked
+    require: certificate.key_age <= duration("17545h")
+    advice: Issue a certificate for a new key, and revoke this one.
+    actions: [renew]
   - id: certificate-from-ca
     title: Certificates on scanned ports are not self-signed
     problem: A port serves a self-signed certificate
@@ -360,6 +369,41 @@ rules:
     require: ring.overdue_stores == 0
     advice: '`csm node list` shows what each node waits for.'
     actions: [rollout]
+  - id: ring-default-password
+    title: The role cassandra cannot log in with its default password
+    problem: The role cassandra still has the default password
+    subject: ring
+    severity: critical
+    require: '!ring.default_password'
+    advice: Run `csm cluster secure`, or as another superuser `ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false`.
+  - id: ring-default-superuser
+    title: The role cassandra is not a superuser
+    problem: The well-known role cassandra is a superuser
+    subject: ring
+    severity: medium
+    require: '!ring.default_superuser'
+    advice: Run `csm cluster secure`, or as another superuser `ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false`.
+  - id: ring-own-superuser
+    title: A superuser other than cassandra exists
+    problem: The cluster has no superuser of its own
+    subject: ring
+    severity: low
+    require: ring.superusers.exists(name, name != "cassandra")
+    advice: Create a superuser for each administrator.
+  - id: ring-inherited-superusers
+    title: No role is a superuser only through another role
+    problem: A role is a superuser through another role
+    subject: ring
+    severity: low
+    require: ring.inherited_superusers.size() == 0
+    advice: Revoke the superuser's role, and grant what the role needs.
+  - id: ring-role-rights
+    title: No ordinary role has a grant to change all keyspaces
+    problem: An ordinary role may change all keyspaces
+    subject: ring
+    severity: low
+    require: ring.broad_roles.size() == 0
+    advice: '`csm db observe` finds the permissions that a role uses.'
   - id: access-mfa
     title: Login sessions of CSM need a second factor
     problem: People can log in to CSM without a second factor

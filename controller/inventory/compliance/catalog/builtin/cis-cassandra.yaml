@@ -1,5 +1,5 @@
 title: CIS Apache Cassandra benchmark
-note: Numbered as in version 1.1.0 for Cassandra 4.0. CSM does not assess Cassandra's roles or the host's sudoers.
+note: Numbered as in version 1.1.0 for Cassandra 4.0. CSM does not assess the host's sudoers.
 controls:
   - id: "1.1"
     title: Cassandra has a user and group of its own
@@ -28,13 +28,14 @@ controls:
     rules: [node-authorization]
   - id: "3.1"
     title: The role cassandra is not a superuser
-    manual: CSM does not assess Cassandra's roles. `csm cluster secure` retires this one.
+    rules: [ring-default-superuser]
   - id: "3.2"
     title: The role cassandra has a new password
-    manual: CSM does not assess Cassandra's roles. `csm cluster secure` retires this one.
+    rules: [ring-default-password]
   - id: "3.3"
     title: Roles have no needless rights
-    manual: CSM does not read Cassandra's roles.
+    rules: [ring-role-rights]
+    manual: CSM does not know which rights each role needs.
   - id: "3.4"
     title: Cassandra's process has no privileges on the host
     rules: [node-unprivileged]
@@ -46,10 +47,12 @@ controls:
     rules: [node-network-authorization]
   - id: "3.7"
     title: User-defined roles are reviewed
-    manual: CSM does not read Cassandra's roles.
+    rules: [ring-inherited-superusers]
+    manual: CSM does not know which roles you intend.
   - id: "3.8"
     title: Superusers are reviewed
-    manual: CSM does not read Cassandra's roles.
+    rules: [ring-own-superuser]
+    manual: CSM does not know who should be a superuser.
   - id: "4.1"
     title: Logging is on
     rules: [node-logging]

@@ -5,6 +5,9 @@ controls:
     title: Unused local accounts of CSM are disabled
     rules: [access-unused-users]
     manual: CSM does not know which accounts have lost their holder or violate your policy.
+  - id: "AC-3"
+    title: Cassandra enforces the permissions of its roles
+    rules: [node-authorization]
   - id: "AC-5"
     title: Duties are separated
     rules: [access-dual-control]
@@ -21,6 +24,10 @@ controls:
   - id: "AU-11"
     title: CSM's audit records are retained for a year
     rules: [system-audit-retention]
+  - id: "AU-12"
+    title: Cassandra generates audit records
+    rules: [node-audit-log]
+    manual: CSM does not know which events your organisation has chosen to log.
   - id: "CM-3(6)"
     title: Cryptography is under change control
     rules: [access-change-approval]
@@ -31,7 +38,7 @@ controls:
     manual: CSM sees only the hosts and ranges that it was told to scan.
   - id: "IA-2"
     title: Users of Cassandra are identified and authenticated
-    rules: [node-authentication]
+    rules: [node-authentication, ring-default-password]
     manual: CSM does not know whether people share a role.
   - id: "IA-2(1)"
     title: Privileged users have a second factor
@@ -52,7 +59,7 @@ controls:
     rules: [node-internode-encrypted, node-client-encrypted, endpoint-encrypted, node-jmx-protected]
   - id: "SC-12"
     title: Keys are replaced in time
-    rules: [key-age, data-key-age, certificate-lifetime, ring-renewed, authority-not-expiring]
+    rules: [key-age, data-key-age, certificate-key-age, certificate-lifetime, ring-renewed, authority-not-expiring]
     manual: CSM does not know your requirements for distributing, storing and destroying keys.
   - id: "SC-13"
     title: Cryptography is of an approved kind

@@ -1,6 +1,9 @@
 title: PCI DSS 4.0.1
 note: Only controls that concern TLS, keys and logins. A result covers what its title says, which can be less than the requirement. Sections 3.6 and 3.7 are about keys for stored account data, so they apply to CA keys by analogy.
 controls:
+  - id: "2.2.2"
+    title: Cassandra's default account is disabled or has a new password
+    rules: [ring-default-password]
   - id: "2.2.7"
     title: Remote administration through JMX is encrypted
     rules: [node-jmx-protected]
@@ -12,7 +15,7 @@ controls:
     rules: [certificate-key-strength]
   - id: "3.7.4"
     title: Keys are replaced at the end of their period
-    rules: [key-age, data-key-age, certificate-lifetime, ring-renewed]
+    rules: [key-age, data-key-age, certificate-key-age, certificate-lifetime, ring-renewed]
   - id: "3.7.5"
     title: Weakened or compromised keys are retired
     rules: [certificate-not-revoked, authority-revocation]
@@ -48,6 +51,9 @@ controls:
   - id: "7.2.4"
     title: Access rights are reviewed regularly
     manual: CSM records reviews of database logins (`csm db review`), but of no other rights.
+  - id: "7.3.2"
+    title: Cassandra enforces the permissions of its roles
+    rules: [node-authorization]
   - id: "8.2.6"
     title: Unused local accounts of CSM are disabled
     rules: [access-unused-users]
@@ -56,7 +62,7 @@ controls:
     rules: [access-idle-sessions]
   - id: "8.3.1"
     title: Access to Cassandra is authenticated
-    rules: [node-authentication, node-internode-authenticated, node-jmx-protected]
+    rules: [node-authentication, ring-default-password, node-internode-authenticated, node-jmx-protected]
   - id: "8.3.2"
     title: Credentials for Cassandra are unreadable
     rules: [node-client-encrypted, node-jmx-protected]
@@ -72,6 +78,10 @@ controls:
     title: Access needs more than one factor
     rules: [access-mfa]
     manual: Client certificates and API keys need no second factor. CSM does not see whether people use them, or how they log in to Cassandra.
+  - id: "10.2.1"
+    title: Cassandra's audit log is on
+    rules: [node-audit-log]
+    manual: CSM does not know whether the logged categories and keyspaces cover your account data.
   - id: "10.3.4"
     title: Changes to CSM's audit log are detected
     rules: [system-audit-log]

@@ -5,6 +5,8 @@ controls:
     title: Access is restricted and keys are protected
     rules:
       - node-authentication
+      - node-authorization
+      - ring-default-password
       - node-internode-authenticated
       - node-keys-private
       - access-mfa
@@ -45,7 +47,7 @@ controls:
     manual: CSM does not scan hosts or software for vulnerabilities.
   - id: "CC7.2"
     title: Unusual activity is monitored
-    rules: [system-audit-log]
+    rules: [system-audit-log, node-audit-log]
     manual: CSM does not know whether people act on its events.
   - id: "CC8.1"
     title: Changes of CSM's templates and policies are approved

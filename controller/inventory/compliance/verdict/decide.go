@@ -1,4 +1,4 @@
-package compliance
+package verdict
 
 import (
 	"cmp"
@@ -53,7 +53,7 @@ func (p *ProfileResult) Decide(a *Assessment, attestations Attestations, now tim
 	p.Tally = Tally{}
 	for i := range p.Controls {
 		c := &p.Controls[i]
-		c.Attestation = attestations[attested{p.ID, c.ID, c.Statement()}]
+		c.Attestation = attestations[Attested{p.ID, c.ID, c.Statement()}]
 		c.Result, c.Reason = c.decide(a, now)
 		p.Tally.Add(c.Result)
 	}
@@ -91,3 +91,20 @@ func (c ControlResult) decide(a *Assessment, now time.Time) (_ Result, reason st
 	}
 	return Met, ""
 }
+
+// Attestation is a person's statement that the manual part of a control is met.
+type Attestation struct {
+	Actor      string    `json:"actor"`
+	Evidence   string    `json:"evidence" doc:"what the person checked, and where the records are"`
+	AttestTime time.Time `json:"attestTime"`
+	ExpireTime time.Time `json:"expireTime"`
+}
+
+// Statement returns what a person attests. An attestation does not count once this wording has changed.
+func (c ControlResult) Statement() string { return c.Title + ": " + c.Manual }
+
+// Attestations holds a tenant's attestations, including the expired ones.
+type Attestations map[Attested]*Attestation
+
+// Attested identifies what an attestation is about.
+type Attested struct{ Profile, Control, Statement string }

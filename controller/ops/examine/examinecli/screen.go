@@ -1,0 +1,135 @@
+package examinecli
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/term"
+
+	"github.com/cassandra-security-manager/csm/controller/ops/examine"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+const (
+	// margin is the width of the column of severities.
+	margin = 10
+	// A terminal's width counts between minWidth and maxWidth. A pipe gets maxWidth.
+	minWidth, maxWidth = 60, 120
+	// To fit on a screen, only fullProblems show their evidence and fixes, and lists end after shownItems.
+	fullProblems, shownItems = 5, 3
+)
+
+var severityStyles = map[string]ui.Style{"critical": ui.Bad, "high": ui.Bad, "medium": ui.Warn}
+
+// screen renders a report for people.
+type screen struct {
+	strings.Builder
+	width, problems, items int
+	color                  bool
+	// shortened says that -o wide would show more.
+	shortened bool
+}
+
+func newScreen(g *ui.Global) *screen {
+	s := &screen{width: maxWidth, problems: fullProblems, items: shownItems, color: g.Color(g.Out)}
+	if g.Format() == "wide" || g.Verbose {
+		s.problems, s.items = math.MaxInt, math.MaxInt
+	}
+
+	if f, ok := g.Out.(*os.File); ok {
+		if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
+			s.width = min(max(width, minWidth), maxWidth)
+		}
+	}
+	return s
+}
+
+func (s *screen) render(r *examine.Report) string {
+	s.write("", ui.Plain, r.Verdict, ui.Strong)
+	s.write("", ui.Plain, r.Scope(), ui.Plain)
+	s.list("warning", ui.Warn, s.shorten(r.Obstacles, max(s.items, fullProblems)))
+	s.WriteString("\n")
+
+	for i, p := range r.Problems {
+		s.problem(p, r.Affected(p, s.items), i < s.problems)
+	}
+	if len(r.Problems) > 0 {
+		s.WriteString("\n")
+	}
+
+	s.list("ports", ui.Dim, s.shorten(r.TLSLines(), s.items))
+	var unknown []string
+	for _, u := range r.Unknown {
+		unknown = append(unknown, strings.Join(u.Topics, ", ")+": "+u.Reason)
+	}
+	s.list("unknown", ui.Dim, unknown)
+
+	s.footer(r)
+	return s.String()
+}
+
+func (s *screen) problem(p *examine.Problem, nodes string, full bool) {
+	title := p.Title
+	if nodes != "" {
+		title += " (" + nodes + ")"
+	}
+	s.write(fmt.Sprintf("%-*s", margin, p.Severity), severityStyles[p.Severity], title, ui.Strong)
+	if !full {
+		s.shortened = true
+		return
+	}
+
+	detail := func(label, text string) { s.write(fmt.Sprintf("%*s%-6s", margin, "", label), ui.Dim, text, ui.Plain) }
+	for _, evidence := range s.shorten(p.Evidence, s.items) {
+		detail("seen:", evidence)
+	}
+	detail("fix:", p.Fix)
+	if p.Command != "" {
+		detail("or:", p.Command)
+	}
+}
+
+func (s *screen) footer(r *examine.Report) {
+	var notes []string
+	if slices.ContainsFunc(r.Problems, (*examine.Problem).NeedsStages) {
+		notes = append(notes, examine.RolloutWarning)
+	}
+	if slices.ContainsFunc(r.Problems, func(p *examine.Problem) bool { return p.Command != "" }) {
+		notes = append(notes, "The csm commands need a controller and agents; `csm-controller dev` starts a trial.")
+	}
+	if s.shortened {
+		notes = append(notes, "-o wide shows all details.")
+	}
+
+	if len(notes) > 0 {
+		s.WriteString("\n")
+		s.write("", ui.Plain, strings.Join(notes, " "), ui.Dim)
+	}
+}
+
+// list writes lines, the first with a label in the margin.
+func (s *screen) list(label string, style ui.Style, lines []string) {
+	for _, line := range lines {
+		s.write(fmt.Sprintf("%-*s", margin, label), style, line, ui.Plain)
+		label = ""
+	}
+}
+
+func (s *screen) shorten(lines []string, limit int) []string {
+	if len(lines) <= limit {
+		return lines
+	}
+	s.shortened = true
+	return append(lines[:limit-1:limit-1], fmt.Sprintf("and %d more", len(lines)-limit+1))
+}
+
+// write wraps text beside a label. Servers choose parts of the text, so it removes control characters.
+func (s *screen) write(label string, labelStyle ui.Style, text string, style ui.Style) {
+	for _, line := range ui.Wrap(ui.OneLine(text), s.width-len(label)) {
+		s.WriteString(labelStyle.Paint(label, s.color) + style.Paint(line, s.color) + "\n")
+		label = strings.Repeat(" ", len(label))
+	}
+}

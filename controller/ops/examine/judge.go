@@ -1,0 +1,180 @@
+package examine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
+	"github.com/cassandra-security-manager/csm/internal/probe"
+)
+
+const (
+	source     = "csm examine"
+	cisProfile = "cis-cassandra"
+)
+
+// Report is the result of an examination. Its JSON form is the output of `csm examine -o json`.
+type Report struct {
+	Verdict string    `json:"verdict"`
+	Time    time.Time `json:"time"`
+	// Problems are sorted worst first.
+	Problems []*Problem `json:"problems"`
+	// Obstacles say which nodes could not be examined in full.
+	Obstacles []string              `json:"obstacles"`
+	Unknown   []Unknown             `json:"unknown"`
+	CIS       verdict.ProfileResult `json:"cis"`
+	// Rules holds the result of every subject as evidence.
+	Rules   []verdict.RuleResult `json:"rules"`
+	Cluster *Cluster             `json:"cluster"`
+}
+
+// Unknown lists what could not be seen for one reason.
+type Unknown struct {
+	Topics []string `json:"topics"`
+	Reason string   `json:"reason"`
+}
+
+// failure is a subject that does not meet a rule.
+type failure struct {
+	subject
+	rule     *catalog.Rule
+	evidence string
+}
+
+// Judge applies the built-in rules to what was observed.
+func Judge(ctx context.Context, c *Cluster, now time.Time) *Report {
+	r := &Report{Time: now.UTC().Truncate(time.Second), Cluster: c, Obstacles: c.nodeObstacles()}
+	r.noteUnexamined()
+
+	var failures []failure
+	subjects, profiles := c.subjects(ctx, now), catalog.BuiltIn()
+	for _, rule := range profiles[0].Rules {
+		if _, reported := adviceByRule[rule.ID]; reported {
+			failures = append(failures, r.apply(ctx, &rule, subjects)...)
+		}
+	}
+	r.CIS = profiles[slices.Index(catalog.BuiltInIDs, cisProfile)].Decide(&verdict.Assessment{Time: now, Rules: r.Rules})
+
+	r.Problems = append(groupByCause(failures), append(c.replicationProblems(), c.differences()...)...)
+	slices.SortStableFunc(r.Problems, func(a, b *Problem) int {
+		return cmp.Or(Rank(b.Severity)-Rank(a.Severity), len(b.Includes)-len(a.Includes))
+	})
+	r.Verdict = r.summarize()
+	return r
+}
+
+// Rank orders severities from 0 for low. It returns -1 for any other word.
+func Rank(severity string) int { return slices.Index(verdict.Levels, severity) }
+
+// Complete reports whether every node in scope was found, and nothing stood in the way of examining it.
+func (r *Report) Complete() bool {
+	return len(r.Obstacles) == 0 && (r.Cluster.datacenters != nil || r.Cluster.confined)
+}
+
+// apply records the result of one rule, and returns its failures.
+func (r *Report) apply(ctx context.Context, rule *catalog.Rule, subjects []subject) (failures []failure) {
+	out := verdict.RuleResult{ID: rule.ID, Title: rule.Title, Subject: rule.Subject, Severity: rule.Severity, Problem: rule.Problem,
+		Result: verdict.NotApplicable, Evidence: []verdict.RuleEvidence{}}
+
+	for _, s := range subjects {
+		if s.kind != rule.Subject {
+			continue
+		}
+
+		result, _, cause := rule.Evaluate(ctx, s.facts)
+		e := verdict.RuleEvidence{Resource: s.label, Label: s.label, Result: result, Detail: rule.Evidence(s.facts, cause),
+			Source: source, ObserveTime: r.Time}
+		switch result {
+		case verdict.NotApplicable:
+			continue
+		case verdict.NotMet:
+			e.Detail = cmp.Or(r.Cluster.describeFailure(rule.ID, s), e.Detail)
+			failures = append(failures, failure{s, rule, e.Detail})
+		case verdict.Unknown:
+			e.Detail, e.ObserveTime = cmp.Or(rule.WhyMissing(s.facts, s.missing), s.otherwise), time.Time{}
+			if out.Reason = cmp.Or(out.Reason, e.Detail); !s.gap {
+				r.addUnknown(adviceByRule[rule.ID].topic, e.Detail)
+			}
+		}
+
+		out.Tally.Add(result)
+		out.Result, out.Evidence = out.Tally.Result(), append(out.Evidence, e)
+	}
+
+	r.Rules = append(r.Rules, out)
+	return failures
+}
+
+// noteUnexamined lists the unknowns that belong to no rule.
+func (r *Report) noteUnexamined() {
+	c := r.Cluster
+	noSession := c.reached()[0].whyNoSession
+
+	if c.datacenters == nil {
+		r.addUnknown("other nodes", cmp.Or(c.whyNoPeers, noSession))
+	}
+	if len(c.Skipped) > 0 {
+		r.addUnknown("other nodes", "--no-peers leaves out "+Few(c.Skipped, shownNodes))
+	}
+	if c.datacenters == nil || c.AuthReplication == nil {
+		r.addUnknown("replication of roles", cmp.Or(c.whyNoPeers, noSession, "system_schema.keyspaces cannot be read"))
+	}
+	for _, n := range c.reached() {
+		if n.whyNoInternode != "" {
+			r.addUnknown("internode port", n.whyNoInternode)
+		}
+	}
+}
+
+func (r *Report) addUnknown(topic, reason string) {
+	if i := slices.IndexFunc(r.Unknown, func(u Unknown) bool { return u.Reason == reason }); i >= 0 {
+		r.Unknown[i].Topics = appendNew(r.Unknown[i].Topics, topic)
+		return
+	}
+	r.Unknown = append(r.Unknown, Unknown{[]string{topic}, reason})
+}
+
+// nodeObstacles returns one line for each kind of obstacle.
+func (c *Cluster) nodeObstacles() []string {
+	var byText groups
+	for _, n := range c.Nodes {
+		for _, text := range n.obstacles {
+			byText.add(text, n.Name)
+		}
+	}
+
+	lines := []string{}
+	for _, g := range byText {
+		lines = append(lines, Few(g.members, shownNodes)+": "+g.key)
+	}
+	return lines
+}
+
+// summarize returns the verdict. It never calls a cluster safe, because the network does not show everything.
+func (r *Report) summarize() string {
+	c := r.Cluster
+	name := cmp.Or(c.Name, "The cluster at "+c.reached()[0].Name)
+	wideOpen := slices.ContainsFunc(c.Nodes, func(n *Node) bool {
+		p := n.port(probe.CQL)
+		return n.isAnonymous() && (p.Encryption != probe.TLS || p.ClientAuth == "")
+	})
+
+	switch {
+	case wideOpen:
+		return name + " is not safe: anyone who can reach it can read and change all its data."
+	case len(r.Problems) > 0 && Rank(r.Problems[0].Severity) >= Rank("high"):
+		title := r.Problems[0].Title
+		return fmt.Sprintf("%s is %s: %s.", name, map[string]string{"critical": "not safe", "high": "at risk"}[r.Problems[0].Severity],
+			strings.ToLower(title[:1])+title[1:])
+	case !r.Complete() || c.Roles == nil:
+		return name + " shows no serious problem, but too much is unknown for a verdict."
+	case len(r.Problems) > 0:
+		return fmt.Sprintf("%s shows no serious problem from the network, and %s.", name, count(len(r.Problems), "lesser one"))
+	}
+	return name + " shows no problem from the network."
+}

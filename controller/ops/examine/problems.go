@@ -1,0 +1,156 @@
+package examine
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/internal/systemauth"
+)
+
+// Problem is one cause, with everything that follows from it.
+type Problem struct {
+	// ID is that of a compliance rule, or auth-replication-weak, or nodes-differ.
+	ID       string `json:"id"`
+	Severity string `json:"severity"`
+	Title    string `json:"title"`
+	// Nodes is empty for a problem of the whole cluster.
+	Nodes    []string `json:"nodes,omitempty"`
+	Evidence []string `json:"evidence"`
+	// Fix cures the problem by hand. Command is empty if CSM has no command that does.
+	Fix     string `json:"fix"`
+	Command string `json:"command,omitempty"`
+	// Includes lists further failed rules that the same fix cures. The problem has the worst severity of all.
+	Includes []string `json:"includes,omitempty"`
+}
+
+// NeedsStages reports whether applying the fix in one rolling restart would cut off nodes or clients.
+func (p *Problem) NeedsStages() bool {
+	return p.ID == "node-internode-encrypted" || p.ID == "node-client-encrypted" || p.ID == "node-authentication"
+}
+
+// groupByCause makes one problem of each failed rule, except where a failure follows from another one on the same node.
+func groupByCause(failures []failure) []*Problem {
+	type place struct {
+		rule string
+		node *Node
+	}
+	failed := map[place]bool{}
+	for _, f := range failures {
+		failed[place{f.rule.ID, f.node}], failed[place{f.rule.ID, nil}] = true, true
+	}
+
+	var order []string
+	own, following := map[string][]failure{}, map[string][]failure{}
+	for _, f := range failures {
+		causes := strings.Fields(adviceByRule[f.rule.ID].causes)
+		if i := slices.IndexFunc(causes, func(id string) bool { return failed[place{id, f.node}] }); i >= 0 {
+			following[causes[i]] = append(following[causes[i]], f)
+		} else {
+			order, own[f.rule.ID] = appendNew(order, f.rule.ID), append(own[f.rule.ID], f)
+		}
+	}
+
+	problems := []*Problem{}
+	for _, id := range order {
+		p := newProblem(own[id])
+		for _, f := range following[id] {
+			if p.Includes = appendNew(p.Includes, f.rule.ID); Rank(f.rule.Severity) > Rank(p.Severity) {
+				p.Severity = f.rule.Severity
+			}
+		}
+		problems = append(problems, p)
+	}
+	return problems
+}
+
+// newProblem merges the failures of one rule. Evidence names its nodes only if it does not hold for all of them.
+func newProblem(failures []failure) *Problem {
+	rule := failures[0].rule
+	p := &Problem{ID: rule.ID, Severity: rule.Severity, Title: rule.Problem, Fix: adviceByRule[rule.ID].fix, Command: adviceByRule[rule.ID].command}
+
+	var byEvidence groups
+	ports := map[string][]string{}
+	for _, f := range failures {
+		if f.node == nil {
+			p.Evidence = append(p.Evidence, f.evidence)
+			continue
+		}
+		p.Nodes = appendNew(p.Nodes, f.node.Name)
+		byEvidence.add(f.evidence, f.node.Name)
+		if number := f.port.target.Port; number != 0 {
+			ports[f.evidence] = appendNew(ports[f.evidence], strconv.Itoa(int(number)))
+		}
+	}
+
+	for _, g := range byEvidence {
+		text := g.key
+		if numbers := ports[g.key]; len(numbers) > 0 {
+			text = "port " + strings.Join(numbers, " and ") + ": " + text
+		}
+		if len(g.members) < len(p.Nodes) {
+			text += " (" + Few(g.members, shownNodes) + ")"
+		}
+		p.Evidence = append(p.Evidence, text)
+	}
+	return p
+}
+
+func (c *Cluster) replicationProblems() []*Problem {
+	w := systemauth.JudgeReplication(c.AuthReplication, c.datacenters)
+	if w.Message == "" {
+		return nil
+	}
+
+	fix := "raise it to " + w.Advised + ", with a repair after each added replica"
+	if w.NeedsThirdNode {
+		fix = "add a third node to each data centre of two; then " + fix
+	}
+	return []*Problem{{ID: "auth-replication-weak", Severity: "medium", Title: "One node that is down can stop logins",
+		Evidence: []string{w.Message}, Fix: fix, Command: secure}}
+}
+
+// differences names the nodes whose version, settings or ports differ from those of most nodes.
+func (c *Cluster) differences() []*Problem {
+	values := map[string]groups{}
+	for _, n := range c.reached() {
+		traits := map[string]string{"the version": n.Version}
+		if n.Anonymous != nil {
+			traits["a login"] = map[bool]string{true: "not required", false: "required"}[*n.Anonymous]
+		}
+		for _, service := range []probe.Service{probe.CQL, probe.Internode} {
+			if p := n.port(service); p.Address != "" && p.Problem == "" {
+				traits["the "+serviceNames[service]+" port"] = p.describeTLS()
+			}
+		}
+		maps.Copy(traits, n.Settings)
+
+		for trait, value := range traits {
+			if g := values[trait]; value != "" {
+				g.add(value, n.Name)
+				values[trait] = g
+			}
+		}
+	}
+
+	p := &Problem{ID: "nodes-differ", Severity: "medium", Title: "Nodes differ from the others",
+		Fix: "give all nodes the same release and settings, and restart them one at a time"}
+	for _, trait := range slices.Sorted(maps.Keys(values)) {
+		byValue := values[trait].largestFirst()
+		for _, g := range byValue[1:] {
+			p.Evidence = append(p.Evidence, fmt.Sprintf("%s is %s on %s, and %s on %s", trait, g.key, Few(g.members, shownNodes),
+				byValue[0].key, count(len(byValue[0].members), "node")))
+			for _, name := range g.members {
+				p.Nodes = appendNew(p.Nodes, name)
+			}
+		}
+	}
+
+	if len(p.Nodes) == 0 {
+		return nil
+	}
+	return []*Problem{p}
+}

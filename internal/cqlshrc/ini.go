@@ -1,0 +1,74 @@
+package cqlshrc
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+const maxSize = 256 << 10
+
+// section holds values by their keys in lower case.
+type section map[string]string
+
+func invalid(place, problem, remedy string) error {
+	return fault.New(fault.Invalid, "bad-cqlshrc", "%s: %s", place, problem).Do("%s", remedy)
+}
+
+func readINI(path string) (map[string]section, error) {
+	var data []byte
+	f, err := os.Open(path)
+	if err == nil {
+		defer f.Close()
+		data, err = io.ReadAll(io.LimitReader(transform.NewReader(f, unicode.BOMOverride(transform.Nop)), maxSize+1))
+	}
+
+	switch {
+	case err != nil:
+		return nil, fault.Wrap(err, fault.Invalid, "bad-cqlshrc", "cannot read the configuration of cqlsh").Do("check the path")
+	case len(data) > maxSize || bytes.IndexByte(data, 0) >= 0:
+		return nil, invalid(path, "this is not a text file of at most 256 KiB", "name a cqlshrc, saved as UTF-8")
+	}
+	return parseINI(path, string(data))
+}
+
+// parseINI follows Python's configparser, which cqlsh uses: quotes, # and ; inside a value are part of it.
+// It has no values of several lines, because no option for connecting needs one.
+func parseINI(path, text string) (map[string]section, error) {
+	all := map[string]section{}
+	var current section
+
+	for i, line := range strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n") {
+		line = strings.TrimSpace(line)
+		place, end, separator := fmt.Sprintf("%s:%d", path, i+1), strings.Index(line, "]"), strings.IndexAny(line, "=:")
+
+		switch {
+		case line == "" || line[0] == '#' || line[0] == ';':
+		case !utf8.ValidString(line):
+			return nil, invalid(place, "the line is not UTF-8", "save the file as UTF-8")
+		case line[0] == '[' && end > 0:
+			name := strings.ToLower(strings.TrimSpace(line[1:end]))
+			if all[name] == nil {
+				all[name] = section{}
+			}
+			current = all[name]
+		case current == nil || separator < 1:
+			return nil, invalid(place, "the line is neither a [section] nor a key = value below one", "correct or remove the line")
+		default:
+			key := strings.ToLower(strings.TrimSpace(line[:separator]))
+			if _, repeated := current[key]; repeated {
+				return nil, invalid(place, "the section already has this key", "remove one of the two lines")
+			}
+			current[key] = strings.TrimSpace(line[separator+1:])
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,53 @@
+package readiness
+
+import (
+	"time"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Codes of findings about logins.
+const (
+	NoLogin         = "no-login"
+	NoPermissions   = "no-permissions"
+	DefaultPassword = "default-password"
+)
+
+// DefaultPasswordProof says whether the default password works on a node. A refusal counts for a day.
+func DefaultPasswordProof(i *agentv1.InstanceFacts, now time.Time) (works, known bool) {
+	for _, p := range i.GetMigration().GetProofs().GetProofs() {
+		if p.Name != tlschange.NoDefaultPassword {
+			continue
+		}
+		works = p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_LOST
+		kept := p.Result == agentv1.ProtectionResult_PROTECTION_RESULT_KEPT && now.Sub(p.Time.AsTime()) <= 24*time.Hour
+		return works, works || kept
+	}
+	return false, false
+}
+
+// logins reports a default password that works, and a cassandra.yaml without logins or permissions.
+func (j *judge) logins() {
+	i := j.node.Instance
+	if works, _ := DefaultPasswordProof(i, j.now); works {
+		j.add(Concern{Severity: Error, Code: DefaultPassword, Message: "the role cassandra still has the default password",
+			Remedy: "run `csm cluster secure`, or as another superuser `ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false`"})
+	}
+
+	switch file := j.node.File; {
+	case file.GetAuthenticator() == "AllowAllAuthenticator":
+		j.add(Concern{Severity: Error, Code: NoLogin, Message: "clients can read and change all data without a login",
+			Evidence: "authenticator is AllowAllAuthenticator in " + i.GetConfigPath(),
+			Remedy: "once all clients have a login, set authenticator: PasswordAuthenticator and authorizer: CassandraAuthorizer; " +
+				"or run `csm cluster secure`"})
+	case file.GetAuthorizer() == tlschange.NoPermissions:
+		j.add(Concern{Severity: Error, Code: NoPermissions, Message: "every role may do everything",
+			Evidence: "authorizer is AllowAllAuthorizer in " + i.GetConfigPath(),
+			Remedy:   "set authorizer: CassandraAuthorizer and grant each role its access; or run `csm cluster secure`"})
+	}
+
+	if j.node.File != nil {
+		j.unseen("roles and the default password", "they are not in the node's files; `csm examine` reads them", "")
+	}
+}
