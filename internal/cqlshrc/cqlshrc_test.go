@@ -46,6 +46,7 @@ func TestErrorsNameThePlaceButNoValue(t *testing.T) {
 	for text, want := range map[string]string{
 		"password = secret": "cqlshrc:1", "[a]\npassword secret": "cqlshrc:2", "[a]\npassword = secret\npassword = secret": "cqlshrc:3",
 		"[a]\npassword = secret\xe4": "UTF-8", "[connection]\nport = 9042 ; secret": "port", "[authentication]\ncredentials = lost": "lost",
+		"[a]\nusername = ada # secret": "comment",
 	} {
 		_, err := read(t, map[string]string{"cqlshrc": text})
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "secret") {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -15,6 +16,8 @@ import (
 )
 
 const maxSize = 256 << 10
+
+var trailingComment = regexp.MustCompile(`\s[#;]`)
 
 // section holds values by their keys in lower case.
 type section map[string]string
@@ -68,6 +71,9 @@ func parseINI(path, text string) (map[string]section, error) {
 				return nil, invalid(place, "the section already has this key", "remove one of the two lines")
 			}
 			current[key] = strings.TrimSpace(line[separator+1:])
+			if (key == "username" || key == "validate") && trailingComment.MatchString(current[key]) {
+				return nil, invalid(place, "cqlsh would take the comment for a part of the value", "move it to a line of its own")
+			}
 		}
 	}
 	return all, nil

@@ -55,7 +55,7 @@ func (o hello) say(c io.ReadWriter, serverName string) (h serverHello, err error
 	}
 	r := &messageReader{from: c}
 	kind, body, err := r.next()
-	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) { // some servers send no alert
+	if hungUp(err) { // some servers send no alert
 		err = errRefused
 	}
 	if err != nil {
@@ -76,8 +76,13 @@ func (o hello) say(c io.ReadWriter, serverName string) (h serverHello, err error
 		}
 	}
 	h.chain, err = r.readChain()
+	if o.signatures != nil && hungUp(err) { // Java 8 looks for such a key only after its hello
+		err = errRefused
+	}
 	return h, err
 }
+
+func hungUp(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) }
 
 func (h *serverHello) unmarshal(body cryptobyte.String) bool {
 	var session, extensions, data cryptobyte.String

@@ -150,7 +150,7 @@ func CountOpen(ctx context.Context, q state.Querier, now time.Time) (map[[2]stri
 	_, err = state.Collect(ctx, q, func(r state.Scanner) (tenant string, err error) {
 		var rule RuleResult
 		err = r.Scan(&tenant, state.JSON(&rule))
-		for level, n := range (Assessment{Rules: []RuleResult{rule}}).CountOpenIn(nil) {
+		for level, n := range CountOpenIn(Assessment{Rules: []RuleResult{rule}}, nil) {
 			counts[[2]string{tenant, level}] += n
 		}
 		return tenant, err

@@ -125,6 +125,12 @@ func (r *Report) noteUnexamined() {
 		r.addUnknown("replication of roles", cmp.Or(c.whyNoPeers, noSession, "system_schema.keyspaces cannot be read"))
 	}
 	for _, n := range c.reached() {
+		if p := n.port(probe.CQL); p.Address != "" && !p.Confirmed && !n.member && n.Anonymous == nil {
+			r.addUnknown("whether this is Cassandra", n.whyNoSession)
+		}
+		if slices.ContainsFunc(n.Ports, func(p Port) bool { return p.Problem != "" }) {
+			r.addUnknown("further suites and certificates", "a probe ended early; -o json says why, and --probe-timeout may help")
+		}
 		if n.whyNoInternode != "" {
 			r.addUnknown("internode port", n.whyNoInternode)
 		}

@@ -54,7 +54,7 @@ type logins struct {
 func (l *logins) open(ctx context.Context, n *Node, p Port) *cql.Conn {
 	o := cql.Options{Address: p.Address, Driver: "csm-examine", AllowPlaintext: true}
 	presented := false
-	switch lacksCertificate := p.ClientAuth == "required" && l.Certificate == nil; {
+	switch lacksCertificate := (p.ClientAuth == "required" || !p.Confirmed) && l.Certificate == nil; {
 	case lacksCertificate && p.Encryption == probe.TLS:
 		n.whyNoSession = needsCertificate
 		return nil

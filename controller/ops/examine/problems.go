@@ -72,6 +72,10 @@ func newProblem(failures []failure) *Problem {
 	rule := failures[0].rule
 	p := &Problem{ID: rule.ID, Severity: rule.Severity, Title: rule.Problem, Fix: adviceByRule[rule.ID].fix, Command: adviceByRule[rule.ID].command}
 
+	if n := failures[0].node; n != nil && n.before(4) && rule.ID == "node-internode-encrypted" {
+		p.Fix = strings.Replace(p.Fix, " optional: false,", "", 1) // the node would not start with that option
+	}
+
 	var byEvidence groups
 	ports := map[string][]string{}
 	for _, f := range failures {
@@ -89,7 +93,7 @@ func newProblem(failures []failure) *Problem {
 	for _, g := range byEvidence {
 		text := g.key
 		if numbers := ports[g.key]; len(numbers) > 0 {
-			text = "port " + strings.Join(numbers, " and ") + ": " + text
+			text = "port " + strings.Join(numbers, ", ") + ": " + text
 		}
 		if len(g.members) < len(p.Nodes) {
 			text += " (" + Few(g.members, shownNodes) + ")"

@@ -124,6 +124,7 @@ func (n *Node) subject(now time.Time) subject {
 	}
 	instance := &agentv1.InstanceFacts{CassandraVersion: n.Version, Jmx: n.jmx, Observation: o}
 	report := readiness.Judge([]readiness.Node{{Name: n.Name, Instance: instance}}, now).Nodes[0]
+	report.Unseen = append(report.Unseen, readiness.Unseen{What: "certificates", Why: needsHost})
 	maps.Copy(s.facts, facts.OfNode(instance, &report, now))
 	return s
 }

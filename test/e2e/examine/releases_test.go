@@ -127,7 +127,7 @@ func TestANodeWithTLSShowsMoreWithEachCredential(t *testing.T) {
 		}
 
 		expect(t, n, "--fail-on critical", 8, "add a client certificate", "internode: TLS 1.", "asks for a password without TLS",
-			"!plaintext", "!without client certificates", "!optional client certificates")
+			"!ended early", "!plaintext", "!without client certificates", "!optional client certificates")
 		expect(t, n, "--cqlshrc cqlshrc --password-file wrong", 0, "the login as cassandra failed", "CQL: TLS 1.", "!critical")
 		expect(t, n, "--cert me.pem --try-default-password", 0, "critical The role cassandra still has the default password")
 

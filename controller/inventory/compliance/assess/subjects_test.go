@@ -66,6 +66,7 @@ func certificateSubject(changes ...itemChange) *Subject {
 		change(&item)
 	}
 	s := &Subject{Kind: catalog.Certificate, Facts: catalog.Facts{}, Targets: map[string]string{}}
+	i.KeySince = i.Certificate.NotBefore
 	describeItem(s, item, statetest.Start)
 	return s
 }
@@ -114,7 +115,7 @@ func TestWhatTheBaselineFindsInACertificate(t *testing.T) {
 	}{
 		"sound":                       {[]itemChange{inStore}, ""},
 		"expired in a store":          {[]itemChange{valid(90*day, 0), inStore}, "not-expired"},
-		"expired on a port":           {[]itemChange{valid(90*day, -day), onPort, unmanaged}, "not-expired"},
+		"expired on a port":           {[]itemChange{valid(90*day, -day), onPort, unmanaged}, "not-expired not-revoked?"},
 		"expired, without its key":    {[]itemChange{valid(90*day, -day), inTruststore}, ""},
 		"22 days of a year left":      {[]itemChange{valid(343*day, 22*day), inFile}, ""},
 		"21 days of a year left":      {[]itemChange{valid(344*day, 21*day), inFile}, "renewed-in-time"},
@@ -133,8 +134,8 @@ func TestWhatTheBaselineFindsInACertificate(t *testing.T) {
 		"two years with a leap day":   {[]itemChange{valid(10*time.Minute, 731*day)}, ""},
 		"a day longer":                {[]itemChange{valid(0, 732*day)}, "lifetime"},
 		"a CA for twenty years":       {[]itemChange{valid(0, 7300*day), isCA}, ""},
-		"self-signed on a port":       {[]itemChange{selfSigned, onPort, unmanaged}, "from-ca"},
-		"self-signed, and not served": {[]itemChange{selfSigned, inFile, unmanaged}, ""},
+		"self-signed on a port":       {[]itemChange{selfSigned, onPort, unmanaged}, "from-ca not-revoked?"},
+		"self-signed, and not served": {[]itemChange{selfSigned, inFile, unmanaged}, "not-revoked?"},
 	} {
 		if got := verdict(t, certificateSubject(c.changes...)); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

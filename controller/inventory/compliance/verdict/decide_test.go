@@ -8,6 +8,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 )
 
+const day = 24 * time.Hour
+
 func TestAControlNeedsRecentRulesAndAValidAttestation(t *testing.T) {
 	t.Parallel()
 	now := statetest.Start
@@ -31,7 +33,7 @@ func TestAControlNeedsRecentRulesAndAValidAttestation(t *testing.T) {
 		for _, id := range control.Rules {
 			a.Rules = append(a.Rules, RuleResult{ID: id, Result: Result(id)})
 		}
-		a.AsOf(now, Attestations{{statement: ControlResult{Manual: "training"}.Statement()}: {ExpireTime: now.Add(c.attestedFor)}})
+		a.AsOf(now, Attestations{{Statement: ControlResult{Manual: "training"}.Statement()}: {ExpireTime: now.Add(c.attestedFor)}})
 		if got := a.Profiles[0].Controls[0]; !strings.HasPrefix(string(got.Result)+" "+got.Reason, c.want) {
 			t.Errorf("%+v: got %+v", c, got)
 		}

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"net"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"strconv"
@@ -100,7 +101,7 @@ func (f *fixture) expectLogins(want int) {
 
 func TestASoundClusterIsFoundFromOneNodeAndOnlyRead(t *testing.T) {
 	f := start(t, sound)
-	f.expect(login+"--fail-on low", 0, "contacting 127.0.0.1", "shop shows no problem", "Examined 3 nodes", "0 not met", "revocation:")
+	f.expect(login+"--fail-on low", 0, "contacting 127.0.0.1", "shop shows no problem", "Examined 3 nodes", "0 not met", "revocation:", "key files")
 	f.expectLogins(3)
 
 	for _, statement := range f.Nodes[0].Asked() {

@@ -49,6 +49,7 @@ func Command(a *cli.App) *cobra.Command {
 		Short: "Show how safe a Cassandra cluster is; needs no controller and changes nothing",
 		Long: "examine finds the cluster's nodes, and probes their CQL, internode and JMX ports. With a login, it also\n" +
 			"reads the running settings and the roles. It needs no controller or agent, and changes nothing.\n" +
+			"A node with TLS logs a few refused handshakes as errors.\n" +
 			"Here, --ca-file names Cassandra's CAs, and --cert and --key a client certificate for CQL.",
 		Example: "  csm examine 10.0.0.1\n  csm examine db1.example.net --user admin --ca-file ca.pem --out report.pdf\n" +
 			"  csm examine --cqlshrc ~/.cassandra/cqlshrc --fail-on high -o json"}}

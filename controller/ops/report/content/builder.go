@@ -154,9 +154,9 @@ func (q *Query) groups(ctx context.Context, r Reader, s *document.ReportSection)
 	total := func(key string) float64 { return math.Round(totals[key]*1000) / 1000 }
 	for _, key := range keys {
 		if by.Type == document.Number && key != "(none)" {
-			s.Table.Add(numbers[key], key.Total())
+			s.Table.Add(numbers[key], total(key))
 		} else {
-			s.Table.Add(key, key.Total())
+			s.Table.Add(key, total(key))
 		}
 	}
 	if by.Type == document.Time {

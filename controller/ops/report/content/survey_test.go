@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -79,10 +80,10 @@ func TestPortsThatAcceptTheSameShareARowAndAPartialListSaysSo(t *testing.T) {
 		ports = append(ports, describePort(inventory.Port{Host: host, Address: "192.0.2.1:443", Result: probe.Result{
 			Encryption: probe.Optional, Protocols: []string{"TLS 1.3"}, Exhaustive: true, Suites: []string{"TLS_AES_128_GCM_SHA256"}}}))
 	}
-	sections := sections.Ports(ports)
+	parts := sections.Ports(ports)
 	want := "[[192.0.2.1:443\nshop.test at 192.0.2.1:443 plaintext\nTLS 1.3 TLS_AES_128_GCM_SHA256\n(others not tried)]]"
-	if got := fmt.Sprint(sections[0].Table.Rows); got != want || len(sections[1].Table.Rows) != 2 {
-		t.Errorf("printed %q, attached %v", got, sections[1].Table.Rows)
+	if got := fmt.Sprint(parts[0].Table.Rows); got != want || len(parts[1].Table.Rows) != 2 {
+		t.Errorf("printed %q, attached %v", got, parts[1].Table.Rows)
 	}
 }
 
