@@ -98,6 +98,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 	if err := protection.Forget(a, name); err != nil {
 		return err
 	}
+	if err := record.ForgetFormerRoles(a, name); err != nil {
+		return err
+	}
 	return deleteResource(a, "clusters", name)
 }
 
