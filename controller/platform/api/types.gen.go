@@ -1748,6 +1748,7 @@ type InstallIssuerRequest struct {
 }
 
 type Instance struct {
+	Allows           []string  `json:"allows,omitzero"` // what agent.yaml allows: edit, restart and, in a cluster with protections, repair
 	BroadcastAddress string    `json:"broadcastAddress,omitzero"`
 	ClusterName      string    `json:"clusterName,omitzero"`
 	ConfigPath       string    `json:"configPath,omitzero"`

@@ -66,7 +66,7 @@ func certificateSubject(changes ...itemChange) *Subject {
 		change(&item)
 	}
 	s := &Subject{Kind: catalog.Certificate, Facts: catalog.Facts{}, Targets: map[string]string{}}
-	i.KeySince = i.Certificate.NotBefore
+	item.KeySince = item.Certificate.NotBefore
 	describeItem(s, item, statetest.Start)
 	return s
 }
