@@ -21,7 +21,7 @@ type advice struct {
 	topic string
 	// fix cures a failure by hand, and command with CSM.
 	fix, command string
-	// causes are the rules whose fix also cures this one. A cause has no causes of its own that this list lacks.
+	// causes are the rules whose fix also cures this one. The causes of a cause must precede it.
 	causes string
 }
 
