@@ -92,7 +92,13 @@ func (r revocable) settle(a *state.Apply, name string, why Reason) error {
 	return nil
 }
 
+// CompromiseSignal is signalled whenever a revocation blocks a key, since the migration CompromiseSignals.
+const CompromiseSignal, CompromiseSignals = "system/compromisedKeys", 9920
+
 func (r revocable) block(a *state.Apply) error {
+	if a.InForce(CompromiseSignals) {
+		a.Touch(state.Signalled, CompromiseSignal)
+	}
 	if !a.InForce(BlocksByTenant) {
 		return r.blockEverywhere(a)
 	}

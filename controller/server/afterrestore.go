@@ -31,7 +31,7 @@ var afterRestore = map[string]restorePolicy{
 	"migration":   {waits: "migrations", refused: "startMigration secureMigration setMigrationLogins resumeMigration backMigration"},
 	"outbox":      {waits: "deletions in the ledger's keyspace"},
 	"push":        {waits: "pushes that no renewal needs"},
-	"refresh":     {waits: "self-renewals of applications", refused: "issueSelfRenewal confirmSelfRenewal"},
+	"refresh":     {waits: "self-renewals of applications", refused: "issueSelfRenewal"},
 	"rollout":     {waits: "rollouts", refused: "startRollout resumeRollout rollbackRollout"},
 	"rotation":    {waits: "rotations", refused: "startRotation resumeRotation retireRotation rollbackRotation"},
 	"systemca":    {waits: "the rotation of the system CA", refused: "startSystemRotation retireSystemRotation"},

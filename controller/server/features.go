@@ -17,6 +17,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databaseapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/firstroles"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder/holderapi"
 	"github.com/cassandra-security-manager/csm/controller/apps/jit"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh/refreshapi"
@@ -91,7 +93,7 @@ var features = []struct {
 	{state.Module{Name: "tracing"}, func(s Services) feature.Feature { return s.Traces.Feature() }},
 	{authority.Module(), Services.authority},
 	{rules.Module(), Services.rules},
-	{ledger.Module(authority.Issuers{}, sealing.Guard, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard),
+	{ledger.Module(authority.Issuers{}, sealing.Guard, rules.Guard(move.Guard), tenant.Guard, acme.Guard, outbox.Guard, holder.Guard),
 		Services.issuance},
 	{serverkeys.Module(), nil},
 	{acme.Module(), Services.acme},
@@ -142,6 +144,7 @@ var features = []struct {
 	{refresh.Module(), func(s Services) feature.Feature {
 		return refreshapi.Feature(&refresh.Service{Env: s.Env, Issuance: s.Issuance, Ledger: s.Ledger})
 	}},
+	{holder.Module(), func(s Services) feature.Feature { return holderapi.Feature(s.Env, s.Ledger, s.Issuance) }},
 	{jit.Module(), Services.temporaryAccess},
 	{review.Module(), Services.accessReviews},
 	{activity.Module(), func(s Services) feature.Feature { return activityapi.Feature(s.Env, s.Database) }},

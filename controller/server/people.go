@@ -6,12 +6,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access/login"
 	"github.com/cassandra-security-manager/csm/controller/access/person"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ops/report"
 )
 
 // holdings are all places that store the subject of a user for more than the record.
-var holdings = person.Holdings{access.Holding, approval.Holding, bundle.Holding(database.End), report.Holding,
+var holdings = person.Holdings{access.Holding, approval.Holding, bundle.Holding(database.End), report.Holding, holder.Holding,
 	{Rename: person.RenameBy(
 		`UPDATE access_requests SET requester = ?2 WHERE requester = ?1`,
 		`UPDATE scans SET owner = ?2 WHERE owner = ?1`,

@@ -131,7 +131,8 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
 		Directories: s.ldapDirectories()})
 	s.apiPort = s.newAPIPort()
-	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login}
+	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login,
+		Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
 	for _, wire := range []func(*Services) error{wireKeyHolders, wireArchive, wireBackups} {
 		if err := wire(&s); err != nil {
 			return Services{}, err

@@ -1,7 +1,7 @@
 // Package atomicfile writes files atomically and durably. After a crash, a full disk or a power loss, a file has its
 // old or its new content, never a part. Once a call returns, the content is on disk.
 //
-// It does not manage the owners and labels of other programs' files. agent/install, which writes into Cassandra's
+// It replaces one file at a time. agent/install, which writes into Cassandra's
 // folders, has its own transaction.
 package atomicfile
 
@@ -18,7 +18,7 @@ func Replace(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, os.Rename)
 }
 
-// Update replaces the content of an existing file, and keeps its mode and owner. It follows symbolic links.
+// Update replaces the content of an existing file, and keeps its mode and owner, and on Linux its ACL and labels. It follows symbolic links.
 func Update(path string, data []byte) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -30,6 +30,9 @@ func Update(path string, data []byte) error {
 	}
 	return write(path, data, old.Mode().Perm(), func(from, to string) error {
 		if err := keepOwner(from, old); err != nil {
+			return err
+		}
+		if err := keepAttributes(from, path); err != nil {
 			return err
 		}
 		return os.Rename(from, to)

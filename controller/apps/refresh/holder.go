@@ -10,18 +10,24 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// Holder is a certificate that may renew itself.
+// Holder is a certificate at a location that asks about its renewal.
 type Holder struct {
+	// Name is the full name of its record. It is empty until the upgrade is finalized.
+	Name string
+	// Refusal says why it may not renew. It may then only be passed to Report and NoteRefusal.
+	Refusal error
 	// RenewTime has passed if the certificate's issuer no longer signs for this holder.
 	RenewTime time.Time
 	// Anchors are the CAs that the holder should trust, in DER.
@@ -35,44 +41,81 @@ type Holder struct {
 	// bundle and version are zero unless the certificate is a bundle's.
 	bundle  bundle.Bundle
 	version bundle.Version
+
+	application, location string
+	lineage               holder.Lineage
+	// stored is zero until its first contact is recorded.
+	stored  holder.Holder
+	restore restored.Status
+	// lost is set if a restore has lost the certificate.
+	lost bool
 }
 
-// Holder returns the holder of a certificate, or why it may not renew. cluster is a full name whose CAs it also wants to
-// trust, or empty. A bundle has its own cluster.
-func (s *Service) Holder(ctx context.Context, name, cluster string) (*Holder, error) {
-	record, err := s.Ledger.Get(ctx, name)
+// Contact is what a holder has sent.
+type Contact struct {
+	// Certificate is the full name of Leaf, whose key the caller has proved.
+	Certificate string
+	Leaf        *x509.Certificate
+	// Location is empty for a csm of an earlier release.
+	Location string
+	// Cluster is a full name whose CAs it also wants to trust, or empty. A bundle has its own cluster.
+	Cluster string
+}
+
+// Holder returns the holder of a certificate, also one that may not renew.
+func (s *Service) Holder(ctx context.Context, c Contact) (h *Holder, err error) {
+	h, relative := &Holder{leaf: c.Leaf, location: c.Location}, c.Certificate
+	h.record, err = s.Ledger.Get(ledger.OptionalBodies(ctx), c.Certificate)
+	if h.lost = fault.Is(err, fault.NotFound); h.lost {
+		h.record, relative, err = s.rebuildRecord(ctx, c.Certificate, c.Leaf)
+	}
 	if err != nil {
 		return nil, err
 	}
-	h := &Holder{record: record, RenewTime: record.RenewAt}
-	if h.leaf, err = record.Parsed(); err != nil {
-		return nil, err
+	h.RenewTime, h.Refusal = h.record.RenewAt, s.checkNotRevoked(ctx, h.record)
+	if relative == "" {
+		h.Refusal = cmp.Or(h.Refusal, errUnknown(h.record.Tenant))
 	}
-	if err := s.checkNotRevoked(ctx, record); err != nil {
-		return nil, err
-	}
+
 	return h, s.Store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		now := s.Clock.Now()
-		if _, id, ok := bundlefile.BundleOf(h.leaf); ok {
-			err = h.readBundle(ctx, q, bundle.Name(record.Tenant, id), now)
-		} else {
-			err = h.readApplication(ctx, q, cluster, now)
-		}
-		if err != nil {
+		h.Refusal = cmp.Or(h.Refusal, h.readTerms(ctx, q, c.Cluster, s.Clock.Now()))
+		if h.restore, err = restored.Read(ctx, q); err != nil || !s.Store.InForce(holder.Schema) {
 			return err
 		}
-		return h.readIssuer(ctx, q)
+		if h.lost && h.restore.Held { // the renewal would be refused
+			h.RenewTime = h.record.NotAfter
+		}
+
+		if err := h.readLineage(ctx, q, relative); err != nil {
+			return err
+		}
+		h.Refusal = cmp.Or(h.Refusal, h.lineage.Check(ctx, q))
+		return nil
 	})
 }
 
-// checkNotRevoked looks at all certificates of the holder, because a thief may have renewed the one that is revoked.
+// readTerms finds the CA, lifetime and anchors of the next certificate, or why there is none.
+func (h *Holder) readTerms(ctx context.Context, q state.Querier, cluster string, now time.Time) (err error) {
+	if _, id, ok := bundlefile.BundleOf(h.leaf); ok {
+		err = h.readBundle(ctx, q, bundle.Name(h.record.Tenant, id), now)
+	} else {
+		err = h.readApplication(ctx, q, cluster, now)
+	}
+	if err != nil {
+		return err
+	}
+	return h.readIssuer(ctx, q)
+}
+
+// checkNotRevoked looks at all certificates of the key, because the renewals of earlier releases have no lineage.
 func (s *Service) checkNotRevoked(ctx context.Context, c *ledger.Certificate) error {
 	revoked, more, err := s.Ledger.List(ledger.OptionalBodies(ctx),
 		ledger.Filter{Tenant: c.Tenant, Key: c.KeySHA256, State: ledger.Revoked}, ledger.Page{Size: 1000})
 	if c.State == ledger.Revoked || more != "" ||
-		slices.ContainsFunc(revoked, func(o ledger.Certificate) bool { return o.Subject == c.Subject && o.Reason != ledger.Superseded }) {
-		return fault.New(fault.Refused, "certificate-revoked", "a certificate of %s with this key is revoked", c.Subject).
-			Do("get a new bundle, or a certificate for a new key")
+		slices.ContainsFunc(revoked, func(o ledger.Certificate) bool {
+			return o.Reason == ledger.KeyCompromise || o.Subject == c.Subject && o.Reason != ledger.Superseded
+		}) {
+		return holder.ErrRevoked()
 	}
 	return err
 }
@@ -82,6 +125,7 @@ func (h *Holder) readBundle(ctx context.Context, q state.Querier, name string, n
 		return err
 	}
 	b := h.bundle
+	h.application = b.Application
 	i := slices.IndexFunc(b.Versions, func(v bundle.Version) bool { return slices.Contains(h.record.Names.URIs, v.Identity) })
 	if i < 0 {
 		return noApplication()
@@ -114,6 +158,7 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 	if i < 0 || h.leaf.IsCA || h.record.Node != "" || h.record.Identity != "" {
 		return noApplication()
 	}
+	h.application = all[i].Name
 	h.authority = cmp.Or(all[i].Authority, resource.Parent(h.record.Issuer))
 	h.validity = h.leaf.NotAfter.Sub(h.leaf.NotBefore) - authority.Backdate
 	if err := h.checkAllowed(all[i]); err != nil {

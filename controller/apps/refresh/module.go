@@ -1,7 +1,7 @@
 // Package refresh lets the holder of an application's certificate renew it, with no other credential.
 //
-// A renewal keeps the key, the subject and the names, so it gives nothing but time. The application must allow it. The
-// package has no table: the key links the certificates of one holder, and revoking one of them stops the renewal of all.
+// A renewal keeps the subject and the names, so it gives nothing but time and a new key. The application must allow it.
+// Package holder stores who renews what.
 package refresh
 
 import (

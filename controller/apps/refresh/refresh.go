@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -18,7 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// maxValid limits the unexpired certificates that renewals make for one key.
+// maxValid limits the unexpired certificates that renewals make for one key or lineage.
 const maxValid = 100
 
 // Service renews certificates for their holders.
@@ -28,35 +29,40 @@ type Service struct {
 	Ledger   ledger.Ledger
 }
 
-// Issue returns the next certificate's chain in DER. A repeat returns the same one, so a lost answer or a full disk costs
-// nothing, and hosts with copies of one file stay alike.
-func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte, actor string) ([][]byte, error) {
+// Issue returns the next certificate's chain in DER. A repeat with the same key returns the same one.
+func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte) ([][]byte, error) {
 	asked, err := certificate.ParseTLSRequest(csr)
 	if err != nil {
 		return nil, err
 	}
-	if !bytes.Equal(asked.RawSubjectPublicKeyInfo, h.leaf.RawSubjectPublicKeyInfo) || !bytes.Equal(asked.RawSubject, h.leaf.RawSubject) ||
-		len(asked.Extensions) > 0 {
+	newKey := !bytes.Equal(asked.RawSubjectPublicKeyInfo, h.leaf.RawSubjectPublicKeyInfo)
+	if newKey && h.Name == "" || !bytes.Equal(asked.RawSubject, h.leaf.RawSubject) || len(asked.Extensions) > 0 {
 		return nil, fault.New(fault.Invalid, "not-a-renewal", "the request differs from the certificate that it renews").
-			Do("send a request with the same key and subject, and without extensions")
+			Do("send a request with the same subject and without extensions; a new key needs a finalized upgrade")
 	}
-	old := h.record
-	_, more, err := s.Ledger.List(ledger.OptionalBodies(ctx),
-		ledger.Filter{Tenant: old.Tenant, Key: old.KeySHA256, ExpiresAfter: s.Clock.Now()}, ledger.Page{Size: maxValid})
-	if err != nil {
+	if err := s.checkCount(ctx, h); err != nil {
 		return nil, err
 	}
-	if more != "" && s.Clock.Now().Before(h.RenewTime) {
-		return nil, fault.New(fault.Exhausted, "too-many-renewals", "this key has more than %d unexpired certificates", maxValid).
-			Do("renew only when it is due")
+
+	old := h.record
+	id := []byte(old.Name + " " + h.authority)
+	if newKey {
+		id = append(id, asked.RawSubjectPublicKeyInfo...)
 	}
-	r := issuance.Request{RequestID: fmt.Sprintf("%x", sha256.Sum256([]byte(old.Name+" "+h.authority))), Actor: actor, Tenant: old.Tenant,
+	r := issuance.Request{RequestID: fmt.Sprintf("%x", sha256.Sum256(id)), Actor: old.Name, Tenant: old.Tenant,
 		Authority: h.authority, Region: s.Region, Template: old.Template, CSR: csr, FromCSR: true, Subject: h.leaf.Subject.CommonName,
 		Names: certificate.OfCertificate(h.leaf), Reserved: h.version.Identity, Validity: h.validity, Due: old.NotAfter,
 		ServerOnly: slices.Equal(h.leaf.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})}
 	if state.OnlyTries(ctx) {
 		_, err := s.Issuance.Validate(ctx, r)
 		return nil, err
+	}
+
+	if h.Name != "" { // holder.Guard takes the lineage from the record
+		if err := s.recordContact(ctx, h, &clusterv1.RecordHolder{}); err != nil {
+			return nil, err
+		}
+		r.Actor, r.SerialTag = h.actor(), h.lineage.Tag()
 	}
 	issued, err := s.Issuance.Issue(ctx, r)
 	if fault.HasReason(err, "validity-too-long") || fault.HasReason(err, "validity-too-short") { // the template has changed
@@ -69,8 +75,51 @@ func (s *Service) Issue(ctx context.Context, h *Holder, csr []byte, actor string
 	return issued.Chain, nil
 }
 
-// AwaitsConfirmation reports whether the record of a bundle is behind its holder.
+// checkCount limits renewals that are not due.
+func (s *Service) checkCount(ctx context.Context, h *Holder) error {
+	now := s.Clock.Now()
+	if !now.Before(h.RenewTime) {
+		return nil
+	}
+
+	ofKey, err := s.validOfKey(ctx, h)
+	if err != nil {
+		return err
+	}
+	ofLineage, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		return h.lineage.Valid(ctx, q, now)
+	})
+	if max(len(ofKey), len(ofLineage)) > maxValid {
+		return fault.New(fault.Exhausted, "too-many-renewals", "these files have more than %d unexpired certificates", maxValid).
+			Do("renew only when it is due")
+	}
+	return err
+}
+
+func (s *Service) validOfKey(ctx context.Context, h *Holder) ([]ledger.Certificate, error) {
+	found, _, err := s.Ledger.List(ledger.OptionalBodies(ctx),
+		ledger.Filter{Tenant: h.record.Tenant, Key: h.record.KeySHA256, ExpiresAfter: s.Clock.Now()}, ledger.Page{Size: maxValid + 1})
+	return found, err
+}
+
+// WantsNewKey is false if the key also has a certificate for another purpose, which may need the same key file.
+func (s *Service) WantsNewKey(ctx context.Context, h *Holder) (bool, error) {
+	ofKey, err := s.validOfKey(ctx, h)
+	return h.Name != "" && !slices.ContainsFunc(ofKey, func(c ledger.Certificate) bool {
+		return c.State == ledger.Active && (c.Subject != h.record.Subject || c.Template != h.record.Template)
+	}), err
+}
+
+// AwaitsConfirmation reports whether Confirm would record anything.
 func (s *Service) AwaitsConfirmation(ctx context.Context, h *Holder) (bool, error) {
+	if h.recordBehind(s.Clock.Now()) {
+		return true, nil
+	}
+	return s.bundleBehind(ctx, h)
+}
+
+// bundleBehind reports whether the record of a bundle is behind its holder.
+func (s *Service) bundleBehind(ctx context.Context, h *Holder) (bool, error) {
 	switch h.version.Certificate {
 	case "":
 		return false, nil
@@ -83,12 +132,23 @@ func (s *Service) AwaitsConfirmation(ctx context.Context, h *Holder) (bool, erro
 
 // Confirm records that the application uses the holder's certificate, and trusts the CAs with these SHA-256 sums in hex. Only
 // this extends a bundle, so alerts and rotations see what is installed and not what was issued.
-func (s *Service) Confirm(ctx context.Context, h *Holder, trusted []string, actor string) error {
-	if behind, err := s.AwaitsConfirmation(ctx, h); !behind {
+func (s *Service) Confirm(ctx context.Context, h *Holder, trusted []string) error {
+	if err := s.extendBundle(ctx, h, trusted); err != nil || !h.recordBehind(s.Clock.Now()) {
 		return err
 	}
+	return s.recordContact(ctx, h, &clusterv1.RecordHolder{Confirmed: true})
+}
+
+func (s *Service) extendBundle(ctx context.Context, h *Holder, trusted []string) error {
+	if behind, err := s.bundleBehind(ctx, h); !behind {
+		return err
+	}
+	if h.restore.Held { // the bundle may have been revoked after the backup
+		return restored.ErrHeld()
+	}
+
 	c := h.record
-	_, err := s.Log.Propose(ctx, state.Proposal{Actor: actor, Tenant: c.Tenant, Command: &clusterv1.ExtendBundleVersion{
+	_, err := s.Log.Propose(ctx, state.Proposal{Actor: h.actor(), Tenant: c.Tenant, Command: &clusterv1.ExtendBundleVersion{
 		Name: h.bundle.Name, Number: h.version.Number, Previous: h.version.Certificate, Certificate: c.Name,
 		Authority: resource.Parent(c.Issuer), NotAfterMs: c.NotAfter.UnixMilli(),
 		// Alerts start at this time. The holder gets a tenth of the remaining lifetime to renew without one.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 const (
@@ -79,6 +80,10 @@ func (c *Catalog) rememberOwners(i ExpiringItem) {
 
 // AlertOwners returns the owners of the item whose expiry an alert announces.
 func (c *Catalog) AlertOwners(ctx context.Context, alertType, name string) ([]string, error) {
+	if resource.Segment(name, "applications") != "" {
+		return c.holderOwners(ctx, name)
+	}
+
 	items, err := c.Items(ctx, func(k Kind) bool {
 		return alertType == "expires-soon" && k.Alert != "" || alertType == "bundle-expires" && k.Name == bundle ||
 			alertType == "served-certificate-expires" && k.Name == port

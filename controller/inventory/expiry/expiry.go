@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
@@ -72,6 +73,9 @@ type Catalog struct {
 	Authorities *authority.Authorities
 	APIPort     *apitls.Port
 	Login       login.Config
+	Ledger      ledger.Ledger
+	// Files holds the paths of the certificates in the configuration, by their keys.
+	Files map[string]string
 
 	mu sync.Mutex
 	// owners remembers whom Conditions has warned, by resource. The end of an alert is sent after its resource is deleted.

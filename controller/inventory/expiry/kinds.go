@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -20,7 +21,7 @@ const (
 	newestIssued = `(SELECT tenant, subject, template, sha256, actor, max(not_after) AS not_after FROM (
 		SELECT tenant, subject, template, sha256, actor, not_after FROM certificates
 		WHERE not_after > (SELECT now FROM at) - 7 * 86400000 AND state = 'active' AND node = '' AND identity = '' AND tenant <> ''
-		AND sha256 NOT IN (SELECT sha256 FROM issuers) ORDER BY not_after LIMIT 50000)
+		AND sha256 NOT IN (SELECT sha256 FROM issuers) AND NOT ` + holder.Held + ` ORDER BY not_after LIMIT 50000)
 		GROUP BY tenant, template, iif(subject = '', sha256, subject))`
 	ofGateway = `template = 'server' AND instr(subject || ',', 'CN=' || g.host || ',') = 1
 		AND g.cluster LIKE 'tenants/' || c.tenant || '/%'`
@@ -43,7 +44,7 @@ func selectKeys(start, where string) string {
 }
 
 // Kinds lists everything that expires.
-var Kinds = slices.Concat(certificateKinds, credentialKinds, exceptionKinds)
+var Kinds = slices.Concat(certificateKinds, connectionKinds, credentialKinds, exceptionKinds)
 
 // KindNamed returns a kind, and whether it exists.
 func KindNamed(name string) (Kind, bool) {
@@ -75,10 +76,10 @@ var certificateKinds = []Kind{
 	{Name: "application", Permission: "certificate:list", Columns: "certificates.not_after", RenewedBy: ByPerson,
 		Remedy: "issue it again, unless a program does; `csm inventory list -T {tenant}` lists them all",
 		Query: `SELECT 'tenants/' || tenant || '/certificates/' || lower(hex(sha256)),
-		iif(subject = '', lower(hex(substr(sha256, 1, 6))), subject) || ', the first certificate of an application',
-		0, min(not_after), 0, '' FROM ` + newestIssued + ` c WHERE actor NOT LIKE 'spiffe://%/controller/%'
+		subject, 0, not_after, 0, '' FROM ` + newestIssued + ` c WHERE actor NOT LIKE 'spiffe://%/controller/%'
 		AND substr(subject, 1, instr(subject || ',', ',') - 1) NOT IN (SELECT 'CN=' || role FROM bundle_versions)
-		AND NOT EXISTS (SELECT 1 FROM gateways g WHERE ` + ofGateway + `) GROUP BY tenant`},
+		AND NOT EXISTS (SELECT 1 FROM gateways g WHERE ` + ofGateway + `) ORDER BY not_after, sha256`, read: (*Catalog).applications},
+	{Name: holderKind, Permission: "holder:list", Columns: "holders.not_after_ms", read: (*Catalog).applicationHolders},
 	{Name: "file", Permission: "inventory:list", Columns: "found_certificates.not_after", RenewedBy: ByPerson,
 		Remedy: "`csm inventory list --status unmanaged -T {tenant}` lists them all",
 		Query: `SELECT 'tenants/' || tenant || '/inventory/' || lower(hex(sha256)),

@@ -42,7 +42,7 @@ func (s *api) listItems(ctx context.Context, in *struct{ rest.List }) (*rest.Pag
 }
 
 func position(i expiry.ExpiringItem) string {
-	return i.ExpireTime.UTC().Format(time.RFC3339) + " " + i.Kind + " " + i.Resource
+	return i.ExpireTime.UTC().Format(time.RFC3339) + " " + i.Kind + " " + i.Resource + " " + i.Label
 }
 
 // ownKinds need no permission if they are the caller's, who is their first owner.

@@ -3,10 +3,13 @@ package notify
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/sender"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 const (
@@ -23,12 +26,15 @@ func (n *Notifier) Judged(err error) error {
 	return err
 }
 
-// beat sends a heartbeat if health was judged in the last minute, and a majority answers now. A beat is never queued,
-// because a late one would hide an outage.
+// beat sends a heartbeat if health was judged in the last minute, a majority answers now, and alerts can be delivered. A beat is
+// never queued, because a late one would hide an outage.
 func (w *worker) beat(ctx context.Context) (sent bool, err error) {
 	now := w.Clock.Now()
 	if now.Sub(time.Unix(0, w.judged.Load())) > beatEvery {
 		return false, nil
+	}
+	if channels, err := Channels.All(ctx, w.Store); err != nil || alertsBlocked(channels) {
+		return false, err
 	}
 	proof, cancel := context.WithTimeout(ctx, quorumTimeout)
 	defer cancel()
@@ -60,4 +66,30 @@ func (w *worker) stepHeartbeat(ctx context.Context) time.Duration {
 		w.Logger.Warn("failed to store the result of a heartbeat", "channel", w.channel.Name, "error", err)
 	}
 	return pause
+}
+
+// alertsBlocked reports whether a channel fails, and no working channel would deliver the alert about that. A SIEM does not stand
+// in for a channel that people read. A tenant's failure counts only if no channel works, so that it cannot page the system's staff.
+func alertsBlocked(all []Channel) bool {
+	var working, failing []Channel
+	for _, c := range all {
+		switch {
+		case c.kind() == sender.Heartbeat:
+		case c.Problem == "":
+			working = append(working, c)
+		default:
+			failing = append(failing, c)
+		}
+	}
+
+	return slices.ContainsFunc(failing, func(f Channel) bool {
+		return !slices.ContainsFunc(working, func(w Channel) bool { return f.tenant() != "" || w.announcesFailureOf(f) })
+	})
+}
+
+func (c Channel) announcesFailureOf(other Channel) bool {
+	e := alert.Raised.On(other.Name).With(alert.DetailType, channelFailing.Type)
+	e.Severity = events.High
+	return c.tenant() == "" && (!c.kind().IsSIEM() || other.kind().IsSIEM()) &&
+		slices.ContainsFunc(c.Spec.Rules, func(r *clusterv1.ChannelRule) bool { return len(r.Owners) == 0 && matches(r, e) })
 }

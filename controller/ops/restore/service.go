@@ -88,8 +88,12 @@ func (s Service) Report(ctx context.Context) (RestoreReport, error) {
 			r.Version += fmt.Sprintf(" %s %s %x", f.Cluster, f.Authority, f.Retired)
 		}
 	}
+	holders, err := s.holderFindings(ctx, status)
+	if err != nil {
+		return r, err
+	}
 	roles, err := s.compareRoles(ctx)
-	r.Differences = slices.Concat(s.newerBackups(ctx, status), r.Differences, roles, s.storeFindings(ctx))
+	r.Differences = slices.Concat(s.newerBackups(ctx, status), r.Differences, roles, holders, s.storeFindings(ctx))
 	return r, err
 }
 

@@ -52,7 +52,8 @@ func (s *api) admit(ctx context.Context, c *rest.Call, next func() error) error 
 	switch {
 	case t.State == tenant.Deleted && c.Operation != "deleteTenant": // its retry gets the recorded outcome
 		return t.Refusal()
-	case t.State == tenant.Suspended && c.Method != http.MethodGet && !urgent && !worksWhileSuspended(ctx, c):
+	case t.State == tenant.Suspended && c.Method != http.MethodGet && !urgent && c.Operation != "reportSelfRenewal" &&
+		!worksWhileSuspended(ctx, c):
 		return t.Refusal()
 	}
 	if !urgent && c.Name != t.Name() { // an administrator must be able to raise the limit

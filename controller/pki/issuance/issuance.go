@@ -77,6 +77,8 @@ type Request struct {
 	OnlyCommonName bool
 	// ServerOnly leaves out the template's other usages, so that the certificate cannot log in anywhere.
 	ServerOnly bool
+	// SerialTag goes into the serial number. It must never come from user input.
+	SerialTag SerialTag
 	// Own marks a certificate that CSM itself serves. It never waits for the ledger's ring.
 	Own bool
 	// Examined, if not nil, is called once the request has passed its checks. The remaining steps may wait for the

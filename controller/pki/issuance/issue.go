@@ -173,7 +173,7 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 	}
 	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
 		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason,
-		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn,
+		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn, serialTag: r.SerialTag,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task, Own: r.Own}}
 	if r.FromCSR {
@@ -230,6 +230,7 @@ type order struct {
 	validity          time.Duration
 	due               time.Time
 	actor, reason     string
+	serialTag         SerialTag
 	record            *clusterv1.RecordCertificate
 	// ruledIn is the region that templates and policies saw, or empty if they name none.
 	ruledIn string
@@ -392,6 +393,7 @@ func (s *Issuance) buildLeaf(ctx context.Context, o order, i *authority.Issuer, 
 	if err != nil {
 		return signedLeaf{}, err
 	}
+	o.serialTag.writeTo(serial)
 	ski, err := authority.KeyID(o.parsedRequest.spki)
 	if err != nil {
 		return signedLeaf{}, err

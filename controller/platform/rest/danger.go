@@ -69,6 +69,27 @@ func (s *API) Dangerous(d Danger, operationIDs ...string) {
 	}
 }
 
+// DescribeAlso adds effects to the plans of dangerous operations of earlier features. The plans' hashes stay the same.
+func (s *API) DescribeAlso(effects func(context.Context, *Call) ([]string, error), operationIDs ...string) {
+	for _, id := range operationIDs {
+		d := s.dangers[id]
+		describe := d.Describe
+		if describe == nil {
+			panic(fmt.Sprintf("rest: the operation %s has no plan to add to", id))
+		}
+
+		d.Describe = func(ctx context.Context, c *Call, p *plan.Plan) error {
+			if err := describe(ctx, c, p); err != nil {
+				return err
+			}
+			more, err := effects(ctx, c)
+			p.Effects = append(p.Effects, more...)
+			return err
+		}
+		s.dangers[id] = d
+	}
+}
+
 // Operations returns the operations that are registered so far, in no order.
 func (s *API) Operations() (all []*huma.Operation) {
 	for _, item := range s.api.OpenAPI().Paths {

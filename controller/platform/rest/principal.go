@@ -42,6 +42,8 @@ type Principal struct {
 	DependsOn []string
 	// Leaf is the client certificate, if Method is ByCertificate.
 	Leaf *x509.Certificate
+	// Presented is set instead of Leaf for the certificate of an application, which is no login.
+	Presented *x509.Certificate
 
 	// Resolved is the Authorizer's cache. No other code may use it.
 	Resolved atomic.Value

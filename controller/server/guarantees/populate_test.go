@@ -14,8 +14,8 @@ const firstID = "r1"
 
 // connects lists the operations that would connect to the addresses of a resource. The tests never send them.
 var connects = exceptions{
-	"issueSelfRenewal confirmSelfRenewal": "they need a connection with the certificate itself",
-	"proposeDatabaseRoles":                "it needs a ring",
+	"issueSelfRenewal confirmSelfRenewal reportSelfRenewal": "they need a connection with the certificate itself",
+	"proposeDatabaseRoles": "it needs a ring",
 	"connectDatabase checkDatabase planDatabase applyDatabase disconnectDatabase": "they need a ring",
 	"createDatabaseRole updateDatabaseRole deleteDatabaseRole":                    "they need a ring",
 	"createAccessRequest revokeAccessRequest":                                     "they need a ring",

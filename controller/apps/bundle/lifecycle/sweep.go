@@ -4,10 +4,12 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
 	"github.com/cassandra-security-manager/csm/controller/apps/database"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
@@ -72,12 +74,15 @@ func (s *Service) finish(ctx context.Context, b bundle.Bundle, v bundle.Version)
 	return s.propose(ctx, b.Name, systemActor, &clusterv1.FinishBundleVersion{Name: b.Name, Number: v.Number})
 }
 
-// revokeCertificates also revokes those from self-renewals, which have the same key and subject. The recorded certificate
-// comes last, because its revocation marks this work as done.
+// revokeCertificates also revokes those from self-renewals, which share its lineage, or its key and subject. The recorded
+// certificate comes last, because its revocation marks this work as done.
 func (s *Service) revokeCertificates(ctx context.Context, v bundle.Version) error {
 	recorded, err := s.Ledger.Get(ledger.OptionalBodies(ctx), v.Certificate)
 	if err != nil {
 		return err
+	}
+	if err := s.revokeRenewals(ctx, recorded); err != nil {
+		return fmt.Errorf("revoke the renewals of %s: %w", recorded.Name, err)
 	}
 	sameKey, _, err := s.Ledger.List(ledger.OptionalBodies(ctx), ledger.Filter{Tenant: recorded.Tenant, Key: recorded.KeySHA256,
 		State: ledger.Active, ExpiresAfter: s.Clock.Now()}, ledger.Page{Size: 1000})
@@ -89,6 +94,26 @@ func (s *Service) revokeCertificates(ctx context.Context, v bundle.Version) erro
 			_, err = s.Issuance.Revoke(ctx, c.Name, ledger.CessationOfOperation, systemActor)
 		}
 	}
+	return err
+}
+
+func (s *Service) revokeRenewals(ctx context.Context, recorded *ledger.Certificate) error {
+	if recorded.Archived || !s.Store.InForce(holder.Schema) {
+		return nil
+	}
+	names, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]string, error) {
+		lineage, err := holder.LineageOf(ctx, q, recorded.Name)
+		if err != nil {
+			return nil, err
+		}
+		return lineage.Valid(ctx, q, s.Clock.Now())
+	})
+	if err != nil {
+		return err
+	}
+
+	names = slices.DeleteFunc(names, func(name string) bool { return name == recorded.Name })
+	_, err = s.Issuance.RevokeAll(ctx, recorded.Tenant, names, ledger.CessationOfOperation, systemActor)
 	return err
 }
 

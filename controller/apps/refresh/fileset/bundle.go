@@ -3,6 +3,7 @@ package fileset
 import (
 	"bytes"
 	"cmp"
+	"crypto"
 	"crypto/x509"
 	"errors"
 	"io/fs"
@@ -15,7 +16,7 @@ import (
 )
 
 // folderFiles are in the order of writing.
-var folderFiles = []string{"key", "config.json", "trustStore.jks", "identity.jks", "cert.pfx", "ca.crt", "cert"}
+var folderFiles = []string{"config.json", "trustStore.jks", "identity.jks", "cert.pfx", "ca.crt", "key", "cert"}
 
 func openZip(path string) (*Set, error) {
 	data, err := read(path)
@@ -26,12 +27,9 @@ func openZip(path string) (*Set, error) {
 	if err != nil {
 		return nil, unusable(path, err)
 	}
-	return openBundle(path, files, func(leaf *x509.Certificate) error {
+	return openBundle(path, files, func(leaf *x509.Certificate) ([]change, error) {
 		archive, err := bundlefile.Pack(leaf.NotBefore, files)
-		if err != nil {
-			return err
-		}
-		return update(path, archive)
+		return []change{{path, data, archive}}, err
 	})
 }
 
@@ -51,18 +49,18 @@ func openFolder(dir string) (*Set, error) {
 		}
 	}
 	before := maps.Clone(files)
-	return openBundle(dir, files, func(*x509.Certificate) (err error) {
+	return openBundle(dir, files, func(*x509.Certificate) (changes []change, _ error) {
 		for _, name := range folderFiles {
-			if old, exists := before[name]; err == nil && exists && !bytes.Equal(old, files[name]) {
-				err = update(filepath.Join(dir, name), files[name])
+			if old, exists := before[name]; exists && !bytes.Equal(old, files[name]) {
+				changes = append(changes, change{filepath.Join(dir, name), old, files[name]})
 			}
 		}
-		return err
+		return changes, nil
 	})
 }
 
-// openBundle returns a Set whose Write changes files and then calls save.
-func openBundle(path string, files map[string][]byte, save func(leaf *x509.Certificate) error) (*Set, error) {
+// openBundle returns a Set whose Write changes files, and then asks pack what to store.
+func openBundle(path string, files map[string][]byte, pack func(leaf *x509.Certificate) ([]change, error)) (*Set, error) {
 	for _, name := range []string{"config.json", "key", "cert", "ca.crt"} {
 		if len(files[name]) == 0 {
 			return nil, unusable(path, errors.New("it lacks the file "+name))
@@ -77,10 +75,17 @@ func openBundle(path string, files map[string][]byte, save func(leaf *x509.Certi
 	if !belongsTo(chain, key) {
 		return nil, unusable(path, errOtherKey)
 	}
-	return &Set{Key: key, Chain: chain, trusted: [][]*x509.Certificate{anchors}, Write: func(chain, anchors []*x509.Certificate) error {
-		if err := bundlefile.Recertify(files, chain, anchors); err != nil {
-			return unusable(path, err)
+
+	encode := func(next crypto.Signer, chain, anchors []*x509.Certificate) (_ []change, err error) {
+		if !belongsTo(chain, key) {
+			if files["key"], err = certificate.EncodeKeyPEM(next); err != nil {
+				return nil, unusable(path, err)
+			}
 		}
-		return save(chain[0])
-	}}, nil
+		if err := bundlefile.Recertify(files, chain, anchors); err != nil {
+			return nil, unusable(path, err)
+		}
+		return pack(chain[0])
+	}
+	return &Set{Path: path, Key: key, Chain: chain, trusted: [][]*x509.Certificate{anchors}, encode: encode}, nil
 }

@@ -1,7 +1,7 @@
 // Package fileset reads and rewrites the files that hold one certificate: a bundle, packed or not, or a set of stores.
 //
-// Each file keeps its format, password, owner and mode. The key never changes, so any mix of old and new files works. The
-// file that Open takes the certificate from is written last, so an interrupted write is repeated.
+// Each file keeps its format, password, owner, mode and ACL. A write goes through a journal beside the files, so a crash
+// never loses a key or its certificate. All paths must be absolute.
 package fileset
 
 import (
@@ -9,11 +9,9 @@ import (
 	"crypto/x509"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -22,24 +20,26 @@ import (
 type Set struct {
 	Key   crypto.Signer
 	Chain []*x509.Certificate
-	// Write replaces the chain, and makes the files trust the anchors.
-	Write func(chain, anchors []*x509.Certificate) error
+	// Path is the bundle, or the file that Chain is from.
+	Path string
 	// Marker is a path near the files at which the caller may keep a note.
 	Marker string
 
 	// trusted holds the anchors of each truststore.
 	trusted [][]*x509.Certificate
+	paths   []string
+	// stores is empty for a bundle.
+	stores []store
+	encode func(key crypto.Signer, chain, anchors []*x509.Certificate) ([]change, error)
 }
 
 // Open reads one bundle, or stores that have the same password.
 func Open(paths []string, password []byte) (s *Set, err error) {
 	first := paths[0]
-	marker := filepath.Join(filepath.Dir(first), "."+filepath.Base(first)+".csm-reload")
 	switch {
 	case len(paths) > 1 && (slices.ContainsFunc(paths, isFolder) || slices.ContainsFunc(paths, isZip)):
 		return nil, fault.New(fault.Invalid, "usage", "a bundle cannot be combined with other files").Do("run one command for each")
 	case isFolder(first):
-		marker = filepath.Join(first, ".csm-reload")
 		s, err = openFolder(first)
 	case isZip(first):
 		s, err = openZip(first)
@@ -49,7 +49,7 @@ func Open(paths []string, password []byte) (s *Set, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Marker = marker
+	s.Marker, s.paths = notePath(first, ".csm-reload"), paths
 	return s, nil
 }
 
@@ -77,15 +77,17 @@ func union(have, more []*x509.Certificate) []*x509.Certificate {
 	return have
 }
 
-func read(path string) ([]byte, error) {
+func read(path string) ([]byte, error) { return readAtMost(path, keystore.MaxSize) }
+
+func readAtMost(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, keystore.MaxSize+1))
-	if len(data) > keystore.MaxSize {
-		return nil, fault.New(fault.Invalid, "too-large", "it has more than %d bytes", keystore.MaxSize)
+	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	if len(data) > limit {
+		return nil, fault.New(fault.Invalid, "too-large", "it has more than %d bytes", limit)
 	}
 	return data, err
 }
@@ -96,12 +98,4 @@ func unusable(path string, err error) error {
 		return f.Do("name a file with the password of the stores with --password-file")
 	}
 	return f.Do("name a bundle with its key, as a zip file or a folder; or the files of one certificate in PEM, PKCS#12 or JKS")
-}
-
-func update(path string, data []byte) error {
-	if err := atomicfile.Update(path, data); err != nil {
-		return fault.Wrap(err, fault.Invalid, "not-written", "%s cannot be replaced", path).
-			Do("run as root, or as the owner of the file and its folder")
-	}
-	return nil
 }

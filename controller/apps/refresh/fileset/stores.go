@@ -1,6 +1,7 @@
 package fileset
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/x509"
 	"encoding/pem"
@@ -20,7 +21,10 @@ type store struct {
 	path   string
 	key    crypto.Signer
 	certs  []*x509.Certificate
-	encode func([]*x509.Certificate) ([]byte, error)
+	encode func(crypto.Signer, []*x509.Certificate) ([]byte, error)
+	data   []byte
+	// encrypted is set for a PEM key with a password.
+	encrypted bool
 }
 
 func belongsTo(chain []*x509.Certificate, key crypto.Signer) bool {
@@ -35,7 +39,8 @@ func openStores(paths []string, password []byte) (*Set, error) {
 		if err != nil {
 			return nil, unusable(path, err)
 		}
-		if f.path = path; s.Key == nil {
+		s.stores = append(s.stores, f)
+		if s.Key == nil {
 			s.Key = f.key
 		}
 		if len(f.certs) > 0 {
@@ -56,36 +61,43 @@ func openStores(paths []string, password []byte) (*Set, error) {
 		}
 		s.trusted = append(s.trusted, f.certs)
 	}
-	s.Chain = all[first].certs
-	s.Write = func(chain, anchors []*x509.Certificate) (err error) {
-		for i := len(all) - 1; i >= 0 && err == nil; i-- {
-			if f := all[i]; isChain(f) {
-				err = f.write(chain)
-			} else { // a truststore may serve other peers too, so it loses nothing
-				err = f.write(union(f.certs, anchors))
-			}
-		}
-		return err
-	}
+	s.Path, s.Chain, s.encode = all[first].path, all[first].certs, s.encodeStores
 	return s, nil
 }
 
-func (f store) write(certs []*x509.Certificate) error {
-	if slices.EqualFunc(certs, f.certs, (*x509.Certificate).Equal) {
-		return nil
+func (s *Set) encodeStores(key crypto.Signer, chain, anchors []*x509.Certificate) (changes []change, _ error) {
+	for _, f := range s.stores {
+		var certs []*x509.Certificate
+		if belongsTo(f.certs, s.Key) {
+			certs = chain
+		} else if len(f.certs) > 0 { // a truststore may serve other peers too, so it loses nothing
+			certs = union(f.certs, anchors)
+		}
+		newKey := f.key != nil && belongsTo(s.Chain, f.key) && !belongsTo(chain, f.key)
+		if !newKey && slices.EqualFunc(certs, f.certs, (*x509.Certificate).Equal) {
+			continue
+		}
+
+		data, err := f.encode(key, certs)
+		if err != nil {
+			return nil, unusable(f.path, err)
+		}
+		changes = append(changes, change{f.path, f.data, data})
 	}
-	data, err := f.encode(certs)
-	if err != nil {
-		return unusable(f.path, err)
-	}
-	return update(f.path, data)
+	return changes, nil
 }
 
-func readStore(path string, password []byte) (f store, err error) {
+func readStore(path string, password []byte) (store, error) {
 	data, err := read(path)
 	if err != nil {
-		return f, err
+		return store{}, err
 	}
+	f, err := decodeStore(data, password)
+	f.path, f.data = path, data
+	return f, err
+}
+
+func decodeStore(data, password []byte) (f store, err error) {
 	format := keystore.Sniff(data)
 	if format != keystore.PKCS12 && format != keystore.JKS {
 		return readPEM(data, password)
@@ -98,7 +110,7 @@ func readStore(path string, password []byte) (f store, err error) {
 		return f, err
 	}
 	if !slices.ContainsFunc(entries, func(e keystore.Entry) bool { return e.PrivateKey }) {
-		f.encode = func(anchors []*x509.Certificate) ([]byte, error) {
+		f.encode = func(_ crypto.Signer, anchors []*x509.Certificate) ([]byte, error) {
 			return keystore.EncodeTrustStore(format, anchors, password)
 		}
 		f.certs, err = keystore.DecodeTrustStore(format, data, password)
@@ -111,19 +123,23 @@ func readStore(path string, password []byte) (f store, err error) {
 	if len(entries) > 1 {
 		return f, errors.New("it has more than one entry, and a renewal would drop the others")
 	}
-	return store{key: ks.Key, certs: ks.Chain, encode: func(chain []*x509.Certificate) ([]byte, error) {
-		return keystore.EncodeNamedKeyStore(format, ks.Alias, ks.Key, chain, password)
+	return store{key: ks.Key, certs: ks.Chain, encode: func(key crypto.Signer, chain []*x509.Certificate) ([]byte, error) {
+		return keystore.EncodeNamedKeyStore(format, ks.Alias, key, chain, password)
 	}}, nil
 }
 
-// readPEM keeps the blocks that are no certificates as they are, so an encrypted key stays encrypted.
+// readPEM keeps the blocks that a renewal does not replace as they are.
 func readPEM(data, password []byte) (f store, err error) {
 	var kept []byte
+	var keyBlock *pem.Block
 	blocks, err := certificate.Pieces(data)
 	if err != nil || !strings.Contains(string(data), "-----BEGIN ") {
 		return f, errors.New("it is not PEM, PKCS#12 or JKS")
 	}
 	for _, b := range blocks {
+		if keyBlock == nil && isKeyBlock(b) {
+			keyBlock, f.encrypted = b, b.Type == "ENCRYPTED PRIVATE KEY" || len(b.Headers) > 0
+		}
 		if b.Type != "CERTIFICATE" {
 			kept = append(kept, pem.EncodeToMemory(b)...)
 			continue
@@ -134,8 +150,13 @@ func readPEM(data, password []byte) (f store, err error) {
 		}
 		f.certs = append(f.certs, c)
 	}
-	f.encode = func(certs []*x509.Certificate) ([]byte, error) {
-		return slices.Concat(kept, certificate.EncodePEM(certs...)), nil
+	f.encode = func(key crypto.Signer, certs []*x509.Certificate) ([]byte, error) {
+		data := slices.Concat(kept, certificate.EncodePEM(certs...))
+		if keyBlock == nil || certificate.SameKey(f.key.Public(), key.Public()) {
+			return data, nil
+		}
+		next, err := encodeKeyLike(keyBlock, key)
+		return bytes.Replace(data, pem.EncodeToMemory(keyBlock), next, 1), err
 	}
 	if kept == nil {
 		return f, nil

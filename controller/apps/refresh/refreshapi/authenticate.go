@@ -15,7 +15,8 @@ import (
 )
 
 // holders authenticates a tenant's certificate, but only on the routes of its own renewal. The TLS handshake proves the
-// key, and the ledger's record of the fingerprint proves the certificate. The principal has no subject, and so no role.
+// key, and the ledger's record of the fingerprint proves the certificate. After a restore, its issuer's signature does.
+// The principal has no subject, and so no role.
 type holders struct{ *refresh.Service }
 
 func (s holders) Authenticate(r *http.Request) (*rest.Principal, error) {
@@ -34,12 +35,12 @@ func (s holders) Authenticate(r *http.Request) (*rest.Principal, error) {
 	}
 	record, err := s.Ledger.Get(ledger.OptionalBodies(r.Context()), name)
 	if fault.Is(err, fault.NotFound) || err == nil && record.Name != name {
-		return nil, fault.New(fault.Unauthenticated, rest.UnknownCredential, "the tenant %.63q has no record of this certificate", tenant).
-			Do("check --server and --tenant; if a backup was restored, get a new file")
-	} else if err != nil {
+		_, err = s.LostIssuer(r.Context(), tenant, leaf)
+	}
+	if err != nil {
 		return nil, err
 	}
-	return &rest.Principal{Actor: name, Name: name, Method: rest.ByCertificate, Expires: leaf.NotAfter}, nil
+	return &rest.Principal{Actor: name, Name: name, Method: rest.ByCertificate, Expires: leaf.NotAfter, Presented: leaf}, nil
 }
 
 func onlyHolder(ctx context.Context, name string) error {

@@ -22,12 +22,14 @@ type SelfRenewal struct {
 	RenewTime time.Time `json:"renewTime"`
 	Due       bool      `json:"due" doc:"renewTime has passed on the controller's clock"`
 	Anchors   string    `json:"anchors" doc:"the CAs to trust, PEM"`
-	Confirm   bool      `json:"confirm" doc:"the bundle's record lacks this certificate or one of these CAs"`
+	Confirm   bool      `json:"confirm" doc:"send a confirmation once the application has loaded the files"`
+	NewKey    bool      `json:"newKey,omitempty" doc:"the next certificate should have a new key"`
 }
 
 // SelfRenewalBody asks for the next certificate.
 type SelfRenewalBody struct {
-	CSR string `json:"csr" minLength:"1" maxLength:"32768" doc:"PEM, with the certificate's key and subject, and no extensions"`
+	CSR      string `json:"csr" minLength:"1" maxLength:"32768" doc:"PEM, with the certificate's subject and no extensions"`
+	Location string `json:"location,omitempty" maxLength:"1024" doc:"as in getSelfRenewal"`
 }
 
 // SelfRenewalChain is the next certificate.
@@ -37,7 +39,15 @@ type SelfRenewalChain struct {
 
 // SelfRenewalConfirmation says what the application has loaded.
 type SelfRenewalConfirmation struct {
-	Anchors []string `json:"anchors" maxItems:"64" example:"[\"9f2c01ab\"]" doc:"SHA-256 of each CA that it trusts, in hex"`
+	Anchors  []string `json:"anchors" maxItems:"64" example:"[\"9f2c01ab\"]" doc:"SHA-256 of each CA that it trusts, in hex"`
+	Location string   `json:"location,omitempty" maxLength:"1024" doc:"as in getSelfRenewal"`
+}
+
+// SelfRenewalFailure says why a holder's check failed.
+type SelfRenewalFailure struct {
+	Code     string `json:"code" minLength:"1" maxLength:"64" example:"hook-failed"`
+	Message  string `json:"message" maxLength:"1024" example:"the files are new, but the hook failed"`
+	Location string `json:"location,omitempty" maxLength:"1024" doc:"as in getSelfRenewal"`
 }
 
 // Path is the path of a certificate.
@@ -47,6 +57,10 @@ type Path struct {
 }
 
 func (p Path) name() string { return resource.Certificate(p.Tenant, p.Certificate) }
+
+func (p Path) contact(ctx context.Context, location, cluster string) refresh.Contact {
+	return refresh.Contact{Certificate: p.name(), Leaf: rest.PrincipalOf(ctx).Presented, Location: location, Cluster: cluster}
+}
 
 type api struct{ *refresh.Service }
 
@@ -63,33 +77,49 @@ func (s api) routes(a *rest.API) {
 	}
 	rest.Handle(a, op("getSelfRenewal", http.MethodGet, "", "Ask whether your certificate is due"), rest.Authenticated, s.get)
 	rest.Handle(a, op("issueSelfRenewal", http.MethodPost, ":issue", "Renew your certificate"), rest.Authenticated, s.issue)
-	rest.Handle(a, op("confirmSelfRenewal", http.MethodPost, ":confirm", "Extend your bundle to the expiry of this certificate"),
+	rest.Handle(a, op("confirmSelfRenewal", http.MethodPost, ":confirm", "Confirm that you use this certificate, and extend its bundle"),
 		rest.Authenticated, s.confirm)
+	rest.Handle(a, op("reportSelfRenewal", http.MethodPost, ":report", "Tell your application's owners that your renewal fails"),
+		rest.Authenticated, s.report)
 }
 
 func (s api) get(ctx context.Context, in *struct {
 	Path
 	rest.Read
-	Cluster string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"also trust the CAs of the cluster with this ID"`
+	Cluster  string `query:"cluster" maxLength:"63" example:"prod-eu" doc:"also trust the CAs of the cluster with this ID"`
+	Location string `query:"location" maxLength:"1024" example:"web1:/etc/orders/orders.zip" doc:"host and file; tells copies apart"`
 }) (*rest.Body[SelfRenewal], error) {
 	if in.Cluster != "" {
 		in.Cluster = resource.Cluster(in.Tenant, in.Cluster)
 	}
-	h, err := s.Holder(ctx, in.name(), in.Cluster)
+	h, err := s.allowed(ctx, in.contact(ctx, in.Location, in.Cluster))
 	if err != nil {
 		return nil, err
 	}
+
 	out := SelfRenewal{RenewTime: h.RenewTime, Due: !s.Clock.Now().Before(h.RenewTime), Anchors: string(certificate.EncodeDER(h.Anchors...))}
+	if out.NewKey, err = s.WantsNewKey(ctx, h); err != nil {
+		return nil, err
+	}
 	out.Confirm, err = s.AwaitsConfirmation(ctx, h)
 	return &rest.Body[SelfRenewal]{Body: out}, err
 }
 
+// allowed returns a holder that may renew.
+func (s api) allowed(ctx context.Context, c refresh.Contact) (*refresh.Holder, error) {
+	h, err := s.Holder(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return h, s.NoteRefusal(ctx, h, h.Refusal)
+}
+
 // latest catches up first, because the certificate may have just been revoked through another controller.
-func (s api) latest(ctx context.Context, p Path) (*refresh.Holder, error) {
+func (s api) latest(ctx context.Context, p Path, location string) (*refresh.Holder, error) {
 	if err := s.Quorum.Linearize(ctx); err != nil {
 		return nil, err
 	}
-	return s.Holder(ctx, p.name(), "")
+	return s.allowed(ctx, p.contact(ctx, location, ""))
 }
 
 func (s api) issue(ctx context.Context, in *struct {
@@ -97,7 +127,7 @@ func (s api) issue(ctx context.Context, in *struct {
 	rest.Created
 	Body SelfRenewalBody
 }) (*rest.Body[SelfRenewalChain], error) {
-	h, err := s.latest(ctx, in.Path)
+	h, err := s.latest(ctx, in.Path, in.Body.Location)
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +135,8 @@ func (s api) issue(ctx context.Context, in *struct {
 	if err != nil {
 		return nil, err
 	}
-	chain, err := s.Issue(ctx, h, csr, rest.Actor(ctx))
-	return &rest.Body[SelfRenewalChain]{Body: SelfRenewalChain{Chain: string(certificate.EncodeDER(chain...))}}, err
+	chain, err := s.Issue(ctx, h, csr)
+	return &rest.Body[SelfRenewalChain]{Body: SelfRenewalChain{Chain: string(certificate.EncodeDER(chain...))}}, s.NoteRefusal(ctx, h, err)
 }
 
 func (s api) confirm(ctx context.Context, in *struct {
@@ -114,9 +144,21 @@ func (s api) confirm(ctx context.Context, in *struct {
 	rest.Created
 	Body SelfRenewalConfirmation
 }) (*struct{}, error) {
-	h, err := s.latest(ctx, in.Path)
+	h, err := s.latest(ctx, in.Path, in.Body.Location)
 	if err != nil {
 		return nil, err
 	}
-	return nil, rest.Effect(s.Confirm(ctx, h, in.Body.Anchors, rest.Actor(ctx)))
+	return nil, s.NoteRefusal(ctx, h, rest.Effect(s.Confirm(ctx, h, in.Body.Anchors)))
+}
+
+func (s api) report(ctx context.Context, in *struct {
+	Path
+	rest.Created
+	Body SelfRenewalFailure
+}) (*struct{}, error) {
+	h, err := s.Holder(ctx, in.contact(ctx, in.Body.Location, ""))
+	if err != nil {
+		return nil, err
+	}
+	return nil, rest.Effect(s.Report(ctx, h, in.Body.Code, in.Body.Message))
 }

@@ -1,8 +1,13 @@
 package refreshcli
 
 import (
+	"cmp"
+	"crypto"
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"log/slog"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlefile"
@@ -10,6 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/clip"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -22,6 +29,12 @@ type refresher struct {
 	password []byte
 	hook     string
 	force    bool
+	keepKey  bool
+	host     string
+	// location is the host, and the path of the certificate.
+	location string
+	// presented is the certificate that the session last logged in with.
+	presented string
 	// logged is the certificate that the log has last called current.
 	logged string
 }
@@ -29,15 +42,36 @@ type refresher struct {
 // status is what the files hold, and what a controller says about them.
 type status struct {
 	api.SelfRenewal
-	files   *fileset.Set
-	name    string
-	anchors []*x509.Certificate
+	files *fileset.Set
+	name  string
+	// location is empty if the controller is of an earlier release.
+	location string
+	anchors  []*x509.Certificate
 }
 
-// check writes, runs the hook and confirms, each only if it is needed. So it also completes an interrupted check.
+// check refreshes the files, and reports a failure to the controllers, which alert the application's owners.
 func (r *refresher) check() error {
-	now, err := r.status()
-	if err != nil {
+	failure := r.refresh()
+	if failure == nil || r.presented == "" || r.session.DryRun || r.session.Cmd.Context().Err() != nil {
+		return failure
+	}
+
+	f := fault.From(failure)
+	body := api.SelfRenewalFailure{Code: cmp.Or(f.Reason, "failed"), Message: clip.Bytes(f.Error(), 1024), Location: r.location}
+	if _, _, err := cli.Send(r.session, op.ReportSelfRenewal(r.presented, body)); err != nil && !fault.HasReason(err, f.Reason) {
+		r.log.Warn("failed to report the failure", "error", err)
+	}
+	return failure
+}
+
+// refresh writes, runs the hook and confirms, each only if it is needed. So it also completes an interrupted check.
+func (r *refresher) refresh() error {
+	var unfinished error
+	if !r.session.DryRun {
+		unfinished = fileset.Finish(r.paths)
+	}
+	now, err := r.status() // also logs in, which a report needs
+	if err := cmp.Or(unfinished, err); err != nil {
 		return err
 	}
 	renew, newCA := now.Due || r.force, !now.files.Trusts(now.anchors)
@@ -75,7 +109,15 @@ func (r *refresher) status() (now status, err error) {
 	}
 	now.name = resource.Certificate(tenant, sumOf(leaf))
 	s.Present(&tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: now.files.Key, Leaf: leaf})
-	now.SelfRenewal, _, err = cli.Get(s, op.GetSelfRenewal(now.name, op.GetSelfRenewalQuery{Cluster: resource.Last(s.Target.Cluster)}))
+	r.presented, r.location = now.name, clip.Bytes(r.host+":"+now.files.Path, 1024)
+
+	query := op.GetSelfRenewalQuery{Cluster: resource.Last(s.Target.Cluster), Location: r.location}
+	now.SelfRenewal, _, err = cli.Get(s, op.GetSelfRenewal(now.name, query))
+	if fault.Is(err, fault.Invalid) { // an earlier release refuses the parameter
+		query.Location = ""
+		now.SelfRenewal, _, err = cli.Get(s, op.GetSelfRenewal(now.name, query))
+	}
+	now.location = query.Location
 	if fault.HasReason(err, "no-certificate") {
 		return now, fault.From(err).Do("connect straight to a controller, with --ca-pin: the certificate did not reach it")
 	} else if err != nil {
@@ -88,28 +130,57 @@ func (r *refresher) status() (now status, err error) {
 func sumOf(c *x509.Certificate) string { return certificate.Hex(certificate.Fingerprint(c.Raw)) }
 
 func (r *refresher) write(now status, renew, newCA bool) (err error) {
-	chain := now.files.Chain
+	if err := now.files.CheckWritable(); err != nil {
+		return err
+	}
+
+	key, chain := now.files.Key, now.files.Chain
 	if renew {
-		if chain, err = r.nextChain(now); err != nil {
+		if key, err = r.nextKey(now); err != nil {
+			return fmt.Errorf("generate a key: %w", err)
+		}
+		if chain, err = r.nextChain(now, key); err != nil {
 			return err
 		}
 	}
 	if err := markHookPending(now.files.Marker, newCA); err != nil {
 		return err
 	}
-	if err := now.files.Write(chain, now.anchors); err != nil {
+	if err := now.files.Write(key, chain, now.anchors); err != nil {
 		return err
 	}
 	r.log.Info("replaced the files", "renewed", renew, "new_ca", newCA)
 	return nil
 }
 
-func (r *refresher) nextChain(now status) ([]*x509.Certificate, error) {
-	csr, err := certificate.CreateRequest(&x509.CertificateRequest{RawSubject: now.files.Chain[0].RawSubject}, now.files.Key)
+// nextKey returns a new key of the same algorithm, unless the present one must stay.
+func (r *refresher) nextKey(now status) (crypto.Signer, error) {
+	if r.keepKey {
+		return now.files.Key, nil
+	}
+	obstacle := errors.New("it has another certificate too, or the controllers' upgrade is not finalized")
+	if now.NewKey {
+		obstacle = now.files.CheckNewKey()
+	}
+	if obstacle != nil {
+		r.log.Warn("keeping the key", "reason", obstacle)
+		return now.files.Key, nil
+	}
+
+	kind, err := algorithm.OfPublic(now.files.Key.Public())
 	if err != nil {
 		return nil, err
 	}
-	next, _, err := cli.Send(r.session, op.IssueSelfRenewal(now.name, api.SelfRenewalBody{CSR: string(certificate.EncodeRequest(csr))}))
+	return algorithm.Generate(kind, rand.Reader)
+}
+
+func (r *refresher) nextChain(now status, key crypto.Signer) ([]*x509.Certificate, error) {
+	csr, err := certificate.CreateRequest(&x509.CertificateRequest{RawSubject: now.files.Chain[0].RawSubject}, key)
+	if err != nil {
+		return nil, err
+	}
+	body := api.SelfRenewalBody{CSR: string(certificate.EncodeRequest(csr)), Location: now.location}
+	next, _, err := cli.Send(r.session, op.IssueSelfRenewal(now.name, body))
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +189,7 @@ func (r *refresher) nextChain(now status) ([]*x509.Certificate, error) {
 
 func (r *refresher) confirm(now status) error {
 	if now.Confirm {
-		body := api.SelfRenewalConfirmation{Anchors: []string{}}
+		body := api.SelfRenewalConfirmation{Anchors: []string{}, Location: now.location}
 		for _, anchor := range now.anchors {
 			if now.files.Trusts([]*x509.Certificate{anchor}) {
 				body.Anchors = append(body.Anchors, sumOf(anchor))

@@ -2,7 +2,10 @@
 package refreshcli
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,12 +22,12 @@ var pause = backoff.Policy{First: time.Minute, Max: 15 * time.Minute, Jitter: [2
 // Command returns the command.
 func Command(a *cli.App) *cobra.Command {
 	var r refresher
-	var passwordFile string
+	var passwordFile, host string
 	var once bool
 	c := &cobra.Command{Use: "refresh FILE...", Short: "Keep a bundle or a set of stores renewed, until stopped", Args: cobra.MinimumNArgs(1),
 		Long: "Name one bundle, as a zip file or unpacked in a folder, or the key, certificate and truststore of an application in PEM,\n" +
 			"PKCS#12 or JKS. The command logs in with that certificate, so the application needs --self-renewal. It replaces the\n" +
-			"certificate when it is due, adds new CAs, and then runs --exec. Keys, passwords, owners and modes stay.\n" +
+			"key and certificate when they are due, adds new CAs, and then runs --exec. Passwords, owners, modes and ACLs stay.\n" +
 			"With --cluster, truststores also get the CAs of that cluster.",
 		Example: "  csm app refresh /etc/orders/orders.zip --exec 'systemctl try-restart orders'\n" +
 			"  csm app refresh keystore.p12 truststore.p12 --password-file store.pass -c prod-eu --exec ./reload.sh"}
@@ -33,10 +36,15 @@ func Command(a *cli.App) *cobra.Command {
 	f.StringVar(&passwordFile, "password-file", "", "file with the password of the stores")
 	f.BoolVar(&once, "once", false, "check once and exit, as for cron")
 	f.BoolVar(&r.force, "force", false, "renew at the first check, even if it is not due")
+	f.BoolVar(&r.keepKey, "keep-key", false, "renew with the same key, such as one that is pinned or also in other files")
+	f.StringVar(&host, "host", "", "name of this host in the list of holders (default: the host name)")
 	c.RunE = func(cmd *cobra.Command, paths []string) (err error) {
-		if r.paths = paths; r.hook == "" {
+		if r.hook == "" {
 			return fault.New(fault.Invalid, "usage", "most programs read their files only once, so the command needs a hook").
 				Do("add --exec 'systemctl try-restart NAME', or --exec true if the program reads them at each use")
+		}
+		if err := r.locate(host, paths); err != nil {
+			return err
 		}
 		if r.session, err = a.OpenAnonymous(cmd); err != nil {
 			return err
@@ -55,6 +63,24 @@ func Command(a *cli.App) *cobra.Command {
 		return nil
 	}
 	return c
+}
+
+// locate sets the host and the absolute paths.
+func (r *refresher) locate(host string, paths []string) (err error) {
+	if host == "" {
+		if host, err = os.Hostname(); err != nil {
+			return fault.Wrap(err, fault.Invalid, "usage", "the host name is unknown").Do("add --host")
+		}
+	}
+
+	r.paths = make([]string, len(paths))
+	for i, path := range paths {
+		if r.paths[i], err = filepath.Abs(path); err != nil {
+			return fmt.Errorf("resolve %s: %w", path, err)
+		}
+	}
+	r.host = host
+	return nil
 }
 
 // repeat checks until the command is stopped. err is the result of the first check.

@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/bundle/bundlecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/databasecli"
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway/gatewaycli"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder/holdercli"
 	"github.com/cassandra-security-manager/csm/controller/apps/refresh/refreshcli"
 	"github.com/cassandra-security-manager/csm/controller/audit/auditcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
@@ -66,7 +67,7 @@ func Root() *cobra.Command {
 		under(adoptcli.Cluster, fleetcli.Trust, fleetcli.Reissue, podscli.Command),
 		under(fleetcli.Node, fleetcli.Request, pushcli.Command),
 		fleetcli.Why,
-		accesscli.App(fleetcli.AppClients, refreshcli.Command),
+		accesscli.App(fleetcli.AppClients, refreshcli.Command, holdercli.Command),
 		bundlecli.Command,
 		under(accesscli.Access, accesscli.Role, trustrulecli.Command),
 		gatewaycli.Command,

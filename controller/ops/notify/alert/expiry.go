@@ -60,14 +60,16 @@ type Certificate struct {
 	// Store and RenewAt are set for a node's certificate. Its NotAfter is zero while the agent cannot read the store.
 	Store   string
 	RenewAt time.Time
+	// Holder is the full name of the holder that uses an application's certificate, if there is one.
+	Holder string
 	// unread is set if the agent reports no expiry, even if the ledger supplies NotAfter.
 	unread bool
 }
 
-// key identifies a node's certificate by its store, because nodes may share a certificate.
+// key identifies a certificate by its store or holder, because hosts may share a certificate.
 func (c Certificate) key() uint64 {
-	if c.Store != "" {
-		return keyOf(sha256.Sum256([]byte(c.Store)))
+	if place := cmp.Or(c.Store, c.Holder); place != "" {
+		return keyOf(sha256.Sum256([]byte(place)))
 	}
 	return keyOf(c.SHA256)
 }
@@ -95,7 +97,8 @@ func warningOf(c Certificate, thresholds []time.Duration, announced map[uint64]u
 		return warning{c, level}, known
 	case left <= 0:
 		// Truststores hold roots that expired long ago. They raise no alert, but an announced file stays until it is replaced.
-		return warning{c, 0}, left > -expiredFor || c.Type == NodeExpiry || c.Type == ServedExpiry || c.Type == FoundExpiry && known
+		return warning{c, 0}, left > -expiredFor || c.Type == NodeExpiry || c.Type == ServedExpiry || c.Holder != "" ||
+			c.Type == FoundExpiry && known
 	case !leaf.ExpiresWithin(left, now): // its renewal is on schedule
 		return w, false
 	}
@@ -157,7 +160,7 @@ func endExpiry(a Alert, abandoned []member) comparison {
 	case a.Type != IssuedExpiry:
 		return resolution(a, fmt.Sprintf("%s: each %s has been renewed or removed", group, nouns[a.Type]))
 	case len(abandoned) == 0: // some may have left the alert earlier
-		return resolution(a, group+": each certificate has been renewed or revoked, except any that expired over a week ago")
+		return resolution(a, group+": each certificate has been renewed or revoked, or its holder dismissed, except any that expired over a week ago")
 	}
 	c := resolution(a, group+": a certificate expired a week ago and was NOT renewed; CSM sends no more reminders")
 	slices.SortFunc(abandoned, func(a, b member) int { return cmp.Compare(a.item, b.item) })
@@ -213,6 +216,10 @@ func expiryRemedy(first warning) string {
 			return "renew them, then run `csm certificate import` with the same --source, or with --remove"
 		}
 		return "replace or remove the files; the agent's next scan resolves this alert"
+	}
+	if first.Holder != "" {
+		return fmt.Sprintf("`csm app holder list %s -T %s -o wide` shows why; repair `csm app refresh` on each host, or dismiss the holder",
+			resource.Last(first.Group), events.TenantOf(first.Group))
 	}
 	return "issue a certificate with the same names, or revoke one that is no longer used"
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -25,9 +26,13 @@ type issuedRow struct {
 	eligible bool
 }
 
-// issued returns the certificates of applications that have no successor: no later one with the same names. A revoked
-// certificate needs no renewal, and is no successor.
+// issued returns the certificates that holders use, and the other certificates of applications that have no successor: no later
+// one with the same names. A revoked certificate needs no renewal. Neither it nor a holder's is a successor.
 func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate, err error) {
+	if out, err = t.held(ctx); err != nil {
+		return nil, err
+	}
+
 	latest, err := t.latestOfEachLineage(ctx, w)
 	if err != nil {
 		return nil, err
@@ -51,13 +56,25 @@ func (t *ExpiryTracker) issued(ctx context.Context, w window) (out []Certificate
 	return out, err
 }
 
+// held returns the certificate that each holder has confirmed. A revoked one counts while its host is known to need another.
+func (t *ExpiryTracker) held(ctx context.Context) (out []Certificate, _ error) {
+	all, err := holder.All(ctx, t.Store)
+	for _, h := range all {
+		if duty.Covers(ctx, h.Name) && (!h.IsRevoked() || h.ProblemCode != "") {
+			out = append(out, Certificate{Type: IssuedExpiry, Group: h.Application(), Holder: h.Name, Label: h.Label(),
+				SHA256: [32]byte(h.SHA256), NotBefore: h.NotBefore, NotAfter: h.NotAfter})
+		}
+	}
+	return out, err
+}
+
 func (t *ExpiryTracker) latestOfEachLineage(ctx context.Context, w window) (map[lineage]issuedRow, error) {
 	latest, lineages := map[lineage]issuedRow{}, map[int64]lineage{}
 	for after := (issuedRow{notAfter: w.from.UnixMilli()}); ; {
 		rows, err := state.Select(ctx, t.Store, func(row state.Scanner) (r issuedRow, err error) {
 			return r, row.Scan(&r.seq, &r.notBefore, &r.notAfter, &r.tenant, &r.sha256, &r.eligible)
 		}, `SELECT seq, not_before, not_after, tenant, sha256, state = 'active' AND node = '' AND identity = '' AND tenant <> ''
-			AND sha256 NOT IN (SELECT sha256 FROM issuers)
+			AND sha256 NOT IN (SELECT sha256 FROM issuers) AND NOT `+holder.HeldSQL(t.Store)+`
 			FROM certificates WHERE (not_after, seq) > (?, ?) ORDER BY not_after, seq LIMIT ?`,
 			after.notAfter, after.seq, scanPage)
 		if err != nil {

@@ -1,0 +1,180 @@
+package holderapi
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
+	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/access/approval/approvalapi"
+	"github.com/cassandra-security-manager/csm/controller/apps/holder"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
+	"github.com/cassandra-security-manager/csm/controller/platform/plan"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// maxListed limits each list in a plan.
+const maxListed = 10
+
+// plans makes the changes of other features name the renewals that they stop.
+func (s api) plans(a *rest.API) {
+	a.DescribeAlso(s.describeAllBelow, "deleteApplication", "suspendTenant")
+	a.DescribeAlso(s.describeApprovalRules, "setApprovalRules")
+	a.DescribeAlso(s.describeRetirement, "retireIssuer")
+	a.DescribeAlso(s.describeRevocation, "revokeCertificate")
+	a.DescribeAlso(s.describeBulkRevocation, "revokeCertificates")
+	a.Intercept(s.warnOfUpdate)
+}
+
+// describeStopped returns a line for each working holder below parent that stops accepts.
+func (s api) describeStopped(ctx context.Context, parent string, stops func(holder.Holder) bool) (lines []string, _ error) {
+	all, err := holder.Kind.List(ctx, s.Store, parent)
+	for _, h := range all {
+		if !h.IsRevoked() && s.Clock.Now().Before(h.NotAfter) && stops(h) {
+			lines = append(lines, "stops: "+h.DescribeRenewal())
+		}
+	}
+	return shorten(lines), err
+}
+
+func shorten(lines []string) []string {
+	if more := len(lines) - maxListed; more > 0 {
+		return append(lines[:maxListed], fmt.Sprintf("and %d more", more))
+	}
+	return lines
+}
+
+func (s api) describeAllBelow(ctx context.Context, c *rest.Call) ([]string, error) {
+	return s.describeStopped(ctx, c.Name, func(holder.Holder) bool { return true })
+}
+
+// describeApprovalRules names the holders that would need an approval, which they cannot ask for.
+func (s api) describeApprovalRules(ctx context.Context, c *rest.Call) ([]string, error) {
+	body := rest.BodyOf[approvalapi.ApprovalRulesBody](c)
+	rules := approval.Rules{Actions: body.Actions, Templates: body.Templates}
+	return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
+		return rules.Require(&plan.Plan{Action: plan.Issue, Template: h.Template}) || h.Bundle != "" && rules.MayRequire(plan.ReachData)
+	})
+}
+
+// describeRetirement names the holders of a CA that is left without an issuer.
+func (s api) describeRetirement(ctx context.Context, c *rest.Call) ([]string, error) {
+	ca := resource.Parent(c.Name)
+	others, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) ([]authority.Issuer, error) {
+		return authority.ReadIssuers(ctx, q, `authority = ?1 AND kind = ?2 AND state = ?3 AND ?4 NOT IN (name, parent)`,
+			ca, string(authority.Issuing), string(authority.Active), c.Name)
+	})
+	if err != nil || len(others) > 0 {
+		return nil, err
+	}
+	return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return resource.Parent(h.Issuer) == ca })
+}
+
+func (s api) describeRevocation(ctx context.Context, c *rest.Call) ([]string, error) {
+	why, err := ledger.ParseReason(rest.BodyOf[issuanceapi.RevokeBody](c).Reason)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := state.Select(ctx, s.Store, state.Text, `SELECT hex(key_sha256) FROM certificates WHERE sha256 = unhex(?)`,
+		resource.Last(c.Name))
+	if err != nil || len(keys) == 0 {
+		return nil, err
+	}
+
+	if why == ledger.Superseded {
+		return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Certificate() == c.Name })
+	}
+	return s.describeExposure(ctx, c, keys[0], why)
+}
+
+func (s api) describeBulkRevocation(ctx context.Context, c *rest.Call) ([]string, error) {
+	body := rest.BodyOf[issuanceapi.RevokeManyBody](c)
+	if body.Issuer != "" {
+		return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Issuer == body.Issuer })
+	}
+
+	why, err := ledger.ParseReason(body.Reason)
+	if err != nil {
+		return nil, err
+	}
+	return s.describeExposure(ctx, c, body.KeySHA256, why)
+}
+
+func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why ledger.Reason) ([]string, error) {
+	e, err := holder.ExposureOf(ctx, s.Store, c.Tenant, key, s.Clock.Now())
+	if err != nil {
+		return nil, err
+	}
+
+	outcome := "also revoked"
+	if why != ledger.KeyCompromise || !s.Store.InForce(holder.Schema) {
+		outcome = "stays valid"
+	}
+	var lines []string
+	for _, b := range e.Bundles {
+		lines = append(lines, fmt.Sprintf("%s: the database login of version %d of the bundle %s (`csm bundle revoke`)",
+			outcome, b.Number, resource.Last(b.Name)))
+	}
+	for _, name := range e.Certificates {
+		if name != c.Name && (why == ledger.KeyCompromise || c.Operation == "revokeCertificate") {
+			lines = append(lines, fmt.Sprintf("%s: the certificate %.12s, which has the same key or is a renewal of the same file",
+				outcome, resource.Last(name)))
+		}
+	}
+
+	stopped, err := s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
+		return slices.Contains(e.Certificates, h.Certificate())
+	})
+	return append(shorten(lines), stopped...), err
+}
+
+// warnOfUpdate uses warnings, because the update of an application has no plan. A dry run gets them too.
+func (s api) warnOfUpdate(ctx context.Context, c *rest.Call, next func() error) error {
+	if c.Operation != "updateApplication" {
+		return next()
+	}
+	body := rest.BodyOf[accessapi.ApplicationBody](c)
+	lines, err := s.describeStopped(ctx, c.Name, func(h holder.Holder) bool { return s.forbids(ctx, body, h) })
+	if err != nil {
+		return err
+	}
+
+	if err = next(); rest.Effect(err) == nil {
+		for _, line := range lines {
+			rest.AddWarning(ctx, line)
+		}
+	}
+	return err
+}
+
+// forbids reports whether an application with these settings refuses a holder's renewal.
+func (s api) forbids(ctx context.Context, b accessapi.ApplicationBody, h holder.Holder) bool {
+	switch {
+	case b.SelfRenewal != nil && !*b.SelfRenewal, len(b.Templates) > 0 && !slices.Contains(b.Templates, h.Template):
+		return true
+	case h.Bundle != "": // its CA is that of its cluster, and its names are its own
+		return b.Authority != "" && resource.Last(b.Authority) != resource.Segment(h.Issuer, "authorities")
+	}
+
+	record, err := s.ledger.Get(ctx, h.Certificate())
+	var leaf *x509.Certificate
+	if err == nil {
+		leaf, err = record.Parsed()
+	}
+	if err != nil {
+		s.Logger.Warn("failed to compare a holder's names with its application", "holder", h.Name, "error", err)
+		return false
+	}
+
+	var app access.Application
+	app.Name, app.DNS, app.IPs, app.URIs = h.Application(), slices.Clone(b.DNS), slices.Clone(b.IPs), slices.Clone(b.URIs)
+	return app.Normalise() == nil && !app.Owns(certificate.OfCertificate(leaf), leaf.Subject.CommonName)
+}

@@ -1,0 +1,64 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/access/login/username"
+	"github.com/cassandra-security-manager/csm/controller/access/person"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// requesterOf returns the user of an API key, and any other actor as it is.
+func requesterOf(ctx context.Context, q state.Querier, actor string) (string, error) {
+	id, isKey := strings.CutPrefix(actor, "apikey:")
+	if !isKey {
+		return actor, nil
+	}
+
+	_, err := state.Found(q.QueryRowContext(ctx, `SELECT lower('user:' || iif(source = 'local', '', source || '/') || username)
+		FROM login_users WHERE id = (SELECT user FROM login_api_keys WHERE id = ?)`, id).Scan(&actor))
+	return actor, err
+}
+
+// checkRequester refuses a user who has left. An account that was disabled only for lack of logins does not count.
+func checkRequester(ctx context.Context, q state.Querier, requester string) error {
+	id := username.IDOfSubject(requester)
+	if id == "" {
+		return nil
+	}
+
+	present, err := state.Found(q.QueryRowContext(ctx,
+		`SELECT 1 FROM login_users WHERE id = ? AND disabled_by IN ('', 'inactivity', 'absence')`, id).Scan(new(int)))
+	if err != nil || present {
+		return err
+	}
+	return fault.New(fault.Refused, "requester-left", "%s requested these files, and is disabled or deleted", requester).
+		Do("an owner of the application replaces them, with `csm bundle renew` or `csm certificate issue`")
+}
+
+// Holding keeps lineages with their requester, and lists what stops with that user.
+var Holding = person.Holding{
+	Rename: person.RenameBy(`UPDATE holders SET requester = ?2 WHERE requester = ?1`,
+		`UPDATE lineages SET requester = ?2 WHERE requester = ?1`),
+	Describe: func(ctx context.Context, q state.Querier, subject, _ string) (lines []string, _ error) {
+		if on, err := state.InForce(ctx, q, Schema); err != nil || !on {
+			return []string{"the self-renewal of files that the user requested, but only once the upgrade is finalized"}, err
+		}
+
+		all, err := Kind.Where(ctx, q, `requester = ?`, subject)
+		for _, h := range slices.DeleteFunc(all, Holder.IsRevoked) {
+			lines = append(lines, h.DescribeRenewal())
+		}
+		return append(lines, "the self-renewal of every file that the user requested"), err
+	},
+}
+
+// DescribeRenewal is the holder's line in the plan of a change that stops its renewal.
+func (h Holder) DescribeRenewal() string {
+	return fmt.Sprintf("the self-renewal of the %s, whose certificate expires on %s", h.Label(), h.NotAfter.Format(time.DateOnly))
+}
