@@ -144,7 +144,7 @@ var features = []struct {
 	{refresh.Module(), func(s Services) feature.Feature {
 		return refreshapi.Feature(&refresh.Service{Env: s.Env, Issuance: s.Issuance, Ledger: s.Ledger})
 	}},
-	{holder.Module(), func(s Services) feature.Feature { return holderapi.Feature(s.Env, s.Ledger, s.Issuance) }},
+	{holder.Module(), func(s Services) feature.Feature { return holderapi.Feature(s.Env, s.Ledger, s.Issuance, s.Rules) }},
 	{jit.Module(), Services.temporaryAccess},
 	{review.Module(), Services.accessReviews},
 	{activity.Module(), func(s Services) feature.Feature { return activityapi.Feature(s.Env, s.Database) }},

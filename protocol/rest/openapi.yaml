@@ -74,13 +74,10 @@ components:
         maxLength: 63
         type: string
     application:
-      example: orders
       in: path
       name: application
       required: true
       schema:
-        examples:
-          - orders
         maxLength: 63
         type: string
     approval:
@@ -229,6 +226,16 @@ components:
       schema:
         examples:
           - case-2027-14
+        maxLength: 63
+        type: string
+    holder:
+      example: 5f0c9a17e2b84d36
+      in: path
+      name: holder
+      required: true
+      schema:
+        examples:
+          - 5f0c9a17e2b84d36
         maxLength: 63
         type: string
     issuer:
@@ -1782,6 +1789,70 @@ components:
             - array
             - "null"
       type: object
+    ApplicationHolder:
+      additionalProperties: false
+      properties:
+        bundle:
+          type: string
+        certificate:
+          description: the one that it confirmed to be in use
+          type: string
+        contactTime:
+          description: its last check, recorded once an hour
+          format: date-time
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        etag:
+          type: string
+        expireTime:
+          format: date-time
+          type: string
+        keySha256:
+          type: string
+        location:
+          description: host and file, as the holder reports them
+          examples:
+            - web1:/etc/orders/orders.zip
+          type: string
+        name:
+          examples:
+            - tenants/default/applications/orders/holders/5f0c9a17e2b84d36
+          type: string
+        problem:
+          description: why its last check failed
+          type: string
+        requester:
+          description: who requested its first certificate
+          examples:
+            - user:alice
+          type: string
+        revision:
+          format: int64
+          minimum: 0
+          type: integer
+        state:
+          description: 'silent: no contact for 26 hours'
+          enum:
+            - renewing
+            - failing
+            - silent
+            - expired
+            - revoked
+          type: string
+      required:
+        - name
+        - etag
+        - revision
+        - createTime
+        - state
+        - requester
+        - certificate
+        - keySha256
+        - expireTime
+        - contactTime
+      type: object
     Approval:
       additionalProperties: false
       properties:
@@ -3002,6 +3073,30 @@ components:
         - version
         - renewalDue
         - versions
+      type: object
+    BundleConnection:
+      additionalProperties: false
+      properties:
+        contactPoints:
+          description: hosts for direct connections
+          examples:
+            - - 10.0.0.1
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        gateway:
+          description: the file names a gateway, so drivers can open it as a Secure Connect Bundle
+          type: boolean
+        port:
+          examples:
+            - "9042"
+          type: string
+      required:
+        - gateway
+        - contactPoints
+        - port
       type: object
     BundleFile:
       additionalProperties: false
@@ -7488,6 +7583,12 @@ components:
           type:
             - array
             - "null"
+        preferredValidity:
+          description: applies without validity, as far as the template and policies allow
+          examples:
+            - 2160h
+          maxLength: 32
+          type: string
         profile:
           description: 'application: clientAuth; server: serverAuth and clientAuth. Default server when the request asks for serverAuth, else application'
           enum:
@@ -10792,6 +10893,34 @@ components:
         items:
           items:
             $ref: '#/components/schemas/Application'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
+    PageApplicationHolder:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/ApplicationHolder'
           type:
             - array
             - "null"
@@ -16275,6 +16404,14 @@ components:
           examples:
             - cql.example.com
           type: string
+        issuers:
+          description: DER; CAs below the anchors, which complete the chain of a client
+          items:
+            contentEncoding: base64
+            type: string
+          type:
+            - array
+            - "null"
         metadataPort:
           examples:
             - 29080
@@ -17238,10 +17375,13 @@ components:
           description: the CAs to trust, PEM
           type: string
         confirm:
-          description: the bundle's record lacks this certificate or one of these CAs
+          description: send a confirmation once the application has loaded the files
           type: boolean
         due:
           description: renewTime has passed on the controller's clock
+          type: boolean
+        newKey:
+          description: the next certificate should have a new key
           type: boolean
         renewTime:
           format: date-time
@@ -17256,9 +17396,13 @@ components:
       additionalProperties: false
       properties:
         csr:
-          description: PEM, with the certificate's key and subject, and no extensions
+          description: PEM, with the certificate's subject and no extensions
           maxLength: 32768
           minLength: 1
+          type: string
+        location:
+          description: as in getSelfRenewal
+          maxLength: 1024
           type: string
       required:
         - csr
@@ -17283,8 +17427,34 @@ components:
           type:
             - array
             - "null"
+        location:
+          description: as in getSelfRenewal
+          maxLength: 1024
+          type: string
       required:
         - anchors
+      type: object
+    SelfRenewalFailure:
+      additionalProperties: false
+      properties:
+        code:
+          examples:
+            - hook-failed
+          maxLength: 64
+          minLength: 1
+          type: string
+        location:
+          description: as in getSelfRenewal
+          maxLength: 1024
+          type: string
+        message:
+          examples:
+            - the files are new, but the hook failed
+          maxLength: 1024
+          type: string
+      required:
+        - code
+        - message
       type: object
     SerialOutcome:
       additionalProperties: false
@@ -28226,7 +28396,15 @@ paths:
       operationId: getApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - $ref: '#/components/parameters/application'
+        - example: orders
+          in: path
+          name: application
+          required: true
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
         - $ref: '#/components/parameters/consistency'
       responses:
         "200":
@@ -28260,12 +28438,156 @@ paths:
       tags:
         - applications
       x-csm-permission: application:get
+  /v1/tenants/{tenant}/applications/{application}/holders:
+    get:
+      description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
+      operationId: listHolders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/application'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageApplicationHolder'
+            text/event-stream:
+              schema:
+                type: string
+          description: a page, or with watch=true a stream of events
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "410":
+          $ref: '#/components/responses/Gone'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the hosts that renew an application's certificates; - stands for all applications
+      tags:
+        - applications
+      x-csm-permission: holder:list
+  /v1/tenants/{tenant}/applications/{application}/holders/{holder}:
+    delete:
+      operationId: deleteHolder
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/application'
+        - $ref: '#/components/parameters/holder'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "200":
+          content:
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: the plan, with planOnly=true
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Dismiss a holder that no longer exists
+      tags:
+        - applications
+      x-csm-permission: holder:delete
+    get:
+      operationId: getHolder
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/application'
+        - $ref: '#/components/parameters/holder'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ApplicationHolder'
+          description: OK
+          headers:
+            ETag:
+              schema:
+                type: string
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get a holder
+      tags:
+        - applications
+      x-csm-permission: holder:get
   /v1/tenants/{tenant}/applications/{application}:delete:
     post:
       operationId: deleteApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - $ref: '#/components/parameters/application'
+        - example: orders
+          in: path
+          name: application
+          required: true
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
@@ -28314,7 +28636,15 @@ paths:
       operationId: updateApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - $ref: '#/components/parameters/application'
+        - example: orders
+          in: path
+          name: application
+          required: true
+          schema:
+            examples:
+              - orders
+            maxLength: 63
+            type: string
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/If-Match'
@@ -30453,6 +30783,41 @@ paths:
       tags:
         - bundles
       x-csm-permission: authenticated
+  /v1/tenants/{tenant}/bundles/{bundle}/connection:
+    get:
+      operationId: getBundleConnection
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/bundle'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/BundleConnection'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get how a bundle reaches its cluster
+      tags:
+        - bundles
+      x-csm-permission: authenticated
   /v1/tenants/{tenant}/bundles/{bundle}:download:
     post:
       operationId: downloadBundle
@@ -30930,6 +31295,16 @@ paths:
               - prod-eu
             maxLength: 63
             type: string
+        - description: host and file; tells copies apart
+          example: web1:/etc/orders/orders.zip
+          explode: false
+          in: query
+          name: location
+          schema:
+            examples:
+              - web1:/etc/orders/orders.zip
+            maxLength: 1024
+            type: string
       responses:
         "200":
           content:
@@ -31013,7 +31388,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Extend your bundle to the expiry of this certificate
+      summary: Confirm that you use this certificate, and extend its bundle
       tags:
         - certificates
       x-csm-permission: authenticated
@@ -31079,6 +31454,65 @@ paths:
         - bearer: []
         - administrator: []
       summary: Renew your certificate
+      tags:
+        - certificates
+      x-csm-permission: authenticated
+  /v1/tenants/{tenant}/certificates/{certificate}/renewal:report:
+    post:
+      description: The client certificate must be this certificate, and its application must allow selfRenewal.
+      operationId: reportSelfRenewal
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - description: its whole SHA-256, in hex
+          example: 9f2c01ab
+          in: path
+          name: certificate
+          required: true
+          schema:
+            examples:
+              - 9f2c01ab
+            maxLength: 64
+            type: string
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+      requestBody:
+        content:
+          application/json:
+            example:
+              code: hook-failed
+              message: the files are new, but the hook failed
+            schema:
+              $ref: '#/components/schemas/SelfRenewalFailure'
+        required: true
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Tell your application's owners that your renewal fails
       tags:
         - certificates
       x-csm-permission: authenticated

@@ -145,6 +145,9 @@ func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBindi
 	if err != nil {
 		return nil, err
 	}
+	if old, err := s.binding(ctx, access.BindingName(b)); err == nil && old.ExpireTime.IsZero() && ttl > 0 {
+		rest.AddWarning(ctx, "this makes a permanent role temporary; to undo that, grant it again without --ttl")
+	}
 	grant := &clusterv1.GrantRole{Subject: b.Subject, Role: b.Role, Scope: b.Scope, LifetimeMs: ttl.Milliseconds()}
 	if err := s.propose(ctx, b.Scope, grant); err != nil {
 		return nil, err

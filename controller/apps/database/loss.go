@@ -22,6 +22,9 @@ func describeLosses(losses []roles.Loss, recorded []Role) (lines []string) {
 	}
 	for _, l := range losses {
 		lines = append(lines, fmt.Sprintf("the login %q%s loses %s", l.Login, holders[l.Login], strings.Join(few(l.What), "; ")))
+		if len(l.Kept) > 0 {
+			lines[len(lines)-1] += ". As their creator, it keeps " + strings.Join(few(l.Kept), "; ")
+		}
 	}
 	return lines
 }

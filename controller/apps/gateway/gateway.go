@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -35,4 +36,17 @@ func OfCluster(ctx context.Context, q state.Querier, cluster string) ([]Gateway,
 func Anchors(ctx context.Context, q state.Querier, cluster string) ([][]byte, error) {
 	return state.Collect(ctx, q, state.Bytes,
 		`SELECT a.der FROM clusters c JOIN trust_anchors a USING (trust_domain) WHERE c.name = ? ORDER BY a.sha256`, cluster)
+}
+
+// Issuers returns the unexpired and unrevoked CAs of the cluster's tenant below its anchors, in DER.
+func Issuers(ctx context.Context, q state.Querier, cluster string, now time.Time) (out [][]byte, _ error) {
+	all, err := authority.ReadIssuers(ctx, q, state.Below("name")+` AND authority IN (SELECT r.authority FROM clusters k
+		JOIN trust_anchors a USING (trust_domain) JOIN issuers r ON r.sha256 = a.sha256 WHERE k.name = ?2)`,
+		resource.Parent(cluster), cluster)
+	for _, i := range all {
+		if i.Kind != authority.Root && i.State != authority.Revoked && i.Certificate != nil && now.Before(i.Certificate.NotAfter) {
+			out = append(out, i.Certificate.Raw)
+		}
+	}
+	return out, err
 }

@@ -123,7 +123,11 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 	if err != nil {
 		return p, draft, err
 	}
-	p.Notes = slices.Concat(p.Notes, spread, bundleNotes(v))
+	csharp, err := s.csharpNotes()
+	if err != nil {
+		return p, draft, err
+	}
+	p.Notes = slices.Concat(p.Notes, spread, bundleNotes(v), csharp)
 	if prev.Algorithm != next.Algorithm {
 		p.Notes = append(p.Notes, keyTypeNote(prev.Algorithm, next.Algorithm))
 	}

@@ -65,6 +65,8 @@ type Request struct {
 	Task string
 	// Validity defaults to the template's. It must be within the template's limits, and is cut at the issuer's expiry.
 	Validity time.Duration
+	// PreferredValidity applies without a Validity. The template's maximum cuts it, and it is ignored if a policy refuses it.
+	PreferredValidity time.Duration
 	// DefaultValidity replaces the default of a built-in template, unless a policy refuses that.
 	DefaultValidity time.Duration
 	Zone            string

@@ -187,6 +187,9 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 			o.template.Validity = t.Validity
 		}
 	}
+	if r.Validity == 0 && r.PreferredValidity != 0 {
+		o.validity = s.allowedValidity(ctx, book, own, o, r.PreferredValidity)
+	}
 	if err = s.applyRules(ctx, book, own, &o); err == nil {
 		err = s.checkIdentities(ctx, &o, r.Reserved)
 	}

@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ledger/outbox"
@@ -77,6 +78,18 @@ func (s *Issuance) applyRules(ctx context.Context, b *rules.Book, own *template.
 		v.Rule, "template", o.template.Name,
 		"tenant", o.record.Tenant, "node", o.record.Node, "subject", o.subject.String(), "actor", o.actor)
 	return v.Err()
+}
+
+// allowedValidity returns the nearest lifetime that the template allows, or zero for its default if a policy refuses that.
+func (s *Issuance) allowedValidity(ctx context.Context, b *rules.Book, own *template.Template, o order, want time.Duration) time.Duration {
+	o.validity = min(max(want, o.template.Min), o.template.Max)
+	if own != nil {
+		o.validity = min(o.validity, own.Max)
+	}
+	if _, violated, err := s.decide(ctx, b, own, &o); err != nil || violated { // the real decision reports an error
+		return 0
+	}
+	return o.validity
 }
 
 // decide runs the chain of checks for a certificate. Dry runs and policy tests use it too, so they match real requests.

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -84,6 +85,8 @@ func Open(ctx context.Context, cfg Config, store *state.Store) (*Node, error) {
 // leader, is in the members table, and has this binary's whole schema in force. It may be called again after a crash:
 // if a log exists, it only opens it.
 func BootstrapSingle(ctx context.Context, cfg Config, store *state.Store) (*Node, error) {
+	// No other controller could lead, so a slow disk is worth waiting for.
+	cfg.tuning.stall = cmp.Or(cfg.tuning.stall, time.Minute)
 	n, err := open(ctx, cfg, store, true)
 	if err != nil {
 		return nil, err

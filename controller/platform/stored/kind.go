@@ -24,6 +24,8 @@ type Kind[T any] struct {
 	Noun, Collection string
 	// Hint is the remedy for a name that does not exist.
 	Hint string
+	// ExistsHint is the remedy for a name that is taken, if the resource cannot be updated.
+	ExistsHint string
 
 	// Table has the primary key "name". Columns returns the targets of Scan in a row, by column.
 	Table   string
@@ -91,7 +93,7 @@ func (k *Kind[T]) Changed(name string) error {
 
 func (k *Kind[T]) exists(name string) error {
 	return fault.New(fault.Conflict, cmp.Or(k.Reasons.Exists, "exists"), "the %s %s already exists", k.Noun, shortName(name)).
-		Do("update it, or choose another name")
+		Do("%s", cmp.Or(k.ExistsHint, "update it, or choose another name"))
 }
 
 func (k *Kind[T]) tooMany(collection string) error {

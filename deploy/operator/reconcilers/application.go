@@ -33,6 +33,8 @@ type issueRequest struct {
 	DNS       []string `json:"dns,omitempty"`
 	URIs      []string `json:"uris,omitempty"`
 	Renews    string   `json:"renews,omitempty"`
+
+	PreferredValidity string `json:"preferredValidity,omitempty"`
 }
 
 type certificate struct {

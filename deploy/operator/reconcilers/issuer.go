@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -123,7 +124,13 @@ func (o operator) writeRequestStatus(ctx context.Context, object *unstructured.U
 	return o.kube.Status().Update(ctx, object)
 }
 
+// certManagerDuration is the lifetime that cert-manager documents for a Certificate without a duration.
+const certManagerDuration = "2160h"
+
 func (o operator) sign(ctx context.Context, r *certificateRequest) error {
+	if err := o.repeats.check(r, time.Now()); err != nil {
+		return err
+	}
 	profile, err := profileFor(r.Spec.Usages, r.Spec.IsCA)
 	if err != nil {
 		return err
@@ -139,13 +146,25 @@ func (o operator) sign(ctx context.Context, r *certificateRequest) error {
 	request := issueRequest{CSR: string(r.Spec.Request), Authority: issuer.Authority, Template: cmp.Or(issuer.Template, profile)}
 	if r.Spec.Duration != nil {
 		request.Validity = r.Spec.Duration.Duration.String()
+	} else {
+		request.PreferredValidity = certManagerDuration
 	}
+
 	// With this key, a repeat after a failed write of the status gets the same certificate.
 	var issued certificate
-	if err := o.csm.post(ctx, o.csm.name("certificates:issue"), request, &issued, option.IdempotencyKey(string(r.UID)),
-		option.Reason("CertificateRequest in namespace "+r.Namespace)); err != nil {
+	issue := func() error {
+		return o.csm.post(ctx, o.csm.name("certificates:issue"), request, &issued, option.IdempotencyKey(string(r.UID)),
+			option.Reason("CertificateRequest in namespace "+r.Namespace))
+	}
+	if err = issue(); isFinal(err) && request.PreferredValidity != "" { // an earlier release refuses the field
+		request.PreferredValidity = ""
+		err = issue()
+	}
+	if err != nil {
 		return err
 	}
+
+	o.repeats.record(r, time.Now(), issued.NotAfter)
 	r.Status.Certificate, r.Status.CA = []byte(issued.Chain), anchors
 	return nil
 }

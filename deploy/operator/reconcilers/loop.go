@@ -60,6 +60,7 @@ type operator struct {
 	// kube reads from the API server, not from a cache: a stale Secret would cost a certificate.
 	kube      client.Client
 	apiServer rest.Interface
+	repeats   *repeats
 }
 
 // Register adds the reconcilers to a manager.
@@ -72,7 +73,7 @@ func Register(m manager.Manager, api *API, s Settings) error {
 	if err != nil {
 		return err
 	}
-	o := operator{csm: api, kube: kube, apiServer: d.RESTClient(), Settings: s}
+	o := operator{csm: api, kube: kube, apiServer: d.RESTClient(), Settings: s, repeats: &repeats{}}
 	if s.CertManager {
 		err = builder.ControllerManagedBy(m).For(newCertificateRequest()).WithOptions(o.options()).Complete(reconcile.Func(o.syncRequest))
 	}

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHmac, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { after } from 'node:test'
 import tls from 'node:tls'
@@ -80,6 +80,23 @@ scenario('a job that hangs is cancelled and retried', async () => {
   silent.close()
   await submit(row('slow'), 'Retry')
   await see(row('slow'), 'Succeeded')
+})
+
+scenario('a holder shows its failed hook, and is dismissed', async () => {
+  await admin(`${tenant}/applications`, { id: 'mailer', dns: ['mailer.test'], selfRenewal: true })
+  const request = 'req -new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -sha384 -nodes -subj /CN=mailer -keyout own.key'
+  const csr = execFileSync('openssl', request.split(' '), { stdio: 'pipe', encoding: 'utf8' })
+  writeFileSync('own.pem', (await issue('mailer', { serverKey: undefined, csr, dns: ['mailer.test'] })).chain)
+  const { CSM_ADDRESS, CSM_PIN, CSM_PROGRAMS } = process.env
+  const refresh = `app refresh own.pem own.key --once --force --exec false --host web1 --server https://${CSM_ADDRESS} --ca-pin ${CSM_PIN}`
+  const options = { stdio: 'pipe', env: { HOME: process.cwd() } }
+  assert.throws(() => execFileSync(`${CSM_PROGRAMS}/csm`, refresh.split(' '), options), /the hook failed/)
+
+  await visit(page, `/${tenant}/applications/mailer`)
+  await see(row('web1:'), 'the hook failed')
+  await look(page, 'holders')
+  await submit(page, 'Dismiss')
+  await see(page, 'No holder yet')
 })
 
 scenario('a retired host is forgotten, and its finding is closed', async () => {

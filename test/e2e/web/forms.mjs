@@ -334,10 +334,10 @@ const elsewhere = {
     planMigration startMigration pauseMigration abortMigration setUpDatabase checkDatabase connectDatabase
     disconnectDatabase observeDatabaseUsage proposeDatabaseRoles`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
-    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle`,
+    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole`,
   'migration.mjs': 'resumeMigration backMigration',
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
-    deleteAcmeAccount resumeRestore unlockUser resetMfaUser`,
+    deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,
   'journeys.mjs': 'updateBackupSettings',
   'not forms': 'testPolicy testTemplate',
 }

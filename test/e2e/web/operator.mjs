@@ -121,7 +121,7 @@ scenario('shop: a developer gets a bundle that the cluster accepts, although ano
   await developer.getByRole('link', { name: 'billing' }).click()
   await submit(developer, 'Create a bundle', { Cluster: 'shop' })
   const zip = await saved(developer, () => submit(developer, 'Download'))
-  await see(developer, '"secure_connect_bundle": "secure-connect-billing-shop.zip"')
+  await see(developer, `Cluster(["${nodes.shop.Address}"], port=9042`)
   await look(developer, 'bundle')
 
   const [ca, cert, key] = ['ca.crt', 'cert', 'key'].map((name) => execFileSync('unzip', ['-p', zip, name]))

@@ -104,7 +104,7 @@ func runScript(t *testing.T, plane *controllers.Plane, script string, env ...str
 		_, err := os.ReadFile(name)
 		must(t, err)
 	}
-	env = append(env, "CSM_PROGRAMS="+plane.Bin, "CSM_TEMP="+t.TempDir())
+	env = append(env, "CSM_PROGRAMS="+plane.Bin, "CSM_TEMP="+t.TempDir(), "CSM_PIN="+plane.API.Pin)
 	out, err := browser.Script{Dir: ".", Args: []string{"--test-reporter=spec", script}, Env: env, Plane: plane}.Run(t.Context())
 	t.Logf("%s", out)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -76,6 +77,11 @@ func (s *api) routes() {
 		return rest.Guarded(op(id, method, "/{bundle}"+verb, summary), s.guard(permission))
 	}
 	rest.Handle(s.API, held("bundle:get", "getBundle", http.MethodGet, "", "Get a bundle with its versions"), rest.Authenticated, s.get)
+	rest.Handle(s.API, rest.Guarded(op("getBundleConnection", http.MethodGet, "/{bundle}/connection", "Get how a bundle reaches its cluster"),
+		func(ctx context.Context, name string) error {
+			return s.guard("bundle:get")(ctx, strings.TrimSuffix(name, "/connection"))
+		}),
+		rest.Authenticated, s.connection)
 	rest.Handle(s.API, held("bundle:download", "downloadBundle", http.MethodPost, ":download", "Download the file of a bundle, once"),
 		rest.Authenticated, s.download)
 	rest.Handle(s.API, held("bundle:download", "linkBundle", http.MethodPost, ":link",
@@ -155,6 +161,21 @@ func (s *api) get(ctx context.Context, in *struct {
 		return nil, err
 	}
 	return s.one(ctx, in.name())
+}
+
+func (s *api) connection(ctx context.Context, in *struct {
+	BundlePath
+	rest.Read
+}) (*rest.Body[lifecycle.BundleConnection], error) {
+	b, err := s.authorized(ctx, "bundle:get", in.name())
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.bundles.ConnectionOf(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	return &rest.Body[lifecycle.BundleConnection]{Body: *c}, nil
 }
 
 func (s *api) list(ctx context.Context, in *struct {

@@ -53,11 +53,10 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 	if err != nil {
 		return t, err
 	}
-	nodes, err := s.Fleet.Facts(ctx, spec.Cluster)
+	nodes, err := s.activeNodes(ctx, spec.Cluster)
 	if err != nil {
 		return t, err
 	}
-	nodes = slices.DeleteFunc(nodes, func(n fleet.NodeFacts) bool { return n.State != "active" || n.Instance.GetDatacenter() == "" })
 	t.warnings = warningsOf(t.gateway, nodes)
 	if t.gateway.Name != "" && s.GatewayProblem != nil {
 		if problem, err := s.GatewayProblem(ctx, t.gateway); err != nil {
@@ -68,6 +67,11 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 	}
 	t.datacenter, t.nodes, err = contactPoints(nodes, cmp.Or(spec.Datacenter, t.gateway.Datacenter))
 	return t, err
+}
+
+func (s *Service) activeNodes(ctx context.Context, cluster string) ([]fleet.NodeFacts, error) {
+	nodes, err := s.Fleet.Facts(ctx, cluster)
+	return slices.DeleteFunc(nodes, func(n fleet.NodeFacts) bool { return n.State != "active" || n.Instance.GetDatacenter() == "" }), err
 }
 
 // chooseGateway returns the gateway that a bundle names, or else the first one that fits its data centre. Drivers take

@@ -42,3 +42,22 @@ func TestWhatALoginCreatedGoesToItsApplicationAndNeverToASharedRole(t *testing.T
 	r.Permissions["events"]["data/k"] = whole
 	check("events")
 }
+
+func TestALoginLosesWhatItCreatedWithTheRightToCreate(t *testing.T) {
+	t.Parallel()
+	owned := []string{"ALTER", "AUTHORIZE", "DROP"}
+	r := &Ring{Manager: "csm", Authorizer: true, Resources: map[string]bool{"data/k": true, "data/k/t": true},
+		Roles: map[string]Actual{"csm": {}, "events": {}, "v1": {Login: true, MemberOf: []string{"events"}}},
+		Permissions: map[string]map[string][]string{
+			"csm":    {"data": {"AUTHORIZE", "CREATE", "MODIFY", "SELECT"}, "roles/events": owned, "roles/v1": owned},
+			"events": {"data/k": {"CREATE", "SELECT"}}, "v1": {"data/k/t": applicable("data/k/t", false)}}}
+
+	for name, p := range map[string]Plan{"revoked": Diff(r, []Role{{Spec: Spec{Name: "events"}}}, nil), "dropped": Diff(r, nil, []string{"events"})} {
+		if got, want := p.Statements[0].Text, `REVOKE AUTHORIZE, MODIFY, SELECT ON TABLE "k"."t" FROM 'v1'`; got != want {
+			t.Errorf("%s: first statement: got %s, want %s", name, got, want)
+		}
+		if got, want := p.Losses()[0].Kept, []string{`ALTER, DROP ON TABLE "k"."t"`}; !slices.Equal(got, want) {
+			t.Errorf("%s: kept: got %q, want %q", name, got, want)
+		}
+	}
+}

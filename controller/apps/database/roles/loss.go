@@ -9,6 +9,8 @@ import (
 type Loss struct {
 	Login string
 	What  []string
+	// Kept are the exceptions: permissions that Cassandra gave to a creator.
+	Kept []string
 }
 
 // Losses compares what each login may do before and after the plan.
@@ -22,7 +24,7 @@ func (p Plan) Losses() (all []Loss) {
 			continue
 		}
 		if what := p.lostBy(name, identities[name]); len(what) > 0 {
-			all = append(all, Loss{name, what})
+			all = append(all, Loss{name, what, p.keptAsCreator(name)})
 		}
 	}
 	return all

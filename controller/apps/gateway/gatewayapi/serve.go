@@ -32,6 +32,9 @@ func (s *service) routingTable(ctx context.Context, name string) (proxy.RoutingT
 		t = proxy.RoutingTable{Host: g.Host, MetadataPort: g.MetadataPort, CQLPort: g.CQLPort, Datacenter: ring.LocalDatacenter(g),
 			Authority: ring.ServedAuthority(), Routes: []proxy.NodeRoute{}}
 		routed = slices.DeleteFunc(ring.Nodes, func(n gateway.Node) bool { return n.Excluded != "" })
+		if t.Issuers, err = gateway.Issuers(ctx, q, g.Cluster, s.Env.Clock.Now()); err != nil {
+			return t, err
+		}
 		t.Anchors, err = gateway.Anchors(ctx, q, g.Cluster)
 		return t, err
 	})

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -55,9 +56,10 @@ func (p *Proxy) currentCertificate(*tls.ClientHelloInfo) (*tls.Certificate, erro
 	return nil, errors.New("the metadata service has no certificate yet")
 }
 
+// verifyClient completes the chain, because the C# driver sends only its leaf.
 func (p *Proxy) verifyClient(s tls.ConnectionState) error {
-	chain := s.PeerCertificates
-	err := certificate.VerifyChain(chain[0], chain[1:], p.routes.Load().anchors, p.Clock.Now(), x509.ExtKeyUsageClientAuth)
+	chain, r := s.PeerCertificates, p.routes.Load()
+	err := certificate.VerifyChain(chain[0], slices.Concat(chain[1:], r.issuers), r.anchors, p.Clock.Now(), x509.ExtKeyUsageClientAuth)
 	if err != nil {
 		p.counters.metadataRefused.Add(1)
 	}

@@ -36,6 +36,7 @@ type RoutingTable struct {
 	Datacenter   string      `json:"datacenter" example:"dc1" doc:"the data centre that drivers treat as local"`
 	Authority    string      `json:"authority" example:"tenants/default/authorities/root" doc:"signs the metadata service's certificate"`
 	Anchors      [][]byte    `json:"anchors" doc:"DER; the metadata service answers clients with a certificate under one of these"`
+	Issuers      [][]byte    `json:"issuers,omitempty" doc:"DER; CAs below the anchors, which complete the chain of a client"`
 	Routes       []NodeRoute `json:"routes"`
 }
 

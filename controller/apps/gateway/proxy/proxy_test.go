@@ -187,3 +187,17 @@ func TestTheCertificateIsReplacedWhenItIsDueOrTheAuthorityChanges(t *testing.T) 
 		}
 	})
 }
+
+func TestTheGatewayCompletesAClientsChain(t *testing.T) {
+	f, issuer := start(t, 0, "a"), newCA(t)
+	issuer.root.RawSubject, issuer.root.Subject.CommonName = nil, "issuer"
+	issuer.root = must(x509.ParseCertificate(must(x509.CreateCertificate(rand.Reader, issuer.root, f.ca.root, issuer.root.PublicKey, f.ca.key))))
+	if got, err := f.getMetadata(issuer.pair(t)); err == nil {
+		t.Errorf("with an unknown issuer: got %s, want a refusal", got)
+	}
+
+	f.change(func() { f.table.Issuers = [][]byte{issuer.root.Raw} })
+	if _, err := f.getMetadata(issuer.pair(t)); err != nil {
+		t.Errorf("with a known issuer: got %v, want the metadata", err)
+	}
+}

@@ -27,9 +27,9 @@ type routes struct {
 	RoutingTable
 	byHostID map[string]NodeRoute
 	// contactPoints are the local nodes of the best rank.
-	contactPoints []NodeRoute
-	anchors       []*x509.Certificate
-	readTime      time.Time
+	contactPoints    []NodeRoute
+	anchors, issuers []*x509.Certificate
+	readTime         time.Time
 	// replaced is closed when the next routes are published.
 	replaced chan struct{}
 }
@@ -58,6 +58,9 @@ func index(t RoutingTable, now time.Time) (r *routes, err error) {
 		if n.rank() == best {
 			r.contactPoints = append(r.contactPoints, n)
 		}
+	}
+	if r.issuers, err = certificate.ParseAll(t.Issuers); err != nil {
+		return r, err
 	}
 	r.anchors, err = certificate.ParseAll(t.Anchors)
 	return r, err

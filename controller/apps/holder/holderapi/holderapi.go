@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
@@ -43,11 +44,13 @@ type ApplicationHolder struct {
 type api struct {
 	feature.Env
 	ledger ledger.Ledger
+	issuer *issuance.Issuance
+	rules  *rules.Rulebooks
 }
 
 // Feature returns the routes, loops, conditions and metrics of holders. It must follow the features whose plans it adds to.
-func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance) feature.Feature {
-	s := api{env, l}
+func Feature(env feature.Env, l ledger.Ledger, issuer *issuance.Issuance, books *rules.Rulebooks) feature.Feature {
+	s := api{env, l, issuer, books}
 	return feature.Feature{
 		Permissions: permissions, Events: holder.Events, Routes: s.routes, Conditions: s.conditions,
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{holderCount}, Collect: s.collect}},

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
@@ -14,6 +15,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulesapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -31,7 +34,9 @@ func (s api) plans(a *rest.API) {
 	a.DescribeAlso(s.describeRetirement, "retireIssuer")
 	a.DescribeAlso(s.describeRevocation, "revokeCertificate")
 	a.DescribeAlso(s.describeBulkRevocation, "revokeCertificates")
-	a.Intercept(s.warnOfUpdate)
+	a.DescribeAlso(s.describeRule(rules.Templates), "setTemplate")
+	a.DescribeAlso(s.describeRule(rules.Policies), "setPolicy")
+	a.Intercept(s.warnOfChange)
 }
 
 // describeStopped returns a line for each working holder below parent that stops accepts.
@@ -59,10 +64,44 @@ func (s api) describeAllBelow(ctx context.Context, c *rest.Call) ([]string, erro
 // describeApprovalRules names the holders that would need an approval, which they cannot ask for.
 func (s api) describeApprovalRules(ctx context.Context, c *rest.Call) ([]string, error) {
 	body := rest.BodyOf[approvalapi.ApprovalRulesBody](c)
-	rules := approval.Rules{Actions: body.Actions, Templates: body.Templates}
+	next := approval.Rules{Actions: body.Actions, Templates: body.Templates}
 	return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
-		return rules.Require(&plan.Plan{Action: plan.Issue, Template: h.Template}) || h.Bundle != "" && rules.MayRequire(plan.ReachData)
+		return next.Require(&plan.Plan{Action: plan.Issue, Template: h.Template}) || h.Bundle != "" && next.MayRequire(plan.ReachData)
 	})
+}
+
+// maxReplayed limits the certificates that the plan of a template or policy tries.
+const maxReplayed = 500
+
+// describeRule names the holders whose certificate a new template or policy refuses.
+func (s api) describeRule(k rules.Kind) func(context.Context, *rest.Call) ([]string, error) {
+	return func(ctx context.Context, c *rest.Call) ([]string, error) {
+		name := resource.Last(strings.TrimSuffix(c.Name, "/versions"))
+		book, err := s.rules.Draft(ctx, c.Tenant, k, name, rest.BodyOf[rulesapi.SetBody](c).Text, nil)
+		if err != nil {
+			return nil, err
+		}
+
+		var all, tried int
+		lines, err := s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool {
+			if all++; all > maxReplayed {
+				return false
+			}
+			record, err := s.ledger.Get(ctx, h.Certificate())
+			if err != nil {
+				return false
+			}
+			verdict, err := s.issuer.Replay(ctx, book, record)
+			if err == nil {
+				tried++
+			}
+			return verdict.Refused
+		})
+		if tried < all {
+			lines = append(lines, fmt.Sprintf("it is unknown whether %d more holders can still renew", all-tried))
+		}
+		return lines, err
+	}
 }
 
 // describeRetirement names the holders of a CA that is left without an issuer.
@@ -136,23 +175,37 @@ func (s api) describeExposure(ctx context.Context, c *rest.Call, key string, why
 	return append(shorten(lines), stopped...), err
 }
 
-// warnOfUpdate uses warnings, because the update of an application has no plan. A dry run gets them too.
-func (s api) warnOfUpdate(ctx context.Context, c *rest.Call, next func() error) error {
-	if c.Operation != "updateApplication" {
-		return next()
-	}
-	body := rest.BodyOf[accessapi.ApplicationBody](c)
-	lines, err := s.describeStopped(ctx, c.Name, func(h holder.Holder) bool { return s.forbids(ctx, body, h) })
-	if err != nil {
-		return err
+// warnOfChange uses warnings for the changes that csm sends without a plan. A dry run gets them too.
+func (s api) warnOfChange(ctx context.Context, c *rest.Call, next func() error) error {
+	var describe func(context.Context, *rest.Call) ([]string, error)
+	switch c.Operation {
+	case "updateApplication":
+		describe = s.describeUpdate
+	case "setTemplate":
+		describe = s.describeRule(rules.Templates)
+	case "setPolicy":
+		describe = s.describeRule(rules.Policies)
 	}
 
-	if err = next(); rest.Effect(err) == nil {
-		for _, line := range lines {
-			rest.AddWarning(ctx, line)
-		}
+	result := next()
+	if describe == nil || c.PlanOnly() || rest.Effect(result) != nil {
+		return result
 	}
-	return err
+
+	lines, err := describe(ctx, c)
+	if err != nil {
+		s.Logger.Warn("failed to find the holders that a change stops", "resource", c.Name, "error", err)
+		lines = []string{"it is unknown whether this stops self-renewals; see `csm app holder list`"}
+	}
+	for _, line := range lines {
+		rest.AddWarning(ctx, line)
+	}
+	return result
+}
+
+func (s api) describeUpdate(ctx context.Context, c *rest.Call) ([]string, error) {
+	body := rest.BodyOf[accessapi.ApplicationBody](c)
+	return s.describeStopped(ctx, c.Name, func(h holder.Holder) bool { return s.forbids(ctx, body, h) })
 }
 
 // forbids reports whether an application with these settings refuses a holder's renewal.

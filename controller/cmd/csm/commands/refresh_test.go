@@ -38,8 +38,8 @@ func TestABundleRenewsItselfUntilItIsReplacedOrRevoked(t *testing.T) {
 	u.refreshes(0, "~/copy.zip", "true")
 	second := unzip(t, u.path("b.zip"))
 	if second["cert"] == first["cert"] || second["cert.pfx"] == first["cert.pfx"] || second["config.json"] != first["config.json"] ||
-		unzip(t, u.path("copy.zip"))["cert"] != second["cert"] {
-		t.Error("the file and its copy must get one new certificate, and keep the login")
+		second["key"] == first["key"] || unzip(t, u.path("copy.zip"))["key"] == second["key"] {
+		t.Error("the file and its copy must each get a new key and certificate, and keep the login")
 	}
 	if info, err := os.Stat(u.path("b.zip")); err != nil || info.Mode().Perm() != 0o640 {
 		t.Errorf("the mode was lost: %v", err)
@@ -53,7 +53,7 @@ func TestABundleRenewsItselfUntilItIsReplacedOrRevoked(t *testing.T) {
 	u.prints(0, "bundle revoke orders-prod --yes")
 	u.refreshes(3, "~/next.zip", "true", "has ended")
 	u.w.RunLoop("end bundles")
-	if out := u.prints(0, "certificate search bundle_orders"); strings.Count(out, "revoked") < 3 {
+	if out := u.prints(0, "certificate search bundle_orders"); strings.Count(out, "revoked") < 4 {
 		t.Errorf("an earlier certificate of the version is not revoked:\n%s", out)
 	}
 }

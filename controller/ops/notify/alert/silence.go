@@ -36,7 +36,8 @@ var (
 // Silences declares the silences of tenants and of the system.
 var Silences = &stored.Kind[Silence]{
 	Noun: "silence", Collection: "silences", Hint: "`csm notify silence list` shows them; those of the system are named system/NAME",
-	Table: "silences", Max: 100, Readable: "Silences of alerts",
+	ExistsHint: "to extend it, create a silence with another name and a later --until",
+	Table:      "silences", Max: 100, Readable: "Silences of alerts",
 	Columns: func(s *Silence) stored.Columns {
 		return stored.Columns{"name": &s.Name, "resource": &s.Resource, "type": &s.Type, "reason": &s.Reason, "creator": &s.Creator,
 			"create_ms": state.Millis(&s.Created), "expire_ms": state.Millis(&s.Expires), "revision": &s.Revision}

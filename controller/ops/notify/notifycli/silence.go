@@ -36,7 +36,7 @@ func addSilence(a *cli.App) *cobra.Command {
 			"ends. A silence named system/NAME can cover the controllers and all tenants.",
 		Example: "  csm notify silence create rack-move -c prod-eu --alert agent-away --until 4h --reason 'rack 4 moves'\n" +
 			"  csm notify silence create system/repair --resource system/controllers/csm2 --until 1d --reason INC-4711"}
-	c.Flags().StringVar(&body.Resource, "resource", "", "only alerts at or below this full resource name; -c names a cluster")
+	c.Flags().StringVar(&body.Resource, "resource", "", "only alerts at or below this full resource name, or CLUSTER/NODE; -c names a cluster")
 	c.Flags().StringVar(&body.AlertType, "alert", "", "only alerts of this type")
 	c.Flags().StringVar(&body.Until, "until", "", "end of the silence: a time span like 4h, or a time like 2026-01-31T18:00:00Z")
 	_ = c.MarkFlagRequired("until")
@@ -47,6 +47,11 @@ func addSilence(a *cli.App) *cobra.Command {
 		}
 		if body.Resource != "" && namedCluster(s) != "" {
 			return fault.New(fault.Invalid, "usage", "a silence has one resource").Do("give either -c or --resource")
+		}
+		if first, _, _ := strings.Cut(body.Resource, "/"); strings.Count(body.Resource, "/") == 1 && first != "system" && first != "tenants" {
+			if body.Resource, err = s.NodeName(body.Resource); err != nil {
+				return err
+			}
 		}
 		body.ID, body.Reason, body.Resource = id, s.Reason, cmp.Or(body.Resource, namedCluster(s))
 		return cli.PrintSend(s, op.CreateTenantSilence(scope, body), func(s *cli.Session, x api.Silence) ui.View {

@@ -118,7 +118,7 @@ func (s *Sender) attempt(ctx context.Context, to []string, messages []Message) (
 	if err == nil {
 		return missed, nil
 	}
-	return nil, s.explain(ctx, err)
+	return nil, s.explain(ctx, advisePin(err))
 }
 
 // Cause says what a failure tells about another attempt.

@@ -38,6 +38,7 @@ func newTransport(host string, d Destination, s Secrets, allowed *egress.Allowli
 		if !t.tls.RootCAs.AppendCertsFromPEM([]byte(d.CACertificates)) {
 			return t, invalid("the CA file holds no PEM certificate").Do("give the certificate of the server's CA")
 		}
+		acceptPinned(t.tls, d.CACertificates)
 	}
 	if strings.Contains(d.CACertificates+d.ClientCertificate, "PRIVATE KEY") {
 		return t, invalid("a certificate file contains a private key, which would be stored and shown in clear").

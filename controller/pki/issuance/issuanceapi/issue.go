@@ -34,8 +34,11 @@ type IssueBody struct {
 	Profile   string   `json:"profile,omitempty" enum:"application,server" doc:"application: clientAuth; server: serverAuth and clientAuth. Default server when the request asks for serverAuth, else application"`
 	Template  string   `json:"template,omitempty" maxLength:"63" doc:"a template of the tenant, or a built-in one; in place of profile"`
 	Validity  string   `json:"validity,omitempty" doc:"time span; the profile's default when empty, never beyond its most" example:"720h"`
-	Renews    string   `json:"renews,omitempty" maxLength:"256" doc:"name or id of the certificate that this one replaces: before a busy signer, what ends sooner goes first. What replaces nothing goes before all that can wait"`
-	StoreAs   string   `json:"storeAs,omitempty" maxLength:"63" doc:"also store the certificate in Vault under this name, for an application that reads it there"`
+
+	PreferredValidity string `json:"preferredValidity,omitempty" maxLength:"32" example:"2160h" doc:"applies without validity, as far as the template and policies allow"`
+
+	Renews  string `json:"renews,omitempty" maxLength:"256" doc:"name or id of the certificate that this one replaces: before a busy signer, what ends sooner goes first. What replaces nothing goes before all that can wait"`
+	StoreAs string `json:"storeAs,omitempty" maxLength:"63" doc:"also store the certificate in Vault under this name, for an application that reads it there"`
 }
 
 // IssuedCertificate is the answer to a request.
@@ -184,6 +187,10 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 	if err != nil {
 		return issuance.Request{}, err
 	}
+	preferred, err := rest.Span("preferredValidity", b.PreferredValidity)
+	if err != nil {
+		return issuance.Request{}, err
+	}
 	if b.Region == "" {
 		b.Region = s.Env.Region
 	}
@@ -194,7 +201,8 @@ func (s *api) restrictedRequest(ctx context.Context, tenant string, b IssueBody,
 	r := issuance.Request{RequestID: rest.RequestOf(ctx).Idempotency, Actor: rest.Actor(ctx),
 		Reason: rest.RequestOf(ctx).Reason, Tenant: tenant, Authority: rest.FullName(tenant, "authority", b.Authority), Region: b.Region,
 		Template: cmp.Or(b.Template, b.Profile), CSR: der, FromCSR: true, Names: names, Subject: b.Subject, Validity: validity,
-		Key: key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}
+		PreferredValidity: preferred,
+		Key:               key, Possession: func() error { return s.challenges.Check(ctx, tenant, key, b.Challenge, b.Answer) }}
 	restrict(&r, own, b.StoreAs)
 	return r, nil
 }

@@ -948,6 +948,21 @@ func GetApplication(name string) Request[api.Application] {
 	return request[api.Application]("GET", named(name, "", "tenants/{tenant}/applications/{application}"), nil, nil)
 }
 
+// ListHolders: List the hosts that renew an application's certificates; - stands for all applications.
+func ListHolders(name string) Request[Page[api.ApplicationHolder]] {
+	return request[Page[api.ApplicationHolder]]("GET", named(name, "/holders", "tenants/{tenant}/applications/{application}"), nil, nil)
+}
+
+// DeleteHolder: Dismiss a holder that no longer exists.
+func DeleteHolder(name string) Request[Empty] {
+	return request[Empty]("DELETE", named(name, "", "tenants/{tenant}/applications/{application}/holders/{holder}"), nil, nil)
+}
+
+// GetHolder: Get a holder.
+func GetHolder(name string) Request[api.ApplicationHolder] {
+	return request[api.ApplicationHolder]("GET", named(name, "", "tenants/{tenant}/applications/{application}/holders/{holder}"), nil, nil)
+}
+
 // DeleteApplication: Delete an application; its certificates stay valid.
 func DeleteApplication(name string) Request[Empty] {
 	return request[Empty]("POST", named(name, ":delete", "tenants/{tenant}/applications/{application}"), nil, nil)
@@ -1179,6 +1194,11 @@ func GetBundle(name string) Request[api.Bundle] {
 	return request[api.Bundle]("GET", named(name, "", "tenants/{tenant}/bundles/{bundle}"), nil, nil)
 }
 
+// GetBundleConnection: Get how a bundle reaches its cluster.
+func GetBundleConnection(name string) Request[api.BundleConnection] {
+	return request[api.BundleConnection]("GET", named(name, "/connection", "tenants/{tenant}/bundles/{bundle}"), nil, nil)
+}
+
 // DownloadBundle: Download the file of a bundle, once.
 func DownloadBundle(name string, body api.DownloadBundleBody) Request[api.BundleFile] {
 	return request[api.BundleFile]("POST", named(name, ":download", "tenants/{tenant}/bundles/{bundle}"), body, nil)
@@ -1226,7 +1246,8 @@ func GetCertificate(name string) Request[api.Certificate] {
 
 // GetSelfRenewalQuery holds the query parameters of GetSelfRenewal.
 type GetSelfRenewalQuery struct {
-	Cluster string `query:"cluster"`
+	Cluster  string `query:"cluster"`
+	Location string `query:"location"`
 }
 
 // GetSelfRenewal: Ask whether your certificate is due.
@@ -1234,7 +1255,7 @@ func GetSelfRenewal(name string, query GetSelfRenewalQuery) Request[api.SelfRene
 	return request[api.SelfRenewal]("GET", named(name, "/renewal", "tenants/{tenant}/certificates/{certificate}"), nil, query)
 }
 
-// ConfirmSelfRenewal: Extend your bundle to the expiry of this certificate.
+// ConfirmSelfRenewal: Confirm that you use this certificate, and extend its bundle.
 func ConfirmSelfRenewal(name string, body api.SelfRenewalConfirmation) Request[Empty] {
 	return request[Empty]("POST", named(name, "/renewal:confirm", "tenants/{tenant}/certificates/{certificate}"), body, nil)
 }
@@ -1242,6 +1263,11 @@ func ConfirmSelfRenewal(name string, body api.SelfRenewalConfirmation) Request[E
 // IssueSelfRenewal: Renew your certificate.
 func IssueSelfRenewal(name string, body api.SelfRenewalBody) Request[api.SelfRenewalChain] {
 	return request[api.SelfRenewalChain]("POST", named(name, "/renewal:issue", "tenants/{tenant}/certificates/{certificate}"), body, nil)
+}
+
+// ReportSelfRenewal: Tell your application's owners that your renewal fails.
+func ReportSelfRenewal(name string, body api.SelfRenewalFailure) Request[Empty] {
+	return request[Empty]("POST", named(name, "/renewal:report", "tenants/{tenant}/certificates/{certificate}"), body, nil)
 }
 
 // DiscardCertificateKey: Delete the private key that a controller made for a certificate.

@@ -5,9 +5,9 @@ import classes from './ui.module.css'
 export type Tone = 'ok' | 'busy' | 'warn' | 'bad' | 'idle'
 
 const statesByTone: Record<Exclude<Tone, 'idle'>, string> = {
-  ok: 'accepted active allowed approved done healthy issuing leader ok proved proven ready succeeded success voter',
+  ok: 'accepted active allowed approved done healthy issuing leader ok proved proven ready renewing succeeded success voter',
   busy: 'aborting connecting moving open opening queued rolling-back running told',
-  warn: `contested degraded frozen installed-unproven lapsed paused pending read-only rolled-back sealed suspended
+  warn: `contested degraded frozen installed-unproven lapsed paused pending read-only rolled-back sealed silent suspended
     unproved unproven waiting warning writing`,
   bad: `blocker critical denied down error expired failed failing halted locked no-quorum refused revoked unreachable
     wrong-leaf`,

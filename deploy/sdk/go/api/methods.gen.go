@@ -919,6 +919,21 @@ func (m Methods) GetApplication(ctx context.Context, tenant, application string,
 	return callJSON[Application](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s", tenant, application), nil, opts)
 }
 
+// ListHolders: List the hosts that renew an application's certificates; - stands for all applications.
+func (m Methods) ListHolders(ctx context.Context, tenant, application string, opts ...option.Option) iter.Seq2[ApplicationHolder, error] {
+	return callPages[ApplicationHolder](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s/holders", tenant, application), nil, opts)
+}
+
+// DeleteHolder: Dismiss a holder that no longer exists.
+func (m Methods) DeleteHolder(ctx context.Context, tenant, application, holder string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "DELETE", fillPath("/v1/tenants/%s/applications/%s/holders/%s", tenant, application, holder), nil, opts)
+}
+
+// GetHolder: Get a holder.
+func (m Methods) GetHolder(ctx context.Context, tenant, application, holder string, opts ...option.Option) (*ApplicationHolder, error) {
+	return callJSON[ApplicationHolder](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s/holders/%s", tenant, application, holder), nil, opts)
+}
+
 // DeleteApplication: Delete an application; its certificates stay valid.
 func (m Methods) DeleteApplication(ctx context.Context, tenant, application string, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/applications/%s:delete", tenant, application), nil, opts)
@@ -1129,6 +1144,11 @@ func (m Methods) GetBundle(ctx context.Context, tenant, bundle string, opts ...o
 	return callJSON[Bundle](ctx, m, "GET", fillPath("/v1/tenants/%s/bundles/%s", tenant, bundle), nil, opts)
 }
 
+// GetBundleConnection: Get how a bundle reaches its cluster.
+func (m Methods) GetBundleConnection(ctx context.Context, tenant, bundle string, opts ...option.Option) (*BundleConnection, error) {
+	return callJSON[BundleConnection](ctx, m, "GET", fillPath("/v1/tenants/%s/bundles/%s/connection", tenant, bundle), nil, opts)
+}
+
 // DownloadBundle: Download the file of a bundle, once.
 func (m Methods) DownloadBundle(ctx context.Context, tenant, bundle string, body DownloadBundleBody, opts ...option.Option) (*BundleFile, error) {
 	return callJSON[BundleFile](ctx, m, "POST", fillPath("/v1/tenants/%s/bundles/%s:download", tenant, bundle), body, opts)
@@ -1174,12 +1194,12 @@ func (m Methods) GetCertificate(ctx context.Context, tenant, certificate string,
 	return callJSON[Certificate](ctx, m, "GET", fillPath("/v1/tenants/%s/certificates/%s", tenant, certificate), nil, opts)
 }
 
-// GetSelfRenewal: Ask whether your certificate is due. For option.Query: cluster.
+// GetSelfRenewal: Ask whether your certificate is due. For option.Query: cluster, location.
 func (m Methods) GetSelfRenewal(ctx context.Context, tenant, certificate string, opts ...option.Option) (*SelfRenewal, error) {
 	return callJSON[SelfRenewal](ctx, m, "GET", fillPath("/v1/tenants/%s/certificates/%s/renewal", tenant, certificate), nil, opts)
 }
 
-// ConfirmSelfRenewal: Extend your bundle to the expiry of this certificate.
+// ConfirmSelfRenewal: Confirm that you use this certificate, and extend its bundle.
 func (m Methods) ConfirmSelfRenewal(ctx context.Context, tenant, certificate string, body SelfRenewalConfirmation, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/certificates/%s/renewal:confirm", tenant, certificate), body, opts)
 }
@@ -1187,6 +1207,11 @@ func (m Methods) ConfirmSelfRenewal(ctx context.Context, tenant, certificate str
 // IssueSelfRenewal: Renew your certificate.
 func (m Methods) IssueSelfRenewal(ctx context.Context, tenant, certificate string, body SelfRenewalBody, opts ...option.Option) (*SelfRenewalChain, error) {
 	return callJSON[SelfRenewalChain](ctx, m, "POST", fillPath("/v1/tenants/%s/certificates/%s/renewal:issue", tenant, certificate), body, opts)
+}
+
+// ReportSelfRenewal: Tell your application's owners that your renewal fails.
+func (m Methods) ReportSelfRenewal(ctx context.Context, tenant, certificate string, body SelfRenewalFailure, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/certificates/%s/renewal:report", tenant, certificate), body, opts)
 }
 
 // DiscardCertificateKey: Delete the private key that a controller made for a certificate.

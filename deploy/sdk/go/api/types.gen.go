@@ -275,6 +275,22 @@ type ApplicationBody struct {
 	URIs        []string `json:"uris,omitzero"`        // a new application without any gets its SPIFFE ID
 }
 
+type ApplicationHolder struct {
+	Bundle      string    `json:"bundle,omitzero"`
+	Certificate string    `json:"certificate"` // the one that it confirmed to be in use
+	ContactTime time.Time `json:"contactTime"` // its last check, recorded once an hour
+	CreateTime  time.Time `json:"createTime"`
+	ETag        string    `json:"etag"`
+	ExpireTime  time.Time `json:"expireTime"`
+	KeySHA256   string    `json:"keySha256"`
+	Location    string    `json:"location,omitzero"` // host and file, as the holder reports them
+	Name        string    `json:"name"`
+	Problem     string    `json:"problem,omitzero"` // why its last check failed
+	Requester   string    `json:"requester"`        // who requested its first certificate
+	Revision    int64     `json:"revision"`
+	State       string    `json:"state"` // silent: no contact for 26 hours (known values: renewing, failing, silent, expired, revoked)
+}
+
 type Approval struct {
 	Action         string      `json:"action"`
 	CreateTime     time.Time   `json:"createTime"`
@@ -596,6 +612,12 @@ type Bundle struct {
 	Version     int64           `json:"version"`  // the newest version that works; the times below are its own
 	Versions    []BundleVersion `json:"versions"` // oldest first
 	Warnings    []string        `json:"warnings,omitzero"`
+}
+
+type BundleConnection struct {
+	ContactPoints []string `json:"contactPoints"` // hosts for direct connections
+	Gateway       bool     `json:"gateway"`       // the file names a gateway, so drivers can open it as a Secure Connect Bundle
+	Port          string   `json:"port"`
 }
 
 type BundleFile struct {
@@ -1812,22 +1834,23 @@ type InventoryUse struct {
 }
 
 type IssueBody struct {
-	Answer    []byte   `json:"answer,omitzero"`    // HMAC-SHA256 of the challenge, under the secret that its ciphertext carries
-	Authority string   `json:"authority"`          // name or id
-	Challenge []byte   `json:"challenge,omitzero"` // from :challengeKey
-	CSR       *string  `json:"csr,omitzero"`       // one PKCS#10 request: PEM, or base64 of PEM or DER. Its key and signature count; its names are asked for, unless names are given here. Needed without serverKey and publicKey
-	DNS       []string `json:"dns,omitzero"`
-	IPs       []string `json:"ips,omitzero"`
-	Profile   *string  `json:"profile,omitzero"`   // application: clientAuth; server: serverAuth and clientAuth. Default server when the request asks for serverAuth, else application (known values: application, server)
-	PublicKey *string  `json:"publicKey,omitzero"` // instead of csr: a key of ML-KEM, PEM, which cannot sign a request. challenge and answer prove that you have the private key
-	Region    *string  `json:"region,omitzero"`    // prefer the issuer of this region; default the region of the controller
-	Renews    *string  `json:"renews,omitzero"`    // name or id of the certificate that this one replaces: before a busy signer, what ends sooner goes first. What replaces nothing goes before all that can wait
-	ServerKey *string  `json:"serverKey,omitzero"` // instead of csr: the controller makes the private key, and keeps it until :takeKey (known values: P-384, P-521, RSA-4096)
-	StoreAs   *string  `json:"storeAs,omitzero"`   // also store the certificate in Vault under this name, for an application that reads it there
-	Subject   *string  `json:"subject,omitzero"`   // common name
-	Template  *string  `json:"template,omitzero"`  // a template of the tenant, or a built-in one; in place of profile
-	URIs      []string `json:"uris,omitzero"`
-	Validity  *string  `json:"validity,omitzero"` // time span; the profile's default when empty, never beyond its most
+	Answer            []byte   `json:"answer,omitzero"`    // HMAC-SHA256 of the challenge, under the secret that its ciphertext carries
+	Authority         string   `json:"authority"`          // name or id
+	Challenge         []byte   `json:"challenge,omitzero"` // from :challengeKey
+	CSR               *string  `json:"csr,omitzero"`       // one PKCS#10 request: PEM, or base64 of PEM or DER. Its key and signature count; its names are asked for, unless names are given here. Needed without serverKey and publicKey
+	DNS               []string `json:"dns,omitzero"`
+	IPs               []string `json:"ips,omitzero"`
+	PreferredValidity *string  `json:"preferredValidity,omitzero"` // applies without validity, as far as the template and policies allow
+	Profile           *string  `json:"profile,omitzero"`           // application: clientAuth; server: serverAuth and clientAuth. Default server when the request asks for serverAuth, else application (known values: application, server)
+	PublicKey         *string  `json:"publicKey,omitzero"`         // instead of csr: a key of ML-KEM, PEM, which cannot sign a request. challenge and answer prove that you have the private key
+	Region            *string  `json:"region,omitzero"`            // prefer the issuer of this region; default the region of the controller
+	Renews            *string  `json:"renews,omitzero"`            // name or id of the certificate that this one replaces: before a busy signer, what ends sooner goes first. What replaces nothing goes before all that can wait
+	ServerKey         *string  `json:"serverKey,omitzero"`         // instead of csr: the controller makes the private key, and keeps it until :takeKey (known values: P-384, P-521, RSA-4096)
+	StoreAs           *string  `json:"storeAs,omitzero"`           // also store the certificate in Vault under this name, for an application that reads it there
+	Subject           *string  `json:"subject,omitzero"`           // common name
+	Template          *string  `json:"template,omitzero"`          // a template of the tenant, or a built-in one; in place of profile
+	URIs              []string `json:"uris,omitzero"`
+	Validity          *string  `json:"validity,omitzero"` // time span; the profile's default when empty, never beyond its most
 }
 
 type IssuedCertificate struct {
@@ -3579,6 +3602,7 @@ type RoutingTable struct {
 	CQLPort      int64       `json:"cqlPort"`
 	Datacenter   string      `json:"datacenter"` // the data centre that drivers treat as local
 	Host         string      `json:"host"`
+	Issuers      [][]byte    `json:"issuers,omitzero"` // DER; CAs below the anchors, which complete the chain of a client
 	MetadataPort int64       `json:"metadataPort"`
 	Routes       []NodeRoute `json:"routes"`
 }
@@ -3808,14 +3832,16 @@ type SecureStart struct {
 }
 
 type SelfRenewal struct {
-	Anchors   string    `json:"anchors"` // the CAs to trust, PEM
-	Confirm   bool      `json:"confirm"` // the bundle's record lacks this certificate or one of these CAs
-	Due       bool      `json:"due"`     // renewTime has passed on the controller's clock
+	Anchors   string    `json:"anchors"`         // the CAs to trust, PEM
+	Confirm   bool      `json:"confirm"`         // send a confirmation once the application has loaded the files
+	Due       bool      `json:"due"`             // renewTime has passed on the controller's clock
+	NewKey    bool      `json:"newKey,omitzero"` // the next certificate should have a new key
 	RenewTime time.Time `json:"renewTime"`
 }
 
 type SelfRenewalBody struct {
-	CSR string `json:"csr"` // PEM, with the certificate's key and subject, and no extensions
+	CSR      string  `json:"csr"`               // PEM, with the certificate's subject and no extensions
+	Location *string `json:"location,omitzero"` // as in getSelfRenewal
 }
 
 type SelfRenewalChain struct {
@@ -3823,7 +3849,14 @@ type SelfRenewalChain struct {
 }
 
 type SelfRenewalConfirmation struct {
-	Anchors []string `json:"anchors"` // SHA-256 of each CA that it trusts, in hex
+	Anchors  []string `json:"anchors"`           // SHA-256 of each CA that it trusts, in hex
+	Location *string  `json:"location,omitzero"` // as in getSelfRenewal
+}
+
+type SelfRenewalFailure struct {
+	Code     string  `json:"code"`
+	Location *string `json:"location,omitzero"` // as in getSelfRenewal
+	Message  string  `json:"message"`
 }
 
 type SerialOutcome struct {

@@ -7,7 +7,7 @@ import { BundleTable } from '@/features/bundles/BundleTable'
 import { CreateBundle } from '@/features/bundles/CreateBundle'
 import { belongsTo, namesOf, titleOf } from '@/features/certificates/describe'
 import { Revoke, RevokeAll } from '@/features/certificates/Revoke'
-import { useHolds } from '@/session/permissions'
+import { useCan, useHolds } from '@/session/permissions'
 import { filterValue } from '@/text/format'
 import { actorName, lastId } from '@/text/names'
 import { Action } from '@/ui/Action'
@@ -20,6 +20,8 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Expiry, Time } from '@/ui/Time'
 import { EditApplication } from './EditApplication'
+import { GrantAccess } from './GrantAccess'
+import { Holders } from './Holders'
 import { RequestCertificate } from './RequestCertificate'
 
 type Application = Schemas['Application']
@@ -30,6 +32,7 @@ export default function ApplicationScreen() {
   const navigate = useNavigate()
   const query = useRead(api.getApplication, name)
   const application = query.data
+  const seesHolders = useCan(api.listHolders, name)
   return (
     <Page
       title={lastId(name)}
@@ -49,6 +52,7 @@ export default function ApplicationScreen() {
             />
             <EditApplication application={application} />
             <RequestCertificate application={application} />
+            <GrantAccess application={application.name} />
             <CreateBundle application={application.name} />
           </>
         )
@@ -60,6 +64,7 @@ export default function ApplicationScreen() {
             <Section title="Bundles" description="One file holds all that your driver needs to reach a cluster.">
               <BundleTable application={lastId(name)} />
             </Section>
+            {seesHolders && <Holders application={name} />}
             <Certificates application={application} />
             <Section title="Registration" description="The owners can get certificates for these names only.">
               <Facts
@@ -67,6 +72,7 @@ export default function ApplicationScreen() {
                   Names: namesOf(application).map((name) => <div key={name}>{name}</div>),
                   Owners: application.owners?.map(actorName).join(', ') || 'None',
                   Authority: application.authority ? lastId(application.authority) : 'Any',
+                  'Self-renewal': application.selfRenewal ? 'Allowed' : 'Not allowed',
                   Templates: application.templates?.join(', ') || 'Any',
                 }}
               />

@@ -9,7 +9,7 @@ import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Note, Page, Section } from '@/ui/Page'
-import { Detail, Prose } from '@/ui/Prose'
+import { Detail } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
 import { DownloadBundle, RenewBundle, RevokeBundle } from './BundleActions'
 import { type Bundle, BundleStatus, LastUse } from './BundleTable'
@@ -43,7 +43,7 @@ export default function BundleScreen() {
           <>
             <Findings findings={bundle.warnings?.map((message) => ({ message }))} />
             <Versions bundle={bundle} />
-            {bundle.state === 'active' && <Connect file={`secure-connect-${lastId(name)}.zip`} />}
+            {bundle.state === 'active' && <Connect name={name} />}
             <Section title="Access">
               <Facts
                 facts={{
@@ -96,27 +96,36 @@ function Versions({ bundle }: { bundle: Bundle }) {
   )
 }
 
-function Connect({ file }: { file: string }) {
-  const snippets = Object.entries(snippetsOf(file))
+function Connect({ name }: { name: string }) {
+  const query = useRead(api.getBundleConnection, name, { follows: [name] })
+  const direct = query.data?.gateway === false
   return (
     <Section
       title="Connect"
-      description={<Prose text="For Go, C# and direct connections, see docs/guides/applications.md" />}
+      description={direct ? 'This file names no gateway, so the code connects straight to the nodes.' : undefined}
     >
-      <Tabs defaultValue="Python">
-        <Tabs.List mb="sm" aria-label="Driver">
-          {snippets.map(([driver]) => (
-            <Tabs.Tab key={driver} value={driver}>
-              {driver}
-            </Tabs.Tab>
-          ))}
-        </Tabs.List>
-        {snippets.map(([driver, code]) => (
-          <Tabs.Panel key={driver} value={driver}>
-            <CodeBlock label="code" code={code} />
-          </Tabs.Panel>
-        ))}
-      </Tabs>
+      <Loaded query={query}>
+        {(connection) => <Snippets snippets={snippetsOf(`secure-connect-${lastId(name)}.zip`, connection)} />}
+      </Loaded>
     </Section>
+  )
+}
+
+function Snippets({ snippets }: { snippets: [string, string][] }) {
+  return (
+    <Tabs defaultValue="Python">
+      <Tabs.List mb="sm" aria-label="Driver">
+        {snippets.map(([driver]) => (
+          <Tabs.Tab key={driver} value={driver}>
+            {driver}
+          </Tabs.Tab>
+        ))}
+      </Tabs.List>
+      {snippets.map(([driver, code]) => (
+        <Tabs.Panel key={driver} value={driver}>
+          <CodeBlock label="code" code={code} />
+        </Tabs.Panel>
+      ))}
+    </Tabs>
   )
 }

@@ -52,7 +52,7 @@ export function CreateBundle({ application }: { application: string }) {
           type: 'list',
           pick: useDatabaseRoles,
           placeholder: id,
-          description: 'Only operators can choose others',
+          description: 'An operator creates this role with Grant access, and can choose others',
         },
         { key: 'validity', label: 'Lifetime', placeholder: "The template's, or such as 90d", half: true },
         {

@@ -1,17 +1,14 @@
-/** The lines that open a bundle's file, by driver. docs/guides/applications.md has the same ones. */
-export function snippetsOf(file: string): Record<string, string> {
-  return {
-    Python: `from cassandra.cluster import Cluster
+import type { Schemas } from '@/api'
 
-session = Cluster(cloud={"secure_connect_bundle": "${file}", "use_default_tempdir": True}).connect()`,
-    Java: `// username and password are in config.json of the zip file
-CqlSession session = CqlSession.builder()
-    .withCloudSecureConnectBundle(Path.of("${file}"))
-    .withAuthCredentials(username, password)
-    .build();`,
-    Node: `const { Client } = require('cassandra-driver');
-const client = new Client({ cloud: { secureConnectBundle: '${file}' } });`,
-    cqlsh: `unzip ${file} -d bundle && cd bundle
-cqlsh --cqlshrc cqlshrc`,
-  }
+// test/e2e/applications runs these files against Cassandra.
+const code = import.meta.glob<string>('./code/*/*.txt', { query: '?raw', import: 'default', eager: true })
+const drivers = { Python: 'python', Java: 'java', Go: 'go', Node: 'node', 'C#': 'csharp', cqlsh: 'cqlsh' }
+
+/** The lines that connect with a bundle's file, by driver. A driver without code for gateways connects directly. */
+export function snippetsOf(file: string, connection: Schemas['BundleConnection']): [string, string][] {
+  const hosts = (connection.contactPoints ?? []).map((host) => JSON.stringify(host)).join(', ')
+  return Object.entries(drivers).map(([driver, id]) => {
+    const text = (connection.gateway && code[`./code/gateway/${id}.txt`]) || code[`./code/direct/${id}.txt`] || ''
+    return [driver, text.replace('$FILE', file).replace('$HOSTS', hosts).replace('$PORT', connection.port).trimEnd()]
+  })
 }
