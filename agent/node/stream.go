@@ -62,6 +62,9 @@ func (n *Node) Target(t *agentv1.Target) {
 	n.online.LastContact = n.o.Clock.Now()
 	n.askHealth(t.Look)
 	n.mu.Unlock()
+	if t.Protection != nil {
+		n.protections.wake()
+	}
 	n.log.Info("target", "generation", t.Generation, "stores", len(t.Stores), "frozen", t.Frozen.GetActive())
 	if news {
 		n.poke()
@@ -173,6 +176,7 @@ func (n *Node) Connected(controller string) {
 	n.mu.Lock()
 	// A suspension stays in force until the controller's first message, which is a Control. That also wakes the main loop.
 	n.online = nodestatus.Link{Connected: true, Controller: controller, Since: now, LastContact: now}
+	n.revoked = false
 	n.reopen = true // this controller does not know what another one refused
 	n.mu.Unlock()
 }
@@ -189,6 +193,7 @@ func (n *Node) Disconnected(why error) {
 	news := n.online.Connected || n.online.Error == "" ||
 		!fault.HasReason(why, "unreachable") && connection.Kind(why) != connection.Kind(errors.New(n.online.Error))
 	n.online.Connected, n.online.Controller, n.skew = false, "", skew{}
+	n.revoked = n.revoked || fault.HasReason(why, "agent-revoked")
 	if why != nil {
 		n.online.Error = why.Error()
 	}

@@ -15,15 +15,13 @@ func TestEditsAndRestartsAreAllowedOnlyOnRequest(t *testing.T) {
 	write(t, top+"/csm/hooks/restart-cassandra", "an operator's")
 	h, err := Prepare(r)
 	must(t, err)
-	if !h.IsUndecided() || !fault.HasReason(h.Allow([]string{"edit", "none"}), "usage") ||
-		!fault.HasReason(h.Allow([]string{"restart"}), "no-restart-hook") {
-		t.Fatal("a contradiction, or restarts of a stopped Cassandra, were accepted")
+	if !h.IsUndecided() || !fault.HasReason(h.Allow([]string{"edit", "none"}), "usage") {
+		t.Fatal("a contradiction was accepted")
 	}
-	h.Located.PID = 7
-	must(t, h.Allow([]string{"edit", "restart"}))
+	must(t, h.Allow([]string{"repair", "restart"}))
 	must(t, h.Write())
 	site := apply(t, r).Cassandra[0].RestartSite(r.Path)
-	if !site.ManageYAML || !strings.Contains(read(t, site.Hook), "relaunch") ||
+	if !site.ManageYAML || !h.Instance().RepairYAML || !strings.Contains(read(t, site.Hook), "relaunch") ||
 		read(t, top+"/csm/hooks/restart-cassandra") != "an operator's" {
 		t.Errorf("after a second join: %+v", site)
 	}
@@ -71,5 +69,30 @@ func TestAHookRunsNoProgramThatAnotherUserCanReplace(t *testing.T) {
 	}
 	if hook := h.relaunchHook("/bin/sh"); hook.program != "" {
 		t.Errorf("a program of root is copied: %+v", hook)
+	}
+}
+
+func TestAUnitIsRecognisedByItsMainProcess(t *testing.T) {
+	top := t.TempDir()
+	t.Setenv("PATH", top)
+	write(t, top+"/systemctl", "#!/bin/sh\necho \"$SHOWN\"\n")
+	must(t, os.Chmod(top+"/systemctl", 0o700))
+	write(t, top+"/7/cgroup", "0::/system.slice/db.service\n")
+	write(t, top+"/7/status", "PPid:\t6\n")
+
+	for shown, want := range map[string]string{"MainPID=7": "db.service", "MainPID=0\nSourcePath=/etc/init.d/db": "db.service",
+		"MainPID=6": "refused", "MainPID=77": "", "MainPID=0": ""} {
+		t.Setenv("SHOWN", shown)
+		if want != "" && os.Geteuid() != 0 {
+			want = "refused"
+		}
+
+		got, err := cassandraUnit(t.Context(), top, 7)
+		if err != nil {
+			got = "refused"
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", shown, got, want)
+		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // Cluster is one Cassandra ring.
@@ -76,6 +77,7 @@ type Node struct {
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
+	migration *agentv1.MigrationFacts
 	lifecycle trust.Lifecycle
 	// last is the newest move, if it ended without success. failures is the number of recent failed moves of its store.
 	last     *Move
@@ -121,6 +123,8 @@ type Instance struct {
 	Findings         []Finding    `json:"findings,omitempty"`
 	InternodeTLS     string       `json:"internodeTls,omitempty" enum:"none,one-way,mutual" doc:"as cassandra.yaml sets it; absent if unknown"`
 	Reload           *move.Reload `json:"reload,omitempty" doc:"how Cassandra is made to read its stores again"`
+
+	Allows []string `json:"allows,omitempty" doc:"what agent.yaml allows: edit, restart and, in a cluster with protections, repair"`
 }
 
 // Finding is a problem or a notable fact on a node, with its remedy.

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringdb"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -28,7 +28,7 @@ type link struct {
 	*ringdb.Pool
 	revision uint64
 	lastUse  time.Time
-	// clusterAuthority is the cluster's CA when the link was made. A rotation waits until the controllers have a
+	// clusterAuthority is the cluster's CA when the link was made. During a rotation, the controllers need a
 	// certificate of the new one, and only a new handshake asks for that.
 	clusterAuthority string
 	client           ringtls.Client
@@ -132,7 +132,7 @@ func (r *ring) read(ctx context.Context, from []ringdb.Node, recorded []Role) (a
 		return err
 	})
 	if err != nil {
-		return nil, node, err
+		return nil, node, r.explainReplicas(ctx, err)
 	}
 	actual.Recorded = map[string]bool{}
 	for _, role := range recorded {
@@ -181,5 +181,5 @@ func (s *Service) clientCertificate(ctx context.Context, l *link, c Connection) 
 	}
 	return l.client.Certificate(ctx, s.deps.Issuance, s.Clock.Now(), ringtls.Request{Tenant: resource.Segment(c.Cluster, "tenants"),
 		Authority: cmp.Or(c.Authority, t.Authority), Region: t.Region, Identity: id,
-		Subject: fmt.Sprintf("csm-db.%.56s", resource.Last(c.Cluster)), Reason: "login of " + s.Controller + " to " + c.Cluster})
+		Subject: record.LoginSubject(c.Cluster), Reason: "login of " + s.Controller + " to " + c.Cluster})
 }

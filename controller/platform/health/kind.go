@@ -39,6 +39,8 @@ type Kind struct {
 	OfRecords bool
 
 	Alerting Alerting
+	// Urgent means that its alert does not wait to see whether the problem lasts.
+	Urgent bool
 	// AlertType is the type of its alerts. It defaults to Type.
 	AlertType string
 	Observer  Observer
@@ -63,13 +65,14 @@ const (
 	CheckControllers = "controllers"
 	CheckExpiry      = "expiry"
 	CheckAgents      = "agents"
+	CheckCassandra   = "cassandra"
 	CheckFreeze      = "freeze"
 	CheckAddresses   = "addresses"
 	CheckRules       = "rules"
 )
 
 // Checks lists the parts of `csm check`, the most urgent first.
-var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckFreeze, CheckAddresses, CheckRules}
+var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckCassandra, CheckFreeze, CheckAddresses, CheckRules}
 
 // Alerting says how a condition becomes an alert.
 type Alerting int
