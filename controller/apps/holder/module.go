@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Schema is the migration that creates the tables.
@@ -102,8 +103,9 @@ func nameRequester(a *state.Apply, _ proto.Message, e events.Event) (events.Even
 	if !isHolder {
 		return e, nil
 	}
+	e.Related = append(slices.Clip(e.Related), resource.Parent(name))
 	if e.Resource != name {
-		e.Related = append(slices.Clip(e.Related), name)
+		e.Related = append(e.Related, name)
 	}
 
 	_, err := state.Found(a.QueryRow(`SELECT requester FROM holders WHERE name = ?`, name).Scan(&e.OnBehalfOf))

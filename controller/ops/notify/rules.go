@@ -148,9 +148,6 @@ func (n *Notifier) selects(ctx context.Context, c Channel, e events.Event) (bool
 	if toPeople && e.Details[alert.DetailHeldBy] != "" {
 		return false, nil
 	}
-	if toPeople && e.Type == "approval.request" && e.Result == events.OK { // it waits for one of them
-		recorded = max(recorded, events.Medium)
-	}
 	for _, r := range c.Spec.Rules {
 		if toPeople {
 			e.Severity = min(recorded, urgencyLimit(r, e.Type, n.Store.InForce(alert.SchemaNotices)))

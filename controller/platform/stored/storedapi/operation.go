@@ -90,6 +90,8 @@ func (c *Collection[T, V]) operation(method, path string, op Op) huma.Operation 
 			p.Schema.Description = p.Description
 		case c.param():
 			p.Schema.Examples = []any{c.Example}
+		case "application":
+			p.Schema.Examples = []any{"orders"}
 		}
 		out.Parameters = append(out.Parameters, p)
 	}

@@ -90,7 +90,12 @@ export function Passwords({
           placeholder: 'orders, billing',
           description: 'Each gets a password, and access to all keyspaces until you narrow it',
         },
-        { key: 'role', label: 'Present superuser', required: hadSuperuser, placeholder: hadSuperuser ? 'admin' : 'Only if cassandra has lost its default password' },
+        {
+          key: 'role',
+          label: 'Present superuser',
+          required: hadSuperuser,
+          placeholder: hadSuperuser ? 'admin' : 'Only if cassandra has lost its default password',
+        },
         { key: 'password', label: 'Its password', type: 'password', required: true, when: ({ role }) => !!role },
       ]}
       plan={async (values) => complete(values, secure?.roles ?? [])}

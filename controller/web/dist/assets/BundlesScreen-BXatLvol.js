@@ -1,1 +1,0 @@
-import{_c as e,dt as t,ft as r}from"./index-vuLe-wR6.js";import{n}from"./BundleTable-B44bc8qO.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};
