@@ -74,10 +74,13 @@ components:
         maxLength: 63
         type: string
     application:
+      example: orders
       in: path
       name: application
       required: true
       schema:
+        examples:
+          - orders
         maxLength: 63
         type: string
     approval:
@@ -28592,15 +28595,7 @@ paths:
       operationId: getApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - example: orders
-          in: path
-          name: application
-          required: true
-          schema:
-            examples:
-              - orders
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/application'
         - $ref: '#/components/parameters/consistency'
       responses:
         "200":
@@ -28775,15 +28770,7 @@ paths:
       operationId: deleteApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - example: orders
-          in: path
-          name: application
-          required: true
-          schema:
-            examples:
-              - orders
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/application'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/planOnly'
@@ -28832,15 +28819,7 @@ paths:
       operationId: updateApplication
       parameters:
         - $ref: '#/components/parameters/tenant'
-        - example: orders
-          in: path
-          name: application
-          required: true
-          schema:
-            examples:
-              - orders
-            maxLength: 63
-            type: string
+        - $ref: '#/components/parameters/application'
         - $ref: '#/components/parameters/Idempotency-Key'
         - $ref: '#/components/parameters/validateOnly'
         - $ref: '#/components/parameters/If-Match'
