@@ -132,7 +132,7 @@ const otherFlags = `
 	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings failure-budget fatal-only
 	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal group group-by
 	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping instance ip
-	ip-addresses issuer issuer-ca jump jwks keep keep-audit keep-certificates key key-file key-format key-out key-password-file
+	ip-addresses issuer issuer-ca jump jwks keep keep-audit keep-certificates keep-key key key-file key-format key-out key-password-file
 	key-protection key-uri keys keyspace kind known-hosts label level levels limit link log-format log-level markdown max-cas
 	max-certificates-per-day max-clusters max-connections max-nodes max-rate max-requests-per-second max-unavailable
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions

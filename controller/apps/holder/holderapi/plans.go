@@ -3,6 +3,7 @@ package holderapi
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,9 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/apps/holder"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance/issuanceapi"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
-	"github.com/cassandra-security-manager/csm/controller/pki/rules/rulesapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -37,6 +36,17 @@ func (s api) plans(a *rest.API) {
 	a.DescribeAlso(s.describeRule(rules.Templates), "setTemplate")
 	a.DescribeAlso(s.describeRule(rules.Policies), "setPolicy")
 	a.Intercept(s.warnOfChange)
+}
+
+// requestFields are the REST fields that plans need from a revocation, or from a new template or policy.
+type requestFields struct{ Reason, Issuer, KeySHA256, Text string }
+
+func fieldsOf(c *rest.Call) (f requestFields, _ error) {
+	body, err := c.Body()
+	if err == nil {
+		err = json.Unmarshal(body, &f)
+	}
+	return f, err
 }
 
 // describeStopped returns a line for each working holder below parent that stops accepts.
@@ -76,8 +86,12 @@ const maxReplayed = 500
 // describeRule names the holders whose certificate a new template or policy refuses.
 func (s api) describeRule(k rules.Kind) func(context.Context, *rest.Call) ([]string, error) {
 	return func(ctx context.Context, c *rest.Call) ([]string, error) {
+		body, err := fieldsOf(c)
+		if err != nil {
+			return nil, err
+		}
 		name := resource.Last(strings.TrimSuffix(c.Name, "/versions"))
-		book, err := s.rules.Draft(ctx, c.Tenant, k, name, rest.BodyOf[rulesapi.SetBody](c).Text, nil)
+		book, err := s.rules.Draft(ctx, c.Tenant, k, name, body.Text, nil)
 		if err != nil {
 			return nil, err
 		}
@@ -118,7 +132,11 @@ func (s api) describeRetirement(ctx context.Context, c *rest.Call) ([]string, er
 }
 
 func (s api) describeRevocation(ctx context.Context, c *rest.Call) ([]string, error) {
-	why, err := ledger.ParseReason(rest.BodyOf[issuanceapi.RevokeBody](c).Reason)
+	body, err := fieldsOf(c)
+	if err != nil {
+		return nil, err
+	}
+	why, err := ledger.ParseReason(body.Reason)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +153,10 @@ func (s api) describeRevocation(ctx context.Context, c *rest.Call) ([]string, er
 }
 
 func (s api) describeBulkRevocation(ctx context.Context, c *rest.Call) ([]string, error) {
-	body := rest.BodyOf[issuanceapi.RevokeManyBody](c)
+	body, err := fieldsOf(c)
+	if err != nil {
+		return nil, err
+	}
 	if body.Issuer != "" {
 		return s.describeStopped(ctx, resource.Tenant(c.Tenant), func(h holder.Holder) bool { return h.Issuer == body.Issuer })
 	}

@@ -129,7 +129,7 @@ func TestAPersonRenewsTheTrustRuleOfAProgram(t *testing.T) {
 	const remedy = "trust-rule update deploy -T default"
 	ada.prints(0, "inventory expiries --kind trust-rule -o wide", "user:ci", remedy)
 	ada.prints(0, remedy)
-	ada.omits("inventory expiries", "trust rule")
+	ada.omits("inventory expiries --kind trust-rule", "trust rule")
 }
 
 func TestAKeyInUseAlertsItsOwnerUntilItIsDeleted(t *testing.T) {

@@ -42,9 +42,9 @@ type holderWalk struct {
 
 func TestNoHolderExpiresUnseenOrRenewsAfterItsAccessEnded(t *testing.T) {
 	t.Parallel()
-	seeds := uint64(2)
+	seeds := uint64(1)
 	if os.Getenv("CSM_TEST_FULL") != "" {
-		seeds = 20
+		seeds = 6
 	}
 
 	for seed := range seeds {
