@@ -65,6 +65,8 @@ type Request struct {
 	Task string
 	// Validity defaults to the template's. It must be within the template's limits, and is cut at the issuer's expiry.
 	Validity time.Duration
+	// PreferredValidity applies without a Validity. The template's maximum cuts it, and it is ignored if a policy refuses it.
+	PreferredValidity time.Duration
 	// DefaultValidity replaces the default of a built-in template, unless a policy refuses that.
 	DefaultValidity time.Duration
 	Zone            string
@@ -77,6 +79,8 @@ type Request struct {
 	OnlyCommonName bool
 	// ServerOnly leaves out the template's other usages, so that the certificate cannot log in anywhere.
 	ServerOnly bool
+	// SerialTag goes into the serial number. It must never come from user input.
+	SerialTag SerialTag
 	// Own marks a certificate that CSM itself serves. It never waits for the ledger's ring.
 	Own bool
 	// Examined, if not nil, is called once the request has passed its checks. The remaining steps may wait for the

@@ -335,10 +335,10 @@ const elsewhere = {
     disconnectDatabase observeDatabaseUsage proposeDatabaseRoles keepProtections lowerProtections proveProtections
     repairProtections`,
   'database.mjs': `planDatabase applyDatabase createAccessRequest revokeAccessRequest createAccessReview decideAccessReview
-    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle`,
+    closeAccessReview createBundle downloadBundle renewBundle linkBundle revokeBundle createDatabaseRole updateDatabaseRole`,
   'migration.mjs': 'resumeMigration backMigration',
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
-    deleteAcmeAccount resumeRestore unlockUser resetMfaUser`,
+    deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,
   'journeys.mjs': 'updateBackupSettings',
   'not forms': 'testPolicy testTemplate',
 }
