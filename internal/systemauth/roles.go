@@ -1,4 +1,4 @@
-// Package systemauth judges the content of Cassandra's keyspace system_auth: its roles and its replication. It opens no connection.
+// Package systemauth judges the roles in Cassandra's keyspace system_auth. It opens no connection.
 package systemauth
 
 import (

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/database/replicas"
 	"github.com/cassandra-security-manager/csm/internal/probe"
-	"github.com/cassandra-security-manager/csm/internal/systemauth"
 )
 
 // Problem is one cause, with everything that follows from it.
@@ -104,17 +104,19 @@ func newProblem(failures []failure) *Problem {
 }
 
 func (c *Cluster) replicationProblems() []*Problem {
-	w := systemauth.JudgeReplication(c.AuthReplication, c.datacenters)
-	if w.Message == "" {
+	p := &Problem{ID: "auth-replication-weak", Severity: "medium", Title: "One node that is down can stop logins", Command: secure,
+		Fix: "ALTER KEYSPACE system_auth: NetworkTopologyStrategy, up to 3 replicas; add one at a time, and repair"}
+
+	l := replicas.Layout{Options: c.AuthReplication, Nodes: c.datacenters}
+	switch failures, shortages := l.Failures(true), l.Shortages(); {
+	case len(failures) > 0:
+		p.Title, p.Evidence = "The replicas of the roles do not match the data centres", failures
+	case len(shortages) > 0:
+		p.Evidence = []string{"system_auth has too few replicas: " + Few(shortages, 5)}
+	default:
 		return nil
 	}
-
-	fix := "raise it to " + w.Advised + ", with a repair after each added replica"
-	if w.NeedsThirdNode {
-		fix = "add a third node to each data centre of two; then " + fix
-	}
-	return []*Problem{{ID: "auth-replication-weak", Severity: "medium", Title: "One node that is down can stop logins",
-		Evidence: []string{w.Message}, Fix: fix, Command: secure}}
+	return []*Problem{p}
 }
 
 // differences names the nodes whose version, settings or ports differ from those of most nodes.

@@ -63,7 +63,7 @@ func (d *drill) run(ctx context.Context) error {
 		return fmt.Errorf("start the load: %w", err)
 	}
 
-	for _, step := range []func(context.Context) error{d.addNode, d.putOldFileBack, d.restartWithOldFile, d.reviveDefaultRole,
+	for _, step := range []func(context.Context) error{d.addNode, d.putOldFileBack, d.restartWithoutLogins, d.reviveDefaultRole,
 		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.checkNothingIsLeft} {
 		if err = step(ctx); err != nil {
 			break

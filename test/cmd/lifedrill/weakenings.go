@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
@@ -82,13 +83,19 @@ func (d *drill) putOldFileBack(ctx context.Context) error {
 	return d.answerPage(ctx, "settings-weakened", weakening, time.Now())
 }
 
-// restartWithOldFile causes no second page about the file, because the first alert is still open.
-func (d *drill) restartWithOldFile(ctx context.Context) error {
-	const weakening = "n2 is restarted with that file (counted from its stop)"
-	d.say("planted: a package upgrade puts that file back, and restarts n2")
+// restartWithoutLogins leaves TLS on, because a node that cannot reach its seed exits. The alert about the file is still open.
+func (d *drill) restartWithoutLogins(ctx context.Context) error {
+	const weakening = "n2 is restarted with a file that lacks logins"
+	d.say("planted: " + weakening)
 
 	n, since := d.Ring.Nodes[1], time.Now()
-	if err := cmp.Or(os.WriteFile(n.Config, d.stock, 0o640), d.Restart(ctx, n)); err != nil {
+	secured, err := os.ReadFile(n.Config)
+	if err != nil {
+		return err
+	}
+
+	open := strings.NewReplacer("PasswordAuthenticator", "AllowAllAuthenticator", "CassandraAuthorizer", "AllowAllAuthorizer")
+	if err := cmp.Or(os.WriteFile(n.Config, []byte(open.Replace(string(secured))), 0o640), d.Restart(ctx, n)); err != nil {
 		return err
 	}
 	return d.answerPage(ctx, "protection-lost", weakening, since)

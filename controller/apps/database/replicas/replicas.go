@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/cassandra-security-manager/csm/controller/apps/database/roles"
 )
 
 // wanted is the least number of replicas whose quorum survives the loss of one.
@@ -183,7 +181,7 @@ func (l Layout) changeStrategy() (steps []Step, factors map[string]int) {
 func statement(factors map[string]int) string {
 	parts := []string{"'class': 'NetworkTopologyStrategy'"}
 	for _, dc := range slices.Sorted(maps.Keys(factors)) {
-		parts = append(parts, fmt.Sprintf("%s: %d", roles.Quote(dc), factors[dc]))
+		parts = append(parts, fmt.Sprintf("'%s': %d", strings.ReplaceAll(dc, "'", "''"), factors[dc]))
 	}
 	return alter + "{" + strings.Join(parts, ", ") + "}"
 }
