@@ -34,7 +34,8 @@ func (n Node) membershipProblems() []problem {
 			Fix("run {}", "csm node resume "+n.shortName()+" --reason ..."))}
 	case n.State == revoked:
 		return []problem{onlyBlocking("agent-revoked", n.describe("the agent is revoked: %s", n.StateReason).
-			Fix("if the node has left for good, `csm node delete "+n.shortName()+"` frees its name; to use it again, run {}", "csm node rejoin "+n.shortName()))}
+			Fix("if the node has left for good, `csm node delete "+n.shortName()+" --reason ...` frees its name; to use it again, run {}",
+				"csm node rejoin "+n.shortName()))}
 	}
 	return nil
 }

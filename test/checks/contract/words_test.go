@@ -51,7 +51,7 @@ var commonWords = []struct{ word, meaning, synonyms string }{
 // plural lists parts. --for is how long an activity runs.
 var ownWords = map[string]string{
 	"csm": `access account acme api app approval audit bundle ca certificate check compliance context db doctor
-		events examine gateway help inventory job key login logout manual migration node notify pipeline report
+		events examine gateway help inventory job key login logout manual migration node notify pipeline protection report
 		rollout rotation system tenant user version whoami why`,
 	"csm access":               "can-i grant report role trust-rule",
 	"csm access role":          "permissions",
@@ -98,6 +98,7 @@ var ownWords = map[string]string{
 	"csm node push":          "add install-agent remove settings setup teardown",
 	"csm notify":             "alerts replay resolve rule settings silence skip",
 	"csm notify rule":        "add remove",
+	"csm protection":         "keep lower prove repair",
 	"csm report":             "download files preview schedule sources",
 	"csm rotation":           "retire set-aside",
 	"csm system": `controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove
@@ -138,7 +139,7 @@ const otherFlags = `
 	metadata-port method metrics mode month namespace need network new-key new-password new-superuser no-color no-descriptions
 	no-password no-peers no-way-back node oauth-client-id oauth-scope oauth-url objective ocsp of off older-than once open operator
 	order-by output overlap owner parent password-file password-stdin passwords path-length pem pending permission permit pin
-	pki-url plaintext plan pod-prefix policy port ports probe-timeout profile protected public-key purpose quiet quiet-period
+	pki-url plaintext plan pod-prefix policy port ports probe-timeout profile protected protection public-key purpose quiet quiet-period
 	raise-after rate reason recipient recovery-out recovery-share region regions rehearsal rejoin release remove renewed-by
 	renews repeat-after replace replicas report request require-policy resolve-after resolver resource rest restart result
 	retire retry-login revocation revoke role rolled-back rollout root rule run-as runs same-person scope script second-key
