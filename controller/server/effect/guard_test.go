@@ -59,6 +59,7 @@ func guarded(ca []byte) map[string][]proto.Message {
 		plan.ReachData: {&clusterv1.BeginBundleVersion{Name: orders}, &clusterv1.UpdateDatabaseRole{Name: cluster + "/databaseRoles/r"},
 			&clusterv1.ExtendBundleVersion{Name: orders, Number: 1},
 			&clusterv1.StartMigration{Spec: &clusterv1.MigrationSpec{Cluster: cluster, Goal: "secure"}},
+			&clusterv1.TakeOverMigration{Migration: cluster + "/migrations/secure-1"},
 			&clusterv1.SetDatabaseRoles{Cluster: cluster, Changes: []*clusterv1.DatabaseRoleChange{{Source: "api", Spec: []byte("{}")}}}},
 	}
 }

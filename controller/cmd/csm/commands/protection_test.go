@@ -58,7 +58,7 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	u.prints(0, "protection lower prod --protection logins --reason test --yes")
 	u.prints(0, "protection list prod")
 	u.prints(0, "check cassandra")
-	u.prints(0, "audit search --type protection.lower", "protection.lower")
+	u.prints(0, "audit search --action protection.lower", "protection.lower")
 }
 
 func TestAnExportReplacesOnlyItsOwnFiles(t *testing.T) {
