@@ -100,3 +100,17 @@ func TestTestedNeedsARecentAttemptOnEveryNode(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAnswerAboutAShorterListIsIncomplete(t *testing.T) {
+	c := sound()
+	c.Declared.Prove = 7
+	for _, n := range c.Nodes {
+		n.Facts.Proofs.Prove = 7
+	}
+	late := c.Nodes[1]
+	late.Facts.Proofs.Proofs = late.Facts.Proofs.Proofs[1:]
+
+	if got, want := c.Status().Proving, []string{late.Name}; !slices.Equal(got, want) {
+		t.Errorf("got the pending nodes %v, want %v", got, want)
+	}
+}

@@ -54,7 +54,7 @@ func (c Cluster) Status() ClusterProtections {
 		if changes := n.weakerKeys(n.obeys(d)); len(changes) > 0 {
 			s.WeakerFiles = append(s.WeakerFiles, WeakerFile{n.Name, changes, n.whyNoRepair()})
 		}
-		if p := n.Facts.GetProofs(); n.Connected && n.Running && p != nil && len(required) > 0 && p.Prove < d.Prove {
+		if n.owesProofs(required, d.Prove) {
 			s.Proving = append(s.Proving, n.Name)
 		}
 		if g := n.Facts.GetGuard(); n.Connected && g != nil && g.Repair < d.Repair && c.Now.UnixMilli() < d.RepairUntil {
@@ -110,6 +110,17 @@ func (c Cluster) oldestAttempt(name string) (oldest time.Time, untested string) 
 		}
 	}
 	return oldest, ""
+}
+
+// owesProofs reports whether an agent has yet to answer a request. Its first answer may be about the previous list.
+func (n Node) owesProofs(required []string, request uint64) bool {
+	answer := n.Facts.GetProofs()
+	if !n.Connected || !n.Running || answer == nil || len(required) == 0 || request == 0 {
+		return false
+	}
+
+	isMissing := func(r rule) bool { return r.proof != "" && slices.Contains(required, r.name) && n.proof(r.name) == nil }
+	return answer.Prove < request || slices.ContainsFunc(rules, isMissing)
 }
 
 // whyNoRepair returns "" if nothing is known to keep the agent from repairing its file.
