@@ -158,7 +158,7 @@ func ask(s *cli.Session, request op.Request[api.ClusterProtections],
 	for waited := time.Duration(0); len(pending(p)) > 0; waited += pollEvery {
 		nodes := cli.NodesCell(pending(p))
 		if waited >= 5*time.Second {
-			line.Show("waiting for the agents of " + nodes)
+			line.Show("waiting for the agents of %s", nodes)
 		}
 		if cli.Pause(ctx, pollEvery) != nil || !hasTimeout && waited > answerWithin {
 			return p, raw, fault.New(fault.Running, "still-running", "the agents of %s have not answered", nodes).
