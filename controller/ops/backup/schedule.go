@@ -81,24 +81,26 @@ func due(all []Backup, every time.Duration, now time.Time) bool {
 
 // settle marks as failed the backups that were running on this controller when it stopped.
 func (b *Backups) settle(ctx context.Context) {
-	if !b.tryAcquire() {
+	// While the slot is taken, requests are refused as busy. So it is taken only if there is work.
+	if len(b.listedAsRunning(ctx)) == 0 || !b.tryAcquire() {
 		return
 	}
 	defer b.release()
-	var all []Backup
-	if err := b.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		all, err = list(ctx, q)
-		return err
-	}); err != nil {
-		return
-	}
-	for _, k := range all {
-		if k.State == Running && k.Controller == b.Controller {
-			if err := b.abandon(ctx, k, scheduler, "the controller stopped while it was written"); err != nil {
-				b.logger.Debug("failed to record an interrupted backup; trying again", "backup", k.ID, "error", err)
-			}
+
+	for _, k := range b.listedAsRunning(ctx) { // one may have finished meanwhile
+		if err := b.abandon(ctx, k, scheduler, "the controller stopped while it was written"); err != nil {
+			b.logger.Debug("failed to record an interrupted backup; trying again", "backup", k.ID, "error", err)
 		}
 	}
+}
+
+// listedAsRunning returns this controller's unfinished backups.
+func (b *Backups) listedAsRunning(ctx context.Context) []Backup {
+	all, err := state.Read(ctx, b.store, list)
+	if err != nil {
+		b.logger.Debug("failed to list the backups; trying again", "error", err)
+	}
+	return slices.DeleteFunc(all, func(k Backup) bool { return k.State != Running || k.Controller != b.Controller })
 }
 
 // abandon records a running backup as failed, and removes its partial file if this controller has it.

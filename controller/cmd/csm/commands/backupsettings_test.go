@@ -30,7 +30,7 @@ func TestBackupsGoOnlyWhereTheHostOffers(t *testing.T) {
 	c.stop()
 	c.config.Backup.To, c.config.Backup.Destinations = "file://"+other, []string{"file://" + offered}
 	c.start()
-	c.awaits("backup create --wait -o wide", other) // backup.to also starts the schedule, whose first backup may be running
+	c.prints(0, "backup create --wait -o wide", other)
 	c.prints(3, "backup settings --yes --keep 1", "sets backup.to")
 	if files, err := os.ReadDir(offered); err != nil || len(files) > 0 {
 		t.Errorf("the unused destination holds %v, %v", files, err)
