@@ -19,6 +19,7 @@ type Authorizer struct {
 	clock     clockwork.Clock
 	catalogue rest.Permissions
 	policy    cache[loadedPolicy]
+	bindings  cache[[]Binding]
 }
 
 type loadedPolicy struct {
@@ -32,7 +33,19 @@ func NewAuthorizer(read Reader, clock clockwork.Clock, catalogue rest.Permission
 	a := &Authorizer{read: read, clock: clock, catalogue: catalogue}
 	a.policy.read, a.policy.load, a.policy.extend = read, a.loadPolicy, a.extendPolicy
 	a.policy.outdated = func(p loadedPolicy) bool { return p.Outdated(clock.Now()) }
+	a.bindings.read, a.bindings.load = read, bindingsByName
 	return a
+}
+
+// BindingsByName returns all bindings in the order of their names. The caller must not change the list.
+// A name is a hash, so no query can read one page in that order.
+func (a *Authorizer) BindingsByName(ctx context.Context) ([]Binding, error) {
+	return a.bindings.get(ctx)
+}
+
+func bindingsByName(ctx context.Context, q state.Querier) ([]Binding, error) {
+	all, err := Bindings(ctx, q)
+	return rest.ByName(all, func(b Binding) string { return b.Name }), err
 }
 
 func (a *Authorizer) loadPolicy(ctx context.Context, q state.Querier) (none loadedPolicy, _ error) {

@@ -19,6 +19,7 @@ import (
 // Binding is a stored role binding.
 type Binding struct {
 	rbac.Binding
+	Name       string
 	CreatedBy  string
 	CreateTime time.Time
 	// Inactive is set while the subject is a revoked certificate holder. A new certificate brings the binding back.
@@ -83,6 +84,7 @@ func selectBindings(ctx context.Context, q state.Querier, where string, args ...
 	}
 	return state.Collect(ctx, q, func(r state.Scanner) (b Binding, err error) {
 		err = r.Scan(&b.Subject, &b.Role, &b.Scope, &b.CreatedBy, state.Millis(&b.CreateTime), state.Millis(&b.ExpireTime), &b.Inactive)
+		b.Name = BindingName(b.Binding)
 		return b, err
 	}, `SELECT subject, role, scope, created_by, create_time, `+expiry+`, `+isRevoked("b.subject")+`
 		FROM `+from+` b WHERE `+where+` ORDER BY 1, 2, 3`, args...)

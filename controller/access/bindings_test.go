@@ -261,3 +261,39 @@ func TestAGrantDoesNotHideARevocationOrAnExpiry(t *testing.T) {
 	f.may(false, "user:bob", "node:renew", "system")
 	f.may(true, "user:bob", "node:get", "system")
 }
+
+func TestTheListOfBindingsFollowsEachChange(t *testing.T) {
+	f := newFixture(t, statetest.New)
+	f.want("", f.people.Reissue(t.Context(), "ci", leaf("k", "c"), "local"))
+
+	for _, step := range []struct {
+		command proto.Message
+		want    []string
+	}{
+		{grant("user:alice", "viewer", "system"), []string{"user:alice"}},
+		{grant("certificate:ci", "viewer", "tenants/default"), []string{"user:alice", "certificate:ci"}},
+		{&clusterv1.GrantRole{Subject: "user:alice", Role: "viewer", Scope: "system", LifetimeMs: 1000},
+			[]string{"user:alice expires", "certificate:ci"}},
+		{&clusterv1.RevokeAdmin{Name: "ci"}, []string{"user:alice expires", "certificate:ci inactive"}},
+		{revoke("user:alice", "viewer", "system"), []string{"certificate:ci inactive"}},
+	} {
+		f.run("", step.command)
+		all, err := f.authorizer.BindingsByName(t.Context())
+		f.want("", err)
+
+		var got []string
+		for _, b := range all {
+			switch {
+			case b.Inactive:
+				got = append(got, b.Subject+" inactive")
+			case !b.ExpireTime.IsZero():
+				got = append(got, b.Subject+" expires")
+			default:
+				got = append(got, b.Subject)
+			}
+		}
+		if !slices.Equal(got, step.want) {
+			t.Errorf("after %T: got %q, want %q", step.command, got, step.want)
+		}
+	}
+}

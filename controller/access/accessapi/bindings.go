@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
@@ -41,15 +40,13 @@ type bindingInput struct {
 }
 
 func (s *api) bindingOf(ctx context.Context, b access.Binding) RoleBinding {
-	out := RoleBinding{Name: nameOf(b), Subject: b.Subject, Role: b.Role, Scope: b.Scope, State: "active",
+	out := RoleBinding{Name: b.Name, Subject: b.Subject, Role: b.Role, Scope: b.Scope, State: "active",
 		CreatedBy: b.CreatedBy, CreateTime: b.CreateTime, ExpireTime: b.ExpireTime}
 	if _, blocked, _ := s.resolve(ctx, b.Subject); blocked != "" || b.Inactive || b.Expired(s.Clock.Now()) {
 		out.State = "inactive"
 	}
 	return out
 }
-
-func nameOf(b access.Binding) string { return access.BindingName(b.Binding) }
 
 func (s *api) bindings() {
 	s.Kind("roleBindings", func(ctx context.Context, name string) (any, error) { return s.binding(ctx, name, "") })
@@ -81,7 +78,7 @@ func (s *api) binding(ctx context.Context, name, subject string) (RoleBinding, e
 		return RoleBinding{}, err
 	}
 	for _, b := range all {
-		if rest.Contains(b.Scope, name) && nameOf(b) == name {
+		if b.Name == name {
 			return s.bindingOf(ctx, b), nil
 		}
 	}
@@ -100,11 +97,18 @@ func (s *api) listBindings(ctx context.Context, in *struct{ rest.List }) (*rest.
 		return nil, err
 	}
 	scope, subject, role := scopeOf(ctx), canonical(want["subject"]), want["role"]
-	all, err := access.BindingsIn(ctx, s.Env.Store, resource.Segment(scope, "tenants"), subject)
-	all = slices.DeleteFunc(all, func(b access.Binding) bool {
-		return !rest.Selects(scope, b.Scope) || role != "" && role != b.Role && role != resource.Last(b.Role)
-	})
-	return rest.Listed(ctx, s.API, in.List, all, err, func(b access.Binding) RoleBinding { return s.bindingOf(ctx, b) }, nameOf)
+
+	all, err := s.authorizer.BindingsByName(ctx)
+	var selected []*access.Binding
+	for i, b := range all {
+		hasRole := role == "" || role == b.Role || role == resource.Last(b.Role)
+		if hasRole && (subject == "" || subject == b.Subject) && (b.Scope == scope || rest.Selects(scope, b.Scope)) {
+			selected = append(selected, &all[i])
+		}
+	}
+
+	return rest.Listed(ctx, s.API, in.List, selected, err, func(b *access.Binding) RoleBinding { return s.bindingOf(ctx, *b) },
+		func(b *access.Binding) string { return b.Name })
 }
 
 // authorizedBinding returns the binding that a request names, if the caller holds all that it gives.
@@ -153,7 +157,7 @@ func (s *api) grant(ctx context.Context, in *bindingInput) (*rest.Body[RoleBindi
 		return nil, err
 	}
 	if in.ValidateOnly {
-		planned := access.Binding{Binding: b, CreatedBy: rest.Actor(ctx), CreateTime: s.Clock.Now().UTC()}
+		planned := access.Binding{Binding: b, Name: access.BindingName(b), CreatedBy: rest.Actor(ctx), CreateTime: s.Clock.Now().UTC()}
 		return &rest.Body[RoleBinding]{Body: s.bindingOf(ctx, planned)}, nil
 	}
 	out, err := s.binding(ctx, access.BindingName(b), b.Subject)

@@ -27,16 +27,15 @@ func (s *api) listItems(ctx context.Context, in *struct{ rest.List }) (*rest.Pag
 	if in.Watch || in.OrderBy != "" {
 		return nil, fault.New(fault.Invalid, "bad-order", "this list can be neither watched nor reordered").Do("leave out watch and orderBy")
 	}
-	matches, err := parseFilter(in.Filter, s.Clock.Now())
+	kind, matches, err := parseFilter(in.Filter, s.Clock.Now())
 	if err != nil {
 		return nil, err
 	}
 	same := func(i expiry.ExpiringItem) expiry.ExpiringItem { return i }
 	return rest.Paged(ctx, s.API, in.List, same, func(token string) ([]expiry.ExpiringItem, string, error) {
-		all, err := s.visibleItems(ctx)
+		all, err := s.visibleItems(ctx, kind)
 		all = slices.DeleteFunc(all, func(i expiry.ExpiringItem) bool { return !matches(i) })
-		slices.SortFunc(all, func(a, b expiry.ExpiringItem) int { return strings.Compare(position(a), position(b)) })
-		page, next := rest.SlicePage(all, position, in.Size(), token)
+		page, next := rest.SlicePage(rest.ByName(all, position), position, in.Size(), token)
 		return page, next, err
 	})
 }
@@ -48,7 +47,8 @@ func position(i expiry.ExpiringItem) string {
 // ownKinds need no permission if they are the caller's, who is their first owner.
 var ownKinds = []string{"client-certificate", "user", "api-key", "gateway-key", "role-binding"}
 
-func (s *api) visibleItems(ctx context.Context) (_ []expiry.ExpiringItem, err error) {
+// visibleItems reads only one kind, unless kind is empty.
+func (s *api) visibleItems(ctx context.Context, kind string) (_ []expiry.ExpiringItem, err error) {
 	reaches := map[string]rest.Reach{}
 	for _, k := range expiry.Kinds {
 		if reaches[k.Name], err = rest.ReachOf(ctx, k.Permission); err != nil {
@@ -57,7 +57,9 @@ func (s *api) visibleItems(ctx context.Context) (_ []expiry.ExpiringItem, err er
 	}
 	who := rest.PrincipalOf(ctx)
 	showsOwn := func(kind string) bool { return !who.IsProgram() && slices.Contains(ownKinds, kind) }
-	all, err := s.catalog.Items(ctx, func(k expiry.Kind) bool { return len(reaches[k.Name]) > 0 || showsOwn(k.Name) })
+	all, err := s.catalog.Items(ctx, func(k expiry.Kind) bool {
+		return (kind == "" || kind == k.Name) && (len(reaches[k.Name]) > 0 || showsOwn(k.Name))
+	})
 	return slices.DeleteFunc(all, func(i expiry.ExpiringItem) bool {
 		return !(showsOwn(i.Kind) && i.Owners[0] == who.Subject) && !s.InReach(ctx, reaches[i.Kind], i.Resource)
 	}), err
@@ -65,12 +67,14 @@ func (s *api) visibleItems(ctx context.Context) (_ []expiry.ExpiringItem, err er
 
 const filterFields = "kind=, renewedBy= (csm, use, person or none), owner= (such as user:ada), tenant= and expireTime<"
 
-func parseFilter(filter string, now time.Time) (func(expiry.ExpiringItem) bool, error) {
+// parseFilter also returns the kind that the filter asks for, if any.
+func parseFilter(filter string, now time.Time) (kind string, matches func(expiry.ExpiringItem) bool, _ error) {
 	type test = func(expiry.ExpiringItem) bool
 	var tests []test
 	err := rest.ApplyFilter(filter, filterFields, func(t rest.Term) (bool, error) {
 		switch t.Field + t.Op {
 		case "kind=":
+			kind = t.Value
 			tests = append(tests, func(i expiry.ExpiringItem) bool { return i.Kind == t.Value })
 			return true, checkKind(t.Value)
 		case "renewedBy=":
@@ -89,7 +93,7 @@ func parseFilter(filter string, now time.Time) (func(expiry.ExpiringItem) bool, 
 		}
 		return false, nil
 	})
-	return func(i expiry.ExpiringItem) bool {
+	return kind, func(i expiry.ExpiringItem) bool {
 		return !slices.ContainsFunc(tests, func(passes test) bool { return !passes(i) })
 	}, err
 }
