@@ -60,7 +60,7 @@ func (b *bench) keyExchange(ctx context.Context) error {
 	}
 
 	middle := func(all []float64) float64 { return slices.Sorted(slices.Values(all[warmUp:]))[(rounds-warmUp)/2] }
-	b.add(figure{Name: "Cassandra handshakes, X25519MLKEM768", Value: middle(rates[0]), Unit: "/s", Peer: "X25519", PeerValue: num(middle(rates[1])),
+	b.add(figure{Name: "Cassandra handshakes, X25519MLKEM768", Value: middle(rates[0]), Unit: "1/s", Peer: "X25519", PeerValue: num(middle(rates[1])),
 		Load: "one client, mutual TLS with P-384 keys, Cassandra " + ring.Version + "; " + loadAverage()})
 	return nil
 }

@@ -38,6 +38,9 @@ var published = map[string][]row{
 	"handshake": {
 		{"Handshakes with hybrid certificates", "handshakes/s with Cassandra, hybrid chains"},
 	},
+	"key-exchange": {
+		{"Handshakes with the post-quantum key exchange", "Cassandra handshakes, X25519MLKEM768"},
+	},
 	"gateway": {
 		{"Queries through the gateway", "queries/s through the gateway"},
 	},
