@@ -30,7 +30,7 @@ type Config struct {
 	// Addresses of controllers, `host:9641`. One is enough; with all of them the agent still connects when one is down.
 	Controllers []string `yaml:"controllers"`
 	// Region of this host. The agent prefers its controllers. Default: the region with the name of the node's data centre, else the nearest
-	// ([regions.md](../guides/regions.md)).
+	// ([sizing.md](../guides/sizing.md#regions)).
 	Region string `yaml:"region"`
 	// Fingerprint of the system CA, `sha256:…`. The agent needs it only to join.
 	Pin string `yaml:"pin"`

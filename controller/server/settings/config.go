@@ -41,7 +41,7 @@ type Config struct {
 	// Zone within the region, shown in lists of controllers.
 	Zone string `yaml:"zone"`
 	// `true`: the controllers choose it as one of the voters, or as a stand-by. `false`: it never votes and never
-	// leads, and serves all else ([regions.md](../guides/regions.md)).
+	// leads, and serves all else ([sizing.md](../guides/sizing.md#regions)).
 	Votes bool `yaml:"votes"`
 	// Host name or address, without a port, under which agents and other controllers reach this one.
 	Advertise string `yaml:"advertise"`
@@ -109,7 +109,7 @@ type Config struct {
 	Vault vault.Config `yaml:"vault"`
 	// A copy of the audit log as JSON lines ([channels.md](../guides/channels.md#a-file-or-stdout)).
 	AuditLog logfile.Config `yaml:"audit_log"`
-	// OpenTelemetry traces ([tracing.md](../guides/tracing.md)).
+	// OpenTelemetry traces ([monitoring.md](../guides/monitoring.md#tracing)).
 	Tracing otlp.Config `yaml:"tracing"`
 	// The controller's log, on stderr.
 	Log cli.Log `yaml:"log"`

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package tracing_test follows docs/guides/tracing.md with three controllers, SoftHSM and the OpenTelemetry
+// Package tracing_test follows "Tracing" in docs/guides/monitoring.md with three controllers, SoftHSM and the OpenTelemetry
 // Collector's receiver.
 package tracing_test
 
@@ -110,7 +110,7 @@ func (s system) paths(t *testing.T, trace string) map[string]collector.Span {
 }
 
 func TestARenewalIsOneTrace(t *testing.T) {
-	page := manual.Read(t, "guides/tracing.md")
+	page := manual.Read(t, "guides/monitoring.md").Section(t, "Tracing")
 	s := startSystem(t, page)
 	printed := s.shell.Run(t, page.Blocks("sh")[0].Text)
 	found := regexp.MustCompile(`:renew: .*\n.*trace ([0-9a-f]{32})`).FindStringSubmatch(printed)
