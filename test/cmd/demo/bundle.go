@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/test/harness/bundledial"
+	"github.com/cassandra-security-manager/csm/deploy/gocql/bundledial"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"

@@ -11,7 +11,7 @@ import (
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
-	"github.com/cassandra-security-manager/csm/test/harness/bundledial"
+	"github.com/cassandra-security-manager/csm/deploy/gocql/bundledial"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 

@@ -21,7 +21,7 @@ func Doctor(a *cli.App) *cobra.Command {
 		Args: cobra.NoArgs,
 		Long: "Checks every controller of the context, the quorum, CAs, nodes, freezes, clocks, policies and templates.\n" +
 			"It changes nothing, and lists what it could not check. If the certificate of a running node is about to\n" +
-			"expire, the first line says: do NOT restart that node. Exit code 0 when there is no problem, 10 otherwise.\n" +
+			"expire, the first line says: do NOT restart that node. It exits with 10 if it finds a warning or worse.\n" +
 			"On a terminal, a cause that many nodes share is one paragraph; -o wide lists each node.\n" +
 			"If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
