@@ -28,6 +28,13 @@ const AuditSection = "audit_logging_options"
 // auditCategories covers logins, roles and schema. ERROR would log a password from a mistyped statement.
 const auditCategories = "AUTH,DCL,DDL"
 
+// DailyAuditFiles lets a new audit log last for 204 days instead of 8. The key is no part of Settings, so its absence weakens no
+// node and changes no plan's hash.
+var DailyAuditFiles = KeyChange{Section: AuditSection, Key: "roll_cycle", To: "DAILY"}
+
+// DailyRetention is the message of the finding audit-retention for a log with DailyAuditFiles and no other limit.
+const DailyRetention = "Cassandra keeps its audit log for about 204 days, or until it has 16384 MiB"
+
 // Access holds the options that only the securing of a ring changes.
 type Access struct {
 	// Authorizer is a class without its package.

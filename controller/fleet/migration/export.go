@@ -57,6 +57,10 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 		if err != nil {
 			return out, err
 		}
+		retentions, err := readOwnRetentions(ctx, q, cluster)
+		if err != nil {
+			return out, err
+		}
 		ownAuditLog := slices.ContainsFunc(append(earlier, r), func(x *run) bool { return x.Secure != nil && x.Secure.runs(StageAudit) })
 
 		underWay := r.name != "" && r.Secure != nil && !r.Back && !r.Secure.Finishing
@@ -77,7 +81,8 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 			if err != nil {
 				return out, err
 			}
-			out.Nodes = append(out.Nodes, NodeSettings{n.Node, allKeys(want, pathsOf(n).StoreFolder, stores, ownAuditLog)})
+			keys := allKeys(want, pathsOf(n).StoreFolder, stores, ownAuditLog)
+			out.Nodes = append(out.Nodes, NodeSettings{n.Node, retentions.withDailyFiles(n.Node, keys)})
 		}
 		return out, nil
 	})

@@ -131,6 +131,12 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 		}
 	}
 
+	if r.Secure.runs(StageAudit) {
+		if err := p.addDailyFiles(ctx, q); err != nil {
+			return nil, err
+		}
+	}
+
 	effects, err := r.readSideEffects(ctx, q, f)
 	if err != nil {
 		return nil, err

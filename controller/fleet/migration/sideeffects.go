@@ -34,8 +34,8 @@ func (s *securing) sideEffects(nodes []reportedNode) (out []string) {
 	if s.runs(StageAudit) {
 		own := gatherFindings(nodes, "audit-retention")
 		if out = append(out, own...); len(own) == 0 {
-			out = append(out, "the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent adds if it edits the file; "+
-				"otherwise 8 days")
+			out = append(out, "the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent writes and --out-dir exports; "+
+				"without it, 8 days")
 		}
 	}
 	return out
