@@ -6,16 +6,16 @@ package peers
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"time"
 
-	"github.com/jonboulle/clockwork"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
-	"github.com/cassandra-security-manager/csm/controller/platform/duty"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -29,8 +29,11 @@ func SignerOf(node, store string) string {
 	return resource.Parent(node)
 }
 
-// read returns the cluster's peer CAs in DER, and the names of the roots that still need one.
-func read(ctx context.Context, q state.Querier, cluster string, now time.Time) (anchors [][]byte, missing []string, _ error) {
+// A missingCA is a peer CA that a cluster needs. Both fields are full names.
+type missingCA struct{ name, root string }
+
+// read returns the cluster's peer CAs in DER, and those that it still needs.
+func read(ctx context.Context, q state.Querier, cluster string, now time.Time) (anchors [][]byte, missing []missingCA, _ error) {
 	// Several authorities may stand under one company's root, and a rotation between them changes no anchor.
 	roots, err := authority.ReadIssuers(ctx, q, state.Below("name")+` AND kind = 'root' AND sha256 IN
 		(SELECT sha256 FROM trust_anchors JOIN clusters c USING (trust_domain) WHERE c.name = ?2)`, resource.Parent(cluster), cluster)
@@ -39,17 +42,63 @@ func read(ctx context.Context, q state.Querier, cluster string, now time.Time) (
 	}
 
 	for _, root := range roots {
-		found, err := state.Collect(ctx, q, state.Bytes, `SELECT certificate FROM issuers WHERE name = ?`, authority.PeerName(root.Name, cluster))
-		if err != nil {
+		peer, next, err := readPeer(ctx, q, root, cluster)
+		switch {
+		case err != nil:
 			return nil, nil, fmt.Errorf("read a peer CA of %s: %w", cluster, err)
-		}
-
-		anchors = append(anchors, found...)
-		if len(found) == 0 && root.State == authority.Active && now.Before(root.Certificate.NotAfter) {
-			missing = append(missing, root.Name)
+		case peer != nil:
+			anchors = append(anchors, peer.Certificate.Raw)
+		case root.State == authority.Active && now.Before(root.Certificate.NotAfter):
+			missing = append(missing, missingCA{next, root.Name})
 		}
 	}
 	return anchors, missing, nil
+}
+
+// readPeer returns the cluster's peer CA for a root, or else the name for a new one. That of a deleted cluster of the same name
+// counts only while a node may trust it: a running ring that has joined again could not link under another.
+func readPeer(ctx context.Context, q state.Querier, root authority.Issuer, cluster string) (_ *authority.Issuer, next string, _ error) {
+	all, err := authority.ReadIssuers(ctx, q, `authority = ? AND name GLOB ?`, root.Authority, fmt.Sprintf("*/peers-%.32s-*", resource.Last(cluster)))
+	if err != nil {
+		return nil, "", err
+	}
+	peer, next := authority.NewestPeer(all, root.Name, cluster)
+	if peer == nil {
+		return nil, next, nil
+	}
+
+	var created int64
+	if err := q.QueryRowContext(ctx, `SELECT created_ms FROM clusters WHERE name = ?`, cluster).Scan(&created); err != nil {
+		return nil, "", err
+	}
+	if peer.CreateTime.UnixMilli() >= created {
+		return peer, next, nil
+	}
+
+	if trusted, err := mayBeTrusted(ctx, q, peer, cluster); err != nil || !trusted {
+		return nil, next, err
+	}
+	return peer, next, nil
+}
+
+// mayBeTrusted reports whether a peer store of the cluster has this CA, or has a truststore that its agent cannot read.
+func mayBeTrusted(ctx context.Context, q state.Querier, peer *authority.Issuer, cluster string) (bool, error) {
+	rows, err := state.Collect(ctx, q, state.Bytes, `SELECT facts FROM stores WHERE `+state.Below("node")+` AND store GLOB 'peers*'`, cluster)
+	if err != nil {
+		return false, err
+	}
+
+	sum := certificate.Fingerprint(peer.Certificate.Raw)
+	for _, data := range rows {
+		f := &agentv1.StoreFacts{}
+		if err := proto.Unmarshal(data, f); err != nil {
+			return false, err
+		}
+		if record.Contains(f.Anchors, sum[:]) || len(f.TruststoreSha256) > 0 && len(f.Anchors) == 0 {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // Anchors returns the peer CAs that a store must trust, or none for an ordinary store. It fails while one is missing.
@@ -62,55 +111,8 @@ func Anchors(ctx context.Context, db state.Viewer, cluster, store string, now ti
 		anchors, missing, err := read(ctx, q, cluster, now)
 		if len(missing) > 0 {
 			return nil, fault.New(fault.Unavailable, "no-peer-ca", "the controllers have not created the peer CA of %s yet", resource.Last(cluster)).
-				Do("the agent tries again; if this lasts, see the log of the leader")
+				Do("they create it once a node has the store peers; if this lasts, `csm doctor` says why")
 		}
 		return anchors, err
 	})
-}
-
-// retryAfter follows a failure, which may have left an unused key behind.
-const retryAfter = 5 * time.Minute
-
-// A Keeper creates peer CAs. Only one goroutine may use it.
-type Keeper struct {
-	Store       *state.Store
-	Authorities *authority.Authorities
-	Clock       clockwork.Clock
-	// failed holds the recent failures by cluster.
-	failed map[string]time.Time
-}
-
-// Upkeep creates the missing peer CAs.
-func (k *Keeper) Upkeep(ctx context.Context) error {
-	db, now := k.Store, k.Clock.Now()
-	if k.failed == nil {
-		k.failed = map[string]time.Time{}
-	}
-	maps.DeleteFunc(k.failed, func(_ string, at time.Time) bool { return now.Sub(at) > retryAfter })
-	if !db.InForce(authority.SchemaPeers) {
-		return nil
-	}
-
-	type cluster struct{ name, region string }
-	clusters, err := state.Select(ctx, db, func(r state.Scanner) (c cluster, _ error) { return c, r.Scan(&c.name, &c.region) },
-		`SELECT name, region FROM clusters c WHERE EXISTS
-		(SELECT 1 FROM stores s WHERE s.node BETWEEN c.name || '/' AND c.name || '0' AND s.store GLOB 'peers*') ORDER BY name`)
-
-	for _, c := range clusters {
-		if !duty.Covers(ctx, c.name) || !k.failed[c.name].IsZero() {
-			continue
-		}
-
-		missing, failed := state.Read(ctx, db, func(ctx context.Context, q state.Querier) ([]string, error) {
-			_, missing, err := read(ctx, q, c.name, now)
-			return missing, err
-		})
-		err = errors.Join(err, failed)
-		for _, root := range missing {
-			if failed := k.Authorities.CreatePeer(ctx, root, c.name, c.region); failed != nil {
-				k.failed[c.name], err = now, errors.Join(err, fmt.Errorf("create the peer CA of %s: %w", c.name, failed))
-			}
-		}
-	}
-	return err
 }

@@ -7,6 +7,7 @@ import (
 	"crypto/x509/pkix"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/peerca"
@@ -26,19 +27,47 @@ const SchemaPeers = 9930
 // IsAnchor reports whether chains end at this issuer.
 func (i *Issuer) IsAnchor() bool { return i.Kind == Root || i.Kind == Peer }
 
-// PeerName returns the name of the peer CA that stands for a root in a cluster. Both arguments are full names.
-func PeerName(root, cluster string) string {
-	sum := sha256.Sum256([]byte(root + " " + cluster))
+// NewestPeer returns the peer CA that stands for a root in a cluster, or nil, and the name that its successor would have. The
+// others belong to deleted clusters of the same name. root and cluster are full names.
+func NewestPeer(issuers []Issuer, root, cluster string) (newest *Issuer, next string) {
+	for generation := 0; ; generation++ {
+		next = peerName(root, cluster, generation)
+		i := slices.IndexFunc(issuers, func(i Issuer) bool { return i.Name == next })
+		if i < 0 {
+			return newest, next
+		}
+		newest = &issuers[i]
+	}
+}
+
+func peerName(root, cluster string, generation int) string {
+	id := root + " " + cluster
+	if generation > 0 {
+		id += fmt.Sprint(" ", generation)
+	}
+
+	sum := sha256.Sum256([]byte(id))
 	return resource.Issuer(resource.Parent(root), fmt.Sprintf("peers-%.32s-%x", resource.Last(cluster), sum[:10]))
+}
+
+// PeerOf returns the peer CA that signs for a cluster in place of a root, or nil.
+func (s *Authorities) PeerOf(ctx context.Context, root, cluster string) (*Issuer, error) {
+	a, err := s.getCached(ctx, resource.Parent(root))
+	if err != nil {
+		return nil, err
+	}
+
+	peer, _ := NewestPeer(a.Issuers, root, cluster)
+	return peer, nil
 }
 
 var peerID = regexp.MustCompile(`^peers-.+-[0-9a-f]{20}$`)
 
-// IsPeerName reports whether PeerName made the name of an issuer.
+// IsPeerName reports whether an issuer has the name of a peer CA.
 func IsPeerName(issuer string) bool { return peerID.MatchString(resource.Last(issuer)) }
 
-// CreatePeer creates the peer CA of a root and a cluster. It has the root's lifetime, kinds of keys and key protection.
-func (s *Authorities) CreatePeer(ctx context.Context, rootName, cluster, region string) error {
+// CreatePeer creates a peer CA under a name from NewestPeer. It has the root's lifetime, kinds of keys and key protection.
+func (s *Authorities) CreatePeer(ctx context.Context, name, rootName, cluster, region string) error {
 	root, err := s.Issuer(ctx, rootName)
 	if err != nil {
 		return err
@@ -48,7 +77,7 @@ func (s *Authorities) CreatePeer(ctx context.Context, rootName, cluster, region 
 		return err
 	}
 
-	key := keySpec{PeerName(rootName, cluster), childAlgorithm(a.Algorithm), a.KeyProtection, region, systemActor}
+	key := keySpec{name, childAlgorithm(a.Algorithm), a.KeyProtection, region, systemActor}
 	rec, public, err := s.generateKey(ctx, key)
 	if err != nil {
 		return fmt.Errorf("generate the key of %s: %w", key.issuer, err)

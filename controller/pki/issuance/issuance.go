@@ -134,6 +134,7 @@ type Authorities interface {
 	List(ctx context.Context, tenant string) ([]authority.Authority, error)
 	IssuerFor(ctx context.Context, authority, region string) (*authority.Issuer, error)
 	Issuer(ctx context.Context, name string) (*authority.Issuer, error)
+	PeerOf(ctx context.Context, root, cluster string) (*authority.Issuer, error)
 	Signer(ctx context.Context, i *authority.Issuer) (keyring.Signer, error)
 	// Second returns nil for an issuer that signs with one key.
 	Second(ctx context.Context, i *authority.Issuer) (keyring.Signer, error)

@@ -32,14 +32,16 @@ func (s *Issuance) issuerOf(ctx context.Context, o order) (*authority.Issuer, er
 		}
 	}
 
-	peer, err := s.authorities.Issuer(ctx, authority.PeerName(i.Name, o.peersOf))
+	peer, err := s.authorities.PeerOf(ctx, i.Name, o.peersOf)
 	switch id := resource.Last(o.peersOf); {
-	case fault.Is(err, fault.NotFound):
+	case err != nil:
+		return nil, err
+	case peer == nil:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "%s has no peer CA, so its internode port takes ordinary certificates", id).
 			Do("`csm cluster secure %s --add nodes-only` gives it one", id)
-	case err == nil && peer.State != authority.Active:
+	case peer.State != authority.Active:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "the peer CA of %s is %s", id, peer.State).
 			Do("a rotation to another CA brings a new one; see `csm rotation plan --help`")
 	}
-	return peer, err
+	return peer, nil
 }

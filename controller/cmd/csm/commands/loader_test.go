@@ -1,12 +1,22 @@
 package commands_test
 
 import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -51,5 +61,106 @@ func TestTheLoadersCredentialOpensOnlyItsOwnCluster(t *testing.T) {
 		if err := certificate.VerifyChain(keys.Leaf(), nil, anchors, now); (err == nil) != want || len(anchors) != 1 {
 			t.Errorf("%s, with %d peer CAs: got %v, want trusted: %t", cluster, len(anchors), err, want)
 		}
+	}
+}
+
+// peerCluster has one node with the store peers.
+type peerCluster struct{ user }
+
+func (c peerCluster) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// create lets a node join whose truststore has these CAs.
+func (c peerCluster) create(trusted ...[]byte) string {
+	c.w.Log.Clock.Advance(time.Second)
+	cluster := c.w.Cluster("prod")
+	agent := c.w.Join(cluster, "n1")
+	agent.Store.Store = "peers"
+	for _, der := range trusted {
+		sum := certificate.Fingerprint(der)
+		agent.Store.Anchors = append(agent.Store.Anchors, sum[:])
+	}
+	agent.Report()
+	return cluster
+}
+
+// peerCA returns the only CA that the nodes are told to trust, and checks that it also signs.
+func (c peerCluster) peerCA(cluster string) []byte {
+	c.must((&peers.Keeper{Store: c.w.Log.Store, Authorities: c.w.Authorities, Clock: c.w.Log.Clock}).Upkeep(c.t.Context()))
+	anchors, err := peers.Anchors(c.t.Context(), c.w.Log.Store, cluster, "peers", c.w.Log.Clock.Now())
+	c.must(err)
+	if len(anchors) != 1 {
+		c.t.Fatalf("got %d peer CAs, want 1", len(anchors))
+	}
+
+	ca, err := c.w.Authorities.Get(c.t.Context(), "tenants/default/authorities/internal")
+	c.must(err)
+	root := slices.IndexFunc(ca.Issuers, func(i authority.Issuer) bool { return i.Kind == authority.Root })
+	signer, err := c.w.Authorities.PeerOf(c.t.Context(), ca.Issuers[root].Name, cluster)
+	c.must(err)
+	if !bytes.Equal(signer.Certificate.Raw, anchors[0]) {
+		c.t.Errorf("got %s as the signer, want the CA that the nodes trust", signer.Name)
+	}
+	return anchors[0]
+}
+
+func (c peerCluster) delete() {
+	for _, command := range []string{"node remove prod/n1", "node delete prod/n1", "cluster delete prod"} {
+		c.prints(0, command+" --reason test --yes")
+	}
+}
+
+func TestANewClusterInheritsAPeerCAOnlyWithTheRingThatTrustsIt(t *testing.T) {
+	t.Parallel()
+	c := peerCluster{newUser(t)}
+	first := c.peerCA(c.create())
+
+	c.delete()
+	if !bytes.Equal(c.peerCA(c.create(first)), first) {
+		t.Error("the same ring got another peer CA, so its nodes could not link")
+	}
+
+	c.delete()
+	cluster := c.create()
+	second := c.peerCA(cluster)
+	if bytes.Equal(second, first) {
+		t.Error("a new ring got the peer CA of the deleted cluster")
+	}
+	if !bytes.Equal(c.peerCA(cluster), second) {
+		t.Error("the new cluster did not keep its peer CA")
+	}
+}
+
+// fullHSM creates no key.
+type fullHSM struct{ authority.Keys }
+
+func (fullHSM) CreateKey(context.Context, string, algorithm.Key, string) (keyring.KeyInfo, error) {
+	return keyring.KeyInfo{}, errors.New("the token is full")
+}
+
+func TestAPeerCAThatCannotBeCreatedIsReportedUntilItExists(t *testing.T) {
+	t.Parallel()
+	c := peerCluster{newUser(t)}
+	cluster, log := c.create(), c.w.Log
+	keeper := &peers.Keeper{Store: log.Store, Clock: log.Clock,
+		Authorities: authority.New(log.Store, log, fullHSM{c.w.Keyring}, log.Clock, rand.Reader, authority.Options{})}
+	if keeper.Upkeep(t.Context()) == nil {
+		t.Fatal("got no error without a key")
+	}
+	c.must(keeper.Upkeep(t.Context())) // it pauses
+
+	got, err := keeper.Conditions(t.Context())
+	c.must(err)
+	if len(got) != 1 || got[0].Resource != cluster || !strings.Contains(got[0].Message, "the token is full") {
+		t.Errorf("got %+v, want one condition with the cause", got)
+	}
+
+	c.peerCA(cluster) // by another controller
+	if got, err := keeper.Conditions(t.Context()); len(got) > 0 || err != nil {
+		t.Errorf("got %+v and %v, want no condition", got, err)
 	}
 }

@@ -31,12 +31,12 @@ type service struct {
 	issuance *issuance.Issuance
 }
 
-// Feature returns the loop and the route.
+// Feature returns the loop, its condition and the route.
 func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, i *issuance.Issuance) feature.Feature {
-	return feature.Feature{Permissions: rest.Permissions{"cluster:load": rest.Operator}, Routes: service{env, f, i}.routes,
+	keeper := &peers.Keeper{Store: env.Store, Authorities: cas, Clock: env.Clock}
+	return feature.Feature{Conditions: keeper.Conditions, Permissions: rest.Permissions{"cluster:load": rest.Operator}, Routes: service{env, f, i}.routes,
 		Loops: []feature.Loop{{Name: "create peer CAs", AfterRestore: feature.Live, Leader: true, ByTenant: true, Sparing: true,
-			Every: 5 * time.Second, Rest: time.Second, Wake: []string{nodetarget.ReportSignal},
-			Run: (&peers.Keeper{Store: env.Store, Authorities: cas, Clock: env.Clock}).Upkeep}}}
+			Every: 5 * time.Second, Rest: time.Second, Wake: []string{nodetarget.ReportSignal}, Run: keeper.Upkeep}}}
 }
 
 // LoaderRequest asks for the certificate of sstableloader.
