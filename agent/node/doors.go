@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"net/netip"
 	"slices"
@@ -14,8 +15,9 @@ import (
 )
 
 const (
-	jmxClientsFor = 24 * time.Hour
-	maxJMXClients = 16
+	jmxClientsEvery = 5 * time.Second
+	jmxClientsFor   = 24 * time.Hour
+	maxJMXClients   = 16
 )
 
 // doorFacts says which of the protections that not every node can have are on, and why CSM cannot turn one on.
@@ -67,8 +69,24 @@ func (n *Node) whyNeedsRemoteJMX() string {
 	return "remove jmx.host from agent.yaml, so that the agent uses loopback"
 }
 
-// watchJMXClients notes who would lose JMX if it listened only on loopback.
-func (n *Node) watchJMXClients() {
+// watchJMXClients has its own loop, because the health checks of a node that is not secured yet are an hour apart.
+func (n *Node) watchJMXClients(ctx context.Context) {
+	ticker := n.o.Clock.NewTicker(jmxClientsEvery)
+	defer ticker.Stop()
+
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.Chan():
+			n.noteJMXClients()
+		}
+	}
+}
+
+// noteJMXClients notes who would lose JMX if it listened only on loopback. It leaves out the node's own address, to which RMI
+// also sends the clients of 127.0.0.1.
+func (n *Node) noteJMXClients() {
 	n.mu.Lock()
 	inst, seen := n.ownCert, map[string]time.Time{}
 	maps.Copy(seen, n.jmxClients)

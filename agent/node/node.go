@@ -297,6 +297,7 @@ func (n *Node) Run(ctx context.Context) error {
 		Handler: n, Clock: n.o.Clock, Dialer: n.o.Dialer, Jitter: n.o.Jitter, Logger: n.log, Hopeless: n.expired,
 		Region: n.o.Config.Region, Datacenter: n.datacenter, Known: n.known, Learnt: n.poke, Tunnelled: n.o.Tunnelled})
 	n.borrow()
+	n.noteJMXClients() // a plan may follow the first report at once
 	n.prepareHello()
 	ctx, stop := context.WithCancel(ctx)
 	var wg stdsync.WaitGroup
@@ -305,6 +306,7 @@ func (n *Node) Run(ctx context.Context) error {
 	wg.Go(func() { n.watchRing(ctx) })
 	wg.Go(func() { n.watchHealth(ctx) })
 	wg.Go(func() { n.watchAuditLog(ctx) })
+	wg.Go(func() { n.watchJMXClients(ctx) })
 	defer wg.Wait()
 	defer stop()
 	for ctx.Err() == nil {

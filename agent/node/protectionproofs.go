@@ -42,8 +42,6 @@ func (p *protectionProofs) wake() {
 
 // proveProtections makes the attempts that are due.
 func (n *Node) proveProtections(ctx context.Context) {
-	n.watchJMXClients()
-
 	p, required := &n.protections, n.requiredProtections()
 	n.mu.Lock()
 	inst, up, request, last := n.ownCert, n.up, n.target.GetProtection().GetProve(), p.facts
