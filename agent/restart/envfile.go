@@ -12,7 +12,7 @@ func (s Site) envFile() string { return filepath.Join(filepath.Dir(s.Config), tl
 
 // editEnv adds or removes CSM's own lines in cassandra-env.sh. They are constants, so a request cannot put a command there.
 func (s Site) editEnv(want tlschange.JVM) error {
-	if s.envLines() == want {
+	if want.IsIn(s.envScript()) {
 		return nil
 	}
 
@@ -30,9 +30,9 @@ func (s Site) editEnv(want tlschange.JVM) error {
 	return unwritable(rewrite(path, []byte(want.Script(string(script)))), path)
 }
 
-// envLines returns the lines that cassandra-env.sh has now. An unreadable file has none.
-func (s Site) envLines() tlschange.JVM {
+// envScript returns the content of cassandra-env.sh, or "" if it is unreadable.
+func (s Site) envScript() string {
 	path, _ := filepath.EvalSymlinks(s.envFile())
 	script, _ := readFile(path)
-	return tlschange.JVMOfScript(string(script))
+	return string(script)
 }

@@ -112,7 +112,7 @@ func (s Site) EditFrom(_ context.Context, from Recall, want tlschange.Settings, 
 		return err
 	}
 	out, err := s.edited(recalled, want, password)
-	if err != nil || bytes.Equal(out, data) && s.envLines() == want.JVM {
+	if err != nil || bytes.Equal(out, data) && want.JVM.IsIn(s.envScript()) {
 		return err
 	}
 	// Logins that only come back were not turned on by this helper, so they open no way back.

@@ -37,15 +37,40 @@ type JVM struct {
 	PostQuantum bool `json:"postQuantum,omitempty"`
 }
 
-// JVMOfScript reads the content of EnvFile.
-func JVMOfScript(script string) JVM {
-	lines := strings.Split(script, "\n")
-	return JVM{slices.Contains(lines, EnvLines[JMXClosed]), slices.Contains(lines, EnvLines[PostQuantum])}
+// JVMOfScript reads the content of EnvFile. The line for JMX does not count if a later one can open JMX again.
+func JVMOfScript(script string) (j JVM) {
+	for line := range strings.SplitSeq(script, "\n") {
+		switch {
+		case line == EnvLines[JMXClosed]:
+			j.GuardJMX = true
+		case line == EnvLines[PostQuantum]:
+			j.PostQuantum = true
+		case strings.HasPrefix(strings.TrimSpace(line), "#"):
+		case strings.Contains(line, remotePort), strings.Contains(line, jmxLogin+"false"):
+			j.GuardJMX = false
+		}
+	}
+	return j
 }
 
-// JVMOfArgs reads a command line.
+// JVMOfArgs reads a command line. The line for JMX does not count if JMX is open in spite of it.
 func JVMOfArgs(args []string) JVM {
-	return JVM{slices.Contains(args, jmxMark), slices.Contains(args, postQuantumMark)}
+	isOpen := !hasJMXLogin(args) && slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, remotePort) })
+	return JVM{slices.Contains(args, jmxMark) && !isOpen, slices.Contains(args, postQuantumMark)}
+}
+
+func hasJMXLogin(args []string) (login bool) {
+	for _, arg := range args {
+		if value, found := strings.CutPrefix(arg, jmxLogin); found {
+			login = strings.EqualFold(value, "true")
+		}
+	}
+	return login
+}
+
+// IsIn reports whether the content of EnvFile has exactly these lines, each in a place where it works.
+func (j JVM) IsIn(script string) bool {
+	return JVMOfScript(script) == j && (j.GuardJMX || !slices.Contains(strings.Split(script, "\n"), EnvLines[JMXClosed]))
 }
 
 // Script returns the content of EnvFile with exactly these lines.
@@ -65,14 +90,9 @@ func (j JVM) Script(script string) string {
 
 // Args returns a JVM's command line as these lines would make it, for a restart without bin/cassandra.
 func (j JVM) Args(args []string) []string {
-	was, login := JVMOfArgs(args), false
+	was, login := JVMOfArgs(args), hasJMXLogin(args)
 	if was == j {
 		return args
-	}
-	for _, arg := range args {
-		if value, found := strings.CutPrefix(arg, jmxLogin); found {
-			login = strings.EqualFold(value, "true")
-		}
 	}
 
 	out := []string{args[0]}

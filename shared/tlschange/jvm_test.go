@@ -38,3 +38,31 @@ func TestTheLinesAndARelaunchGiveTheSameOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestALaterLineThatOpensJMXIsNoticedAndRepaired(t *testing.T) {
+	guard := JVM{GuardJMX: true}
+	for _, c := range []struct {
+		before, after string
+		closed        bool
+	}{
+		{localPort + "7199", `JVM_OPTS="$JVM_OPTS ` + remotePort + `7199"`, false},
+		{remotePort + "7199 " + jmxLogin + "true", `JVM_OPTS="$JVM_OPTS ` + jmxLogin + `false"`, false},
+		{localPort + "7199", `  #JVM_OPTS="$JVM_OPTS ` + remotePort + `7199"`, true},
+		{localPort + "7199", `JVM_OPTS="$JVM_OPTS -ea"`, true},
+	} {
+		edited := guard.Script(`JVM_OPTS="`+c.before+`"`) + c.after + "\n"
+		if (JVM{}).IsIn(edited) {
+			t.Errorf("%s: the way back would leave CSM's line", c.after)
+		}
+
+		for script, want := range map[string]bool{edited: c.closed, guard.Script(edited): true} {
+			out, err := exec.Command("sh", "-c", script+"echo java $JVM_OPTS").Output()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if file, running := guard.IsIn(script), JVMOfArgs(strings.Fields(string(out))).GuardJMX; file != want || running != want {
+				t.Errorf("%s: got closed %t in the file and %t in the process, want %t", script, file, running, want)
+			}
+		}
+	}
+}

@@ -148,7 +148,8 @@ func (r *run) doorWarnings(c protection.Cluster) (out []string) {
 			if clients := c.JMXClients(); len(clients) > 0 {
 				users = "CSM has seen " + strings.Join(clients, ", ")
 			}
-			out = append(out, "JMX becomes local, which cuts off remote tools such as Reaper ("+users+"); --skip jmx leaves it open")
+			out = append(out, "JMX becomes local, which cuts off remote tools such as Reaper ("+users+"); "+
+				"tools on a node must use 127.0.0.1; --skip jmx leaves it open")
 		}
 	}
 

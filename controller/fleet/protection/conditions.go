@@ -105,11 +105,16 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 		return nil
 	}
 
-	var keys []string
+	var files, keys []string
 	for _, c := range changes {
-		keys = append(keys, c.Path()+" must be "+c.To)
+		if c.Section == tlschange.EnvFile {
+			files, keys = append(files, tlschange.EnvFile), append(keys, "CSM's line for "+c.Key+" must be at the end of "+tlschange.EnvFile)
+		} else {
+			files, keys = append(files, "cassandra.yaml"), append(keys, c.Path()+" must be "+c.To)
+		}
 	}
-	c := fileWeakened.On(n.Name, "cassandra.yaml would weaken %s at its next start: %s", n.id(), strings.Join(keys, ", "))
+	c := fileWeakened.On(n.Name, "%s would weaken %s at its next start: %s", strings.Join(slices.Compact(files), " and "), n.id(),
+		strings.Join(keys, ", "))
 	c.Affected = len(changes)
 
 	switch why := n.whyNoRepair(); {

@@ -53,6 +53,8 @@ func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
 			[]string{"error n2 accepts clients in plaintext;", "info the agent is too old"}},
 		"the file of a stopped node": {func(_ *Cluster, n *Node) { n.Running, n.Facts.File.Authenticator = false, "" },
 			[]string{"error cassandra.yaml would weaken n2 at its next start: authenticator must be PasswordAuthenticator; `csm protection repair"}},
+		"the old cassandra-env.sh": {func(c *Cluster, _ *Node) { c.Declared.Model.JVM.GuardJMX, c.Nodes = true, c.Nodes[1:2] },
+			[]string{"error cassandra-env.sh would weaken n2 at its next start: CSM's line for jmx must be at the end"}},
 		"a file that belongs to a tool": {func(_ *Cluster, n *Node) { n.Facts.ManageYaml, n.Facts.File.AuditLog = false, false },
 			[]string{"audit_logging_options.enabled must be true; CSM cannot repair it"}},
 		"an automatic repair": {func(c *Cluster, n *Node) { n.Facts.Guard.RepairTime = timestamppb.New(c.Now) },

@@ -56,7 +56,7 @@ func doorNotes(p api.ClusterProtections) (text string) {
 }
 
 func repairView(s *cli.Session, weaker int, p api.ClusterProtections) ui.View {
-	text := fmt.Sprintf("Repaired cassandra.yaml on %d of %d weakened nodes. No node was restarted.\n", max(weaker-len(p.WeakerFiles), 0), weaker)
+	text := fmt.Sprintf("Repaired the settings of %d of %d weakened nodes. No node was restarted.\n", max(weaker-len(p.WeakerFiles), 0), weaker)
 	if weaker == 0 {
 		text = "No agent reports a weaker cassandra.yaml.\n"
 	}
