@@ -67,18 +67,11 @@ func TestTheLoadersCredentialOpensOnlyItsOwnCluster(t *testing.T) {
 // peerCluster has one node with the store peers.
 type peerCluster struct{ user }
 
-func (c peerCluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 // create lets a node join whose truststore has these CAs.
-func (c peerCluster) create(trusted ...[]byte) string {
+func (c peerCluster) create(node string, trusted ...[]byte) string {
 	c.w.Log.Clock.Advance(time.Second)
 	cluster := c.w.Cluster("prod")
-	agent := c.w.Join(cluster, "n1")
+	agent := c.w.Join(cluster, node)
 	agent.Store.Store = "peers"
 	for _, der := range trusted {
 		sum := certificate.Fingerprint(der)
@@ -108,24 +101,24 @@ func (c peerCluster) peerCA(cluster string) []byte {
 	return anchors[0]
 }
 
-func (c peerCluster) delete() {
-	for _, command := range []string{"node remove prod/n1", "node delete prod/n1", "cluster delete prod"} {
-		c.prints(0, command+" --reason test --yes")
+func (c peerCluster) delete(node string) {
+	for _, command := range []string{"node remove prod/" + node, "node delete prod/" + node, "cluster delete prod"} {
+		c.confirms(command + " --reason test")
 	}
 }
 
 func TestANewClusterInheritsAPeerCAOnlyWithTheRingThatTrustsIt(t *testing.T) {
 	t.Parallel()
 	c := peerCluster{newUser(t)}
-	first := c.peerCA(c.create())
+	first := c.peerCA(c.create("n1"))
 
-	c.delete()
-	if !bytes.Equal(c.peerCA(c.create(first)), first) {
+	c.delete("n1")
+	if !bytes.Equal(c.peerCA(c.create("n2", first)), first) {
 		t.Error("the same ring got another peer CA, so its nodes could not link")
 	}
 
-	c.delete()
-	cluster := c.create()
+	c.delete("n2")
+	cluster := c.create("n3")
 	second := c.peerCA(cluster)
 	if bytes.Equal(second, first) {
 		t.Error("a new ring got the peer CA of the deleted cluster")
@@ -145,7 +138,7 @@ func (fullHSM) CreateKey(context.Context, string, algorithm.Key, string) (keyrin
 func TestAPeerCAThatCannotBeCreatedIsReportedUntilItExists(t *testing.T) {
 	t.Parallel()
 	c := peerCluster{newUser(t)}
-	cluster, log := c.create(), c.w.Log
+	cluster, log := c.create("n1"), c.w.Log
 	keeper := &peers.Keeper{Store: log.Store, Clock: log.Clock,
 		Authorities: authority.New(log.Store, log, fullHSM{c.w.Keyring}, log.Clock, rand.Reader, authority.Options{})}
 	if keeper.Upkeep(t.Context()) == nil {
