@@ -46,9 +46,14 @@ func (j AgentJoin) String() string {
 }
 
 // ControllerJoin returns the command that sets up and starts a further controller. flags are more of its words.
+// Without peers, it uses join_peers of controller.yaml.
 func ControllerJoin(peers []string, pin, token string, flags ...string) string {
 	words := append([]string{"csm-controller", "join", "--start"}, flags...)
-	words = append(words, "--join-peers", strings.Join(peers, ","), "--pin", pin, "--token-file", "-")
+	if len(peers) > 0 {
+		words = append(words, "--join-peers", strings.Join(peers, ","))
+	}
+
+	words = append(words, "--pin", pin, "--token-file", "-")
 	return "echo '" + token + "' | " + ShellWords(words...) // echo is built in, so no process shows the token
 }
 

@@ -43,6 +43,14 @@ const joinCommands = `# On the new controller, as root. Add --region REGION unle
 csm system approve %s --fingerprint FINGERPRINT
 `
 
+// withFallback is for programs, which may run it with a controller of any release. Earlier ones take their peers from controller.yaml.
+const withFallback = `if csm-controller help join | grep -e --start >/dev/null; then
+%s
+else
+(umask 077; echo '%s' > /etc/csm/join.token) && chown csm: /etc/csm/join.token
+cd /var/lib/csm && runuser -u csm -- csm-controller join --pin %s --token-file /etc/csm/join.token && systemctl start csm-controller
+fi`
+
 func systemToken(a *cli.App) *cobra.Command {
 	var ttl time.Duration
 	var body api.CreateControllerJoinTokenRequest
@@ -67,22 +75,21 @@ func systemToken(a *cli.App) *cobra.Command {
 		if body.Controller != "" {
 			flags = []string{"--name", body.Controller}
 		}
-		text := fmt.Sprintf(joinCommands, cli.ControllerJoin(joinPeers(s), t.CAPin, t.Token, flags...), cli.Pick(body.Controller, "NAME"))
-		return s.Print(ui.View{Object: raw, Text: text})
+		join := cli.ControllerJoin(joinPeers(s), t.CAPin, t.Token, flags...)
+		if !ui.Terminal(s.Out) {
+			join = fmt.Sprintf(withFallback, join, t.Token, t.CAPin)
+		}
+		return s.Print(ui.View{Object: raw, Text: fmt.Sprintf(joinCommands, join, cli.Pick(body.Controller, "NAME"))})
 	})
 }
 
-// joinPeers returns the addresses of the reachable controllers, or a placeholder if the caller cannot read them.
+// joinPeers returns the addresses of the reachable controllers, or none if the caller cannot read them.
 func joinPeers(s *cli.Session) (peers []string) {
 	st, _, _ := cli.Get(s, op.GetSystem())
 	for _, c := range st.Controllers {
 		if c.Reachable {
 			peers = append(peers, c.Address)
 		}
-	}
-
-	if len(peers) == 0 {
-		return []string{"HOST:9642"}
 	}
 	return peers
 }
