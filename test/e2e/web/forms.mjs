@@ -95,6 +95,13 @@ forms('authorities/next', ['Download the root'], ['Renew'], ['Add an issuing CA'
 forms(
   'clusters',
   ['Add a cluster', { Name: 'new', Authority: 'root' }],
+  async () => {
+    const hosts = { Admit: 'network', Networks: '10.0.1.0/24', 'Number of hosts': '3', 'The agent': 'observe' }
+    const dialog = await act(page, 'Add nodes', hosts, 'Show the commands')
+    await see(dialog, '0 of 3 hosts have joined')
+    assert.match(await dialog.locator('pre').textContent(), /--cluster \S+\/clusters\/new --token -/)
+    await button(dialog, 'Done').click()
+  },
   ['Add nodes', { Nodes: 'a a.example', 'The agent': 'observe' }],
   follow('a Not joined'),
   ['Forget', { Reason }],

@@ -1,6 +1,8 @@
 import { Plus } from 'lucide-react'
 import type { Schemas } from '@/api'
 import { api, call } from '@/api'
+import type { Word } from '@/text/command'
+import { splitList } from '@/text/format'
 import { lastId, naturalOrder } from '@/text/names'
 import { Action } from '@/ui/Action'
 import type { Values } from '@/ui/Fields'
@@ -11,7 +13,15 @@ import { agentRights, nameFlags, parseNodes, usualRights } from './join'
 
 const maxNodes = 100
 
-async function createTokens(cluster: string, { nodes, ttl }: Values) {
+const byNetwork = ({ admit }: Values) => admit === 'network'
+
+async function createTokens(cluster: string, values: Values) {
+  const { nodes, networks, uses, domain, ttl } = values
+  if (byNetwork(values)) {
+    const body = { node: '', networks: splitList(networks), uses: Number(uses), domain, ttl }
+    return { tokens: [await call(api.createJoinToken, cluster, { body })], problems: [] }
+  }
+
   const wanted = parseNodes(nodes)
   if (wanted.length === 0 || wanted.length > maxNodes) throw new Error(`nodes: name 1 to ${maxNodes} nodes`)
   const { done, failed } = await forEach(wanted, (node) =>
@@ -22,6 +32,17 @@ async function createTokens(cluster: string, { nodes, ttl }: Values) {
     tokens: done.toSorted((a, b) => naturalOrder(a.node, b.node)),
     problems: failed.map(({ item, error }) => ({ message: `No command for ${item.node}: ${error.message}` })),
   }
+}
+
+/** The words of `csm cluster join-command` that say which hosts may join. */
+function scopeWords(cluster: string, values: Values): Word[] {
+  const { nodes, networks, uses, domain } = values
+  if (byNetwork(values)) {
+    return [lastId(cluster), ['--network', splitList(networks).join(',')], ['--uses', uses], ['--domain', domain]]
+  }
+
+  const [first = { node: 'NODE', ips: [], dns: [] }] = parseNodes(nodes)
+  return [`${lastId(cluster)}/${first.node}`, ...nameFlags(first)]
 }
 
 /** Makes join commands. The form starts with the nodes that have not joined, whose commands may be lost or expired. */
@@ -41,6 +62,14 @@ export function AddNodes({ cluster, nodes }: { cluster: string; nodes: Schemas['
       title={`Add nodes to ${lastId(cluster)}`}
       fields={[
         {
+          key: 'admit',
+          label: 'Admit',
+          choices: {
+            named: 'Named nodes, each with its own command',
+            network: 'New hosts of a network, with one command',
+          },
+        },
+        {
           key: 'nodes',
           label: 'Nodes',
           type: 'code',
@@ -48,6 +77,23 @@ export function AddNodes({ cluster, nodes }: { cluster: string; nodes: Schemas['
           placeholder: 'n1 10.0.0.1 n1.example.net\nn2 10.0.0.2 n2.example.net',
           initial: pending.join('\n'),
           required: true,
+          when: (values) => !byNetwork(values),
+        },
+        {
+          key: 'networks',
+          label: 'Networks',
+          description: 'A host must connect from one of these, with an address that its cassandra.yaml uses',
+          placeholder: '10.0.1.0/24',
+          required: true,
+          when: byNetwork,
+        },
+        { key: 'uses', label: 'Number of hosts', type: 'number', required: true, when: byNetwork },
+        {
+          key: 'domain',
+          label: 'Domain',
+          description: 'Each host also gets the DNS name HOST.DOMAIN, which must resolve to it',
+          placeholder: 'db.example.net',
+          when: byNetwork,
         },
         { ...rightsField, initial: usualRights(nodes) },
         {
@@ -57,17 +103,13 @@ export function AddNodes({ cluster, nodes }: { cluster: string; nodes: Schemas['
         },
       ]}
       run={(values) => createTokens(cluster, values)}
-      command={({ nodes, ttl, rights }) => {
-        const [first = { node: 'NODE', ips: [], dns: [] }] = parseNodes(nodes)
-        return [
-          'cluster',
-          'join-command',
-          `${lastId(cluster)}/${first.node}`,
-          ...nameFlags(first),
-          ['--ttl', ttl],
-          ...agentRights[(rights ?? 'observe') as keyof typeof agentRights].flags,
-        ]
-      }}
+      command={(values) => [
+        'cluster',
+        'join-command',
+        ...scopeWords(cluster, values),
+        ['--ttl', values.ttl],
+        ...agentRights[(values.rights ?? 'observe') as keyof typeof agentRights].flags,
+      ]}
       showResult={({ tokens, problems }, { rights }) => (
         <>
           <Findings findings={problems} tone="bad" />

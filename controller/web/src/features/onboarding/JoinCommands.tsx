@@ -31,7 +31,8 @@ const instructions = {
 
 /** The command for each node of a cluster. It makes way for a badge when its host has joined. */
 export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][]; rights?: string }) {
-  const cluster = ancestor(tokens[0]?.node ?? '', 'clusters')
+  const cluster = ancestor(tokens[0]?.name ?? '', 'clusters')
+  const isShared = tokens[0]?.networks !== undefined
   const system = useRead(api.getSystem)
   const current = useList(api.listJoinTokens, cluster, {
     whole: true,
@@ -51,18 +52,20 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
             onChange={setPlatform}
           />
           <Text>
-            <Prose text={`Paste the command on its node, ${instructions[platform]}`} />
+            <Prose text={`Paste the command on ${isShared ? 'each host' : 'its node'}, ${instructions[platform]}`} />
           </Text>
           <Stack mah="55dvh" tabIndex={0} style={{ overflowY: 'auto' }}>
             {tokens.map((token) => {
-              const state = current.data?.find(({ name }) => name === token.name)?.state ?? 'open'
+              const { state, used } = current.data?.find(({ name }) => name === token.name) ?? token
+              const title = token.networks?.join(', ') ?? lastId(token.node)
+              const progress = isShared ? `${used} of ${token.uses} hosts have joined` : 'Waiting for the agent'
               const waiting = requests.some(({ node }) => node === token.node)
                 ? 'Needs approval on the cluster’s screen'
-                : 'Waiting for the agent'
+                : progress
               return (
                 <Stack key={token.name} gap={6}>
                   <Group gap="xs" role="status">
-                    <b>{lastId(token.node)}</b>
+                    <b>{title}</b>
                     {state === 'used' ? (
                       <Status tone="ok">Joined</Status>
                     ) : (
@@ -71,7 +74,7 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
                   </Group>
                   {state === 'open' && (
                     <CodeBlock
-                      label={`the command for ${lastId(token.node)}`}
+                      label={`the command for ${title}`}
                       code={joinCommand(system, token, rights, platform === 'Windows')}
                     />
                   )}
@@ -80,7 +83,8 @@ export function JoinCommands({ tokens, rights }: { tokens: Schemas['JoinToken'][
             })}
           </Stack>
           <Note>
-            Each command works once, expires <Time value={tokens[0]?.expireTime} />, and is not shown again.
+            {isShared ? 'The command admits only new nodes' : 'Each command works once'}, expires{' '}
+            <Time value={tokens[0]?.expireTime} />, and is not shown again.
           </Note>
         </>
       )}

@@ -47,13 +47,14 @@ export function parseNodes(text: string | undefined) {
 /** The same as `csm cluster join-command` prints. On Unix the token goes to standard input, because other users can read arguments. */
 export function joinCommand(
   system: Pick<Schemas['Status'], 'agentAddresses' | 'caPin'>,
-  { node, token, rejoin }: Schemas['JoinToken'],
+  { name, node, token, rejoin }: Schemas['JoinToken'],
   rights = 'observe',
   windows = false,
 ): string {
   const words = [
     ...['csm-agent', 'join', '--start', '--controllers', system.agentAddresses?.join(',') ?? ''],
-    ...['--pin', system.caPin ?? '', '--cluster', ancestor(node, 'clusters'), '--node', lastId(node)],
+    ...['--pin', system.caPin ?? '', '--cluster', ancestor(name, 'clusters')],
+    ...(node ? ['--node', lastId(node)] : []),
     ...agentRights[windows && rights !== 'observe' ? 'manage' : (rights as keyof typeof agentRights)].flags,
     ...(rejoin ? ['--rejoin'] : []),
   ]
