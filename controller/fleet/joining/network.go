@@ -158,11 +158,17 @@ func checkUnclaimed(a *state.Apply, node string, c *clusterv1.JoinNode) error {
 			return fmt.Errorf("look for a node with %s: %w", name, err)
 		}
 
-		if found {
-			return fault.New(fault.Refused, "node-exists", "the node %s already has this host's name or address", resource.Short(other)).
-				Do("this token admits only new nodes; if this host is that node, use `csm cluster join-command %s --rejoin`",
-					resource.Short(other))
+		if !found {
+			continue
 		}
+
+		// agent.yaml keeps the name of an earlier attempt, so the operator may not know which name the host has asked for.
+		what, remedy := name, "give this host another address"
+		if other == node {
+			what, remedy = "the name "+c.Node, "give this host another name with --node"
+		}
+		return fault.New(fault.Refused, "node-exists", "this host asks for %s, which the node %s already has", what, resource.Short(other)).
+			Do("%s; only if this host is that node, use `csm cluster join-command %s --rejoin`", remedy, resource.Short(other))
 	}
 	return nil
 }
