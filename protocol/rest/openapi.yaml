@@ -14165,7 +14165,7 @@ components:
         name:
           type: string
         state:
-          description: 'issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader; unreachable: none of its controllers is reachable'
+          description: 'issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable'
           enum:
             - issuing
             - writing

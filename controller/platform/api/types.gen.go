@@ -3008,7 +3008,7 @@ type Region struct {
 	Leader      string      `json:"leader,omitzero"` // the leader, if it is one of its controllers
 	LeaderRttMs float64     `json:"leaderRttMs"`     // shortest round trip of its controllers to the leader; negative when unknown
 	Name        string      `json:"name"`
-	State       string      `json:"state"`     // issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader; unreachable: none of its controllers is reachable (known values: issuing, writing, read-only, unreachable)
+	State       string      `json:"state"`     // issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable (known values: issuing, writing, read-only, unreachable)
 	StateTime   time.Time   `json:"stateTime"` // when it entered this state
 	Voters      int         `json:"voters"`
 }

@@ -100,11 +100,12 @@ func hearsLeader(a *clusterv1.PingResponse) bool {
 func (n *Node) judgeRegions() []region.Region {
 	var all []region.Controller
 	var told []*clusterv1.RegionView
+	refused := n.leaderDiskRefuses()
 	for _, m := range n.dir.trusted() {
 		c := region.Controller{Name: m.Name, Region: m.Region, Leader: m.Name == n.Leader(), LeaderRTT: -1}
 		if a := n.answerOf(m); a != nil {
 			d := a.GetDuties()
-			c.Answers, c.Writes = true, hearsLeader(a)
+			c.Answers, c.Writes = true, hearsLeader(a) && !refused
 			c.Issues = d.GetIssues() || d == nil // earlier releases report no duties
 			if d != nil && d.LeaderRttUs >= 0 {
 				c.LeaderRTT = time.Duration(d.LeaderRttUs) * time.Microsecond

@@ -66,11 +66,11 @@ func (n *Node) lookAtDisk() {
 		return
 	}
 	if n.cfg.Drill.DiskFull() {
-		free.Share = 0
+		free = diskspace.Free{}
 	}
 
 	size := folderBytes(startup.StateDir(n.cfg.DataDir))
-	n.free.Store(uint64(free.Share * 1e6))
+	n.free.Store(max(1, uint64(free.Share*1e6))) // readers take 0 for unknown
 	n.freeBytes.Store(free.Bytes)
 	n.stateBytes.Store(size)
 
@@ -115,6 +115,17 @@ func (n *Node) votersBetterThan(level diskspace.Level) (better []raft.Server) {
 		}
 	}
 	return better
+}
+
+// leaderDiskRefuses reports whether the leader's disk keeps every controller from writing. Another leader's stall is not
+// known here, but that leader hands over.
+func (n *Node) leaderDiskRefuses() bool {
+	if n.IsLeader() {
+		return n.diskLow.Load() != nil || n.stalled() != nil
+	}
+
+	id := n.leaderID()
+	return n.contacts.fresh(id) && freeOf(n.contacts.get(id).answer).Level(n.stateBytes.Load()) != diskspace.Enough
 }
 
 // cannotWrite returns a problem of the disk that may keep its own alert out of the log. A low disk is none while the

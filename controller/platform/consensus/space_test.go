@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/diskspace"
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -30,9 +31,13 @@ func TestDisksThatFillAlikeAreAnnouncedAndRefuseRevocationsLast(t *testing.T) {
 	percent.Store(4)
 	for _, b := range w.boxes {
 		w.eventually(b.name+" cannot write", func() bool { return b.node.Health().CannotWrite != nil })
+		w.eventually(b.name+" shows a read-only region", func() bool { return b.node.Regions()[0].Ability == region.Read })
 	}
 	w.eventually("a write is refused", func() bool { return fault.HasReason(a.write("more", time.Second), "disk-low") })
 	w.eventually("a revocation is taken", func() bool { return a.node.RevokeJoinToken(t.Context(), "token", "tester") == nil })
+
+	percent.Store(0)
+	w.eventually("a full disk is not shown as unknown", func() bool { return a.node.diskLevel() == diskspace.Full && a.node.Health().DiskFree > 0 })
 
 	percent.Store(1)
 	for kind := range revocations {

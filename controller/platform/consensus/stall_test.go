@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/region"
 )
 
 // pausingLog is a log store whose writes wait while a test holds paused.
@@ -92,6 +94,9 @@ func TestAStalledSoleControllerWaits(t *testing.T) {
 	resume := stall(sole)
 	if !sole.node.IsLeader() {
 		t.Error("it gave up leadership, although no other controller can lead")
+	}
+	if got := sole.node.Regions()[0].Ability; got != region.Read {
+		t.Errorf("its region: got %s, want %s", got, region.Read)
 	}
 
 	resume()

@@ -22,7 +22,7 @@ import (
 // Region is what the controllers of a region can do together, as the responding controller sees it.
 type Region struct {
 	Name  string `json:"name"`
-	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader; unreachable: none of its controllers is reachable"`
+	State string `json:"state" enum:"issuing,writing,read-only,unreachable" doc:"issuing: it signs certificates; writing: it takes writes, and reaches no key of an issuing CA; read-only: it reaches no leader that can write; unreachable: none of its controllers is reachable"`
 	// Since survives restarts and changes of leader, because the controllers exchange it.
 	Since       time.Time          `json:"stateTime" doc:"when it entered this state"`
 	Controllers int                `json:"controllers"`

@@ -116,12 +116,13 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	return s.Print(ui.View{Table: controllerTable(st.Controllers)})
 }
 
-// systemStateText never says "healthy" above an error. An error that is advice, such as work that a restore holds, leaves the
-// API's state and the exit code unchanged.
+// systemStateText never says "healthy" above an error, or while no region can write. Advice, such as work that a restore
+// holds or a stalled disk, leaves the API's state and the exit code unchanged.
 func systemStateText(st api.Status) string {
 	hasError := slices.ContainsFunc(st.Conditions, func(c api.Condition) bool { return c.Severity == health.Error }) ||
 		slices.ContainsFunc(st.Nodes, func(t api.Trouble) bool { return t.Severity == health.Error })
-	if st.State == "healthy" && hasError {
+	isReadOnly := len(st.Regions) > 0 && !slices.ContainsFunc(st.Regions, func(r api.Region) bool { return r.State != "read-only" })
+	if st.State == "healthy" && (hasError || isReadOnly) {
 		return "running, but needs attention"
 	}
 	return st.State

@@ -17,6 +17,7 @@ func TestTheStatusIsNotHealthyAboveAnError(t *testing.T) {
 		{api.Status{State: "healthy", Conditions: []api.Condition{{Severity: health.Warning}}}, "healthy"},
 		{api.Status{State: "healthy", Conditions: held}, "running, but needs attention"},
 		{api.Status{State: "healthy", Nodes: []api.Trouble{{Severity: health.Error}}}, "running, but needs attention"},
+		{api.Status{State: "healthy", Regions: []api.Region{{State: "read-only"}}}, "running, but needs attention"},
 		{api.Status{State: "no-quorum", Conditions: held}, "no-quorum"},
 	} {
 		if got := systemStateText(c.status); got != c.want {

@@ -16,7 +16,7 @@ type Ability string
 const (
 	// None means that no controller in the region answers.
 	None Ability = "unreachable"
-	// Read means that they serve their local state, including revocation lists, but reach no leader and cannot write.
+	// Read means that they serve their local state, including revocation lists, but reach no leader that can write.
 	Read Ability = "read-only"
 	// Write means that they accept writes but cannot use an issuing CA's key.
 	Write Ability = "writing"
@@ -35,7 +35,7 @@ type Controller struct {
 	Leader       bool
 	// Answers means that it responded recently. Leader and the fields below count only if it did.
 	Answers bool
-	// Writes means that it is in contact with a leader. Issues means that it can use an issuing CA's key.
+	// Writes means that it is in contact with a leader that can write. Issues means that it can use an issuing CA's key.
 	Writes, Issues bool
 	// LeaderRTT is its round trip to the leader; negative when unknown.
 	LeaderRTT time.Duration
