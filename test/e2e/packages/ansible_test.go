@@ -42,8 +42,7 @@ func TestAnsibleUnderSystemd(t *testing.T) {
 		hosts = append(hosts, s)
 	}
 	first, node := hosts[0], hosts[3]
-	node.withCassandra()
-	node.do("useradd -r -U cassandra && rm /etc/cassandra/cassandra.yaml && chgrp cassandra /etc/cassandra && chmod 750 /etc/cassandra")
+	node.withUnconfiguredCassandra()
 
 	c.play(true, "--check")
 	first.do("test ! -e /usr/bin/csm")
@@ -52,6 +51,7 @@ func TestAnsibleUnderSystemd(t *testing.T) {
 	first.do("! find /root /var/lib/csm | grep -E 'recovery[.-]|passwords|admin[.-](pem|out)'")
 	node.do("test $(stat -c %a /etc/cassandra) = 750 && grep 7199 /etc/csm/agent.yaml")
 	c.play(false)
+	node.do("grep 'require_endpoint_verification: true' /etc/cassandra/cassandra.yaml && ! ss -ltn | grep -v 127.0.0.1 | grep :7199")
 
 	for _, s := range hosts {
 		s.halt()
@@ -83,19 +83,35 @@ func bootLikeRHEL(t *testing.T, number int, binds ...string) site {
 	return s
 }
 
+// withUnconfiguredCassandra leaves cassandra.yaml and cassandra-env.sh to the playbook. The unit reads the latter as bin/cassandra does.
+func (s site) withUnconfiguredCassandra() {
+	s.withCassandra()
+	withEnv := strings.NewReplacer(" -Dcassandra.jmx.local.port=7199", "",
+		"ExecStart=", `ExecStart=/bin/sh -fc '. /etc/cassandra/cassandra-env.sh && exec "$$0" $$JVM_OPTS "$$@"' `)
+	s.write("/etc/systemd/system/cassandra.service", withEnv.Replace(cassandraService), 0o644)
+
+	s.do("systemctl daemon-reload && useradd -r -U cassandra")
+	s.do("rm /etc/cassandra/cassandra.yaml && chgrp cassandra /etc/cassandra && chmod 750 /etc/cassandra")
+}
+
+// plaintextYAML is the cassandra.yaml of a node without TLS.
+func plaintextYAML(address string) string {
+	text, _, _ := strings.Cut(strings.ReplaceAll(cassandraYAML, "127.0.0.1", address), "server_encryption_options")
+	return text
+}
+
 func newControlNode(t *testing.T) *controlNode {
 	c := &controlNode{t: t, dir: t.TempDir()}
-	plaintext, _, _ := strings.Cut(strings.ReplaceAll(cassandraYAML, "127.0.0.1", address(4)), "server_encryption_options")
 	settings := fmt.Sprintf("[defaults]\ninventory = inventory.yml\ncollections_path = collections\nprivate_key_file = key\n"+
 		"[ssh_connection]\npipelining = true\ncontrol_path = %[1]s/%%%%h\nssh_args = -F none -o IdentityAgent=none -o ControlMaster=auto "+
 		"-o ControlPersist=30s -o ServerAliveInterval=10 -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=%[1]s/known\n", c.dir)
-	for name, text := range map[string]string{"cassandra.yaml": plaintext, "ansible.cfg": settings} {
+	for name, text := range map[string]string{"cassandra.yaml": plaintextYAML(address(4)), "ansible.cfg": settings} {
 		if err := os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	run(t, "cp", "files/site.yml", "files/inventory.yml", c.dir)
+	run(t, "cp", "files/site.yml", "files/inventory.yml", "files/cassandra-env.sh", c.dir)
 	c.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", "key")
 	c.run("ansible-galaxy", "collection", "install", "--offline", filepath.Join(source(t), "deploy/ansible"))
 	return c
@@ -151,9 +167,11 @@ func (s site) awaitSecured() {
 	const csm = "CSM_CONFIG=/root/.config/csm/ansible/config.yaml csm "
 	s.until(csm+"system controllers -o json | grep -cE '\"(voter|reachable)\": true'", is("6"))
 
-	on := regexp.MustCompile(`(?m)^(internode-tls|client-tls|client-certificates|logins|permissions|no-default-password) +yes +on `)
+	wanted := []string{"internode-tls", "client-tls", "client-certificates", "logins", "permissions", "no-default-password",
+		"nodes-only", "jmx", "post-quantum"}
+	on := regexp.MustCompile(`(?m)^(` + strings.Join(wanted, "|") + `) +yes +on `)
 	s.t.Log(s.patient(6*time.Minute, csm+"protection prove prod-eu && echo proved", func(out string) bool {
-		return len(on.FindAllString(out, -1)) == 6 && strings.HasSuffix(out, "proved")
+		return len(on.FindAllString(out, -1)) == len(wanted) && strings.HasSuffix(out, "proved")
 	}))
 }
 

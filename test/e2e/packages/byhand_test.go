@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestSixCommandsUnderSystemd follows docs/start/setup.md.
-func TestSixCommandsUnderSystemd(t *testing.T) {
+// TestWhatFollowsSetupUnderSystemd takes the choices that docs/start/setup.md only mentions, and then upgrades.
+func TestWhatFollowsSetupUnderSystemd(t *testing.T) {
 	if os.Getenv("CSM_TEST_PACKAGES") == "" {
 		t.Skip("boots machines of its own as root; runs with make test-packages")
 	}
@@ -27,33 +27,35 @@ func TestSixCommandsUnderSystemd(t *testing.T) {
 		s.do("hostname csm" + address(n)[8:] + " && chmod 751 /var/backups && dpkg -i /packages/*.deb && test $(stat -c %a /var/backups) = 751")
 		hosts = append(hosts, s)
 	}
-	first := hosts[0]
+	first, second := hosts[0], hosts[1]
 
 	const create = "cd /root && csm-controller init --start --region eu-west --admin alice --seal systemd-credential"
 	printed := first.do(create)
-	t.Log(printed)
 	join := regexp.MustCompile(`echo 'csmc_.*`).FindString(printed)
-	approval := regexp.MustCompile(`csm system approve \S+ --fingerprint [0-9a-f]{64}`)
 
-	hosts[1].do(join + " >/root/join.log 2>&1 &")
-	first.do(approval.FindString(hosts[1].until("cat /root/join.log", approval.MatchString)))
-
-	// The third has the default seal. Its join is interrupted, and continues with another token.
-	first.do(approval.FindString(hosts[2].do(join + " --seal file --no-wait")))
+	// The second has the default seal. Its join is interrupted, and continues with another token.
+	first.do(approval.FindString(second.do(join + " --seal file --no-wait")))
 	again, _, _ := strings.Cut(first.do("csm system join-command"), "# then here")
-	hosts[2].do(again)
+	second.do(again)
 
-	first.until("csm system controllers -o json | grep -c '\"voter\": true'", is("3"))
-	for _, s := range hosts {
-		s.do("systemctl is-enabled csm-controller")
-	}
+	first.do(approval.FindString(hosts[2].do(join + " --no-wait")))
+	hosts[2].do(join)
+	first.awaitVoters()
+
 	first.do(create + " && test ! -e /var/lib/csm/kek/master.key && test -s csm-recovery.key")
-	hosts[1].do(join)
+	hosts[2].do(join)
 
 	first.do("csm cluster create prod-eu --ca root")
 	joinWithOneToken(hosts)
 	first.checkUpgradeRestarts(regexp.MustCompile(`sha256:\w+`).FindString(printed))
 	first.checkSandboxAdvice()
+}
+
+var approval = regexp.MustCompile(`csm system approve \S+ --fingerprint [0-9a-f]{64}`)
+
+func (s site) awaitVoters() {
+	s.t.Helper()
+	s.until("csm system controllers -o json | grep -c '\"voter\": true'", is("3"))
 }
 
 func joinWithOneToken(hosts []site) {

@@ -20,5 +20,5 @@ csm_nodes:
     csm_mode: manage
     csm_allow: [edit, repair, restart]
     csm_instance_settings: {jmx: {port: 7199}}
-    csm_secure_args: [--quiet-period, 0s, --skip, jmx, --skip, post-quantum] # this unit reads no cassandra-env.sh
+    csm_secure_args: [--quiet-period, 0s]
     csm_secure_timeout: 15m

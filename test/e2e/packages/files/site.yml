@@ -19,6 +19,16 @@
         group: cassandra
         mode: "0640"
       no_log: true
+    - &environment
+      name: Write cassandra-env.sh
+      ansible.builtin.copy:
+        content: |
+          {{ lookup('file', 'cassandra-env.sh') }}
+          {% for line in csm_cassandra_env %}
+          {{ line }}
+          {% endfor %}
+        dest: /etc/cassandra/cassandra-env.sh
+        mode: "0644"
     - name: Install the agent
       ansible.builtin.include_role: {name: csm.deploy.agent}
     - name: Start Cassandra
@@ -27,3 +37,4 @@
       ansible.builtin.include_role: {name: csm.deploy.secure}
     - *settings
     - *template
+    - *environment
