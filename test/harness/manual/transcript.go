@@ -34,8 +34,9 @@ func (p Page) Replay(run func(Exchange) []string) Page {
 	}))
 }
 
-// Excerpt returns the lines of a real output that the page shows, or all of them if it shows none.
-// It fails unless each shown line is there in its order, apart from numbers, hashes and ages.
+// Excerpt returns the lines of a real output that the page shows, or all of them if it shows none. Each line comes from
+// that output, and so does the place of each omission. Excerpt fails unless each shown line is there in its order, apart
+// from numbers, hashes and ages. It then returns the whole output, so that a page never mixes two runs.
 func (e Exchange) Excerpt(output string) (lines []string, _ error) {
 	var printed []string
 	for line := range strings.Lines(strings.Trim(output, "\n")) {
@@ -45,26 +46,46 @@ func (e Exchange) Excerpt(output string) (lines []string, _ error) {
 		return printed, nil
 	}
 
+	rest := printed
 	for _, line := range e.Shown {
 		start, isCut := strings.CutSuffix(line, omission)
 		if strings.TrimSpace(start) == "" {
-			lines = append(lines, line)
 			continue
 		}
 
-		i := slices.IndexFunc(printed, func(p string) bool {
+		i := slices.IndexFunc(rest, func(p string) bool {
 			return shape(p) == shape(start) || isCut && strings.HasPrefix(shape(p), shape(start))
 		})
 		if i < 0 {
-			return e.Shown, fmt.Errorf("`%s` did not print %q", e.Command, line)
+			return printed, fmt.Errorf("`%s` did not print %q", e.Command, line)
 		}
 
-		if !isCut {
-			line = printed[i]
-		}
-		lines, printed = append(lines, line), printed[i+1:]
+		lines = append(append(lines, omit(rest[:i])...), cutLike(rest[i], start))
+		rest = rest[i+1:]
 	}
-	return lines, nil
+	return append(lines, omit(rest)...), nil
+}
+
+// omit returns what stands for lines that a page leaves out.
+func omit(lines []string) []string {
+	if strings.Join(lines, "") == "" {
+		return lines
+	}
+	return []string{omission}
+}
+
+// cutLike shortens a printed line to the words of start.
+func cutLike(line, start string) string {
+	if shape(line) == shape(start) {
+		return line
+	}
+
+	for end := len(line); end > 0; end = strings.LastIndexByte(line[:end], ' ') {
+		if len(shape(line[:end])) <= len(shape(start)) {
+			return strings.TrimRight(line[:end], " ") + " " + omission
+		}
+	}
+	return line
 }
 
 func shape(line string) string {

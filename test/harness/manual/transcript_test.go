@@ -1,6 +1,9 @@
 package manual
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestATranscriptKeepsItsChoiceOfLines(t *testing.T) {
 	const output = "plan 9f3c\nn1 restarts\nproved 2s ago\nrun this: csm x\n"
@@ -22,5 +25,19 @@ func TestATranscriptKeepsItsChoiceOfLines(t *testing.T) {
 		if _, err := (Exchange{Shown: shown}).Excerpt(output); err == nil {
 			t.Errorf("%q: got no error, want one", shown)
 		}
+	}
+}
+
+func TestAnExcerptHasNothingOfAnEarlierRun(t *testing.T) {
+	const output = "at 12:07 r9 began, and more\nleft out\nfirst\n\nlast\n"
+
+	got, err := Exchange{Shown: []string{"…", "at 09:30 r4 began, …", "first", "…", "last", "…"}}.Excerpt(output)
+	if want := []string{"at 12:07 r9 began, …", "…", "first", "", "last"}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q and error %v, want %q", got, err, want)
+	}
+
+	got, _ = Exchange{Shown: []string{"gone"}}.Excerpt("new\n")
+	if want := []string{"new"}; !slices.Equal(got, want) {
+		t.Errorf("after a mismatch: got %q, want %q", got, want)
 	}
 }
