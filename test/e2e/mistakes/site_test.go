@@ -37,11 +37,11 @@ func (s site) must(err error) {
 }
 
 func start(t *testing.T) site {
-	ctx, cancel := context.WithTimeout(t.Context(), 14*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute)
 	t.Cleanup(cancel)
 	s := site{t: t, ctx: ctx, ca: handmade.New(t)}
 
-	dist, err := ring.Prepare(ctx, "../../../build/cassandra", false, func(text string) { t.Log(text) })
+	dist, err := ring.Prepare(ctx, "../../../build/cassandra/"+ring.Version, false, func(text string) { t.Log(text) })
 	s.must(err)
 	lab, err := netlab.New("node")
 	s.must(err)

@@ -19,7 +19,7 @@ import (
 
 func TestJourneysOnCassandra(t *testing.T) {
 	onlyInFull(t)
-	dist, err := ring.Prepare(t.Context(), "../../../build/cassandra", false, func(text string) { t.Log(text) })
+	dist, err := ring.Prepare(t.Context(), "../../../build/cassandra/"+ring.Version, false, func(text string) { t.Log(text) })
 	must(t, err)
 	for _, name := range []string{"legacy", "shop"} {
 		t.Run(name, func(t *testing.T) {
