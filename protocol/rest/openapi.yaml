@@ -15222,6 +15222,10 @@ components:
           type:
             - array
             - "null"
+        disconnected:
+          description: how many nodes have no connected agent, so that their differences are unknown
+          format: int64
+          type: integer
         repeat:
           description: lost changes that CSM cannot see, and how to repeat them
           items:
@@ -16294,6 +16298,9 @@ components:
           type: string
         authorityBefore:
           type: string
+        closesLinks:
+          description: CSM is closing the old internode connections, which can take days
+          type: boolean
         cluster:
           type: string
         createTime:

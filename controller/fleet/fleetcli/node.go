@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -76,14 +77,39 @@ func nodeList(a *cli.App) *cobra.Command {
 func nodeGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Example: "  csm node get prod-eu/n7\n  csm node get n7 -c prod-eu -o json"}
+		Long: "With --wait the command first waits until the node's Cassandra runs, and CSM has verified the stores that it wrote.\n" +
+			"Exit code 9 when --timeout ends first.",
+		Example: "  csm node get prod-eu/n7\n  csm node get prod-eu/n8 --wait\n  csm node get n7 -c prod-eu -o json"}
 	return a.OnNode(c, func(s *cli.Session, name string) error {
 		n, raw, err := cli.Get(s, op.GetNode(name))
 		if err != nil {
 			return err
 		}
-		return printNode(s, n, raw)
+
+		done, err := cli.Await(s, op.GetNode(name), &n, &raw, func() string { return awaitedOfNode(n) })
+		if err != nil {
+			return err
+		}
+		if err := printNode(s, n, raw); err != nil || done {
+			return err
+		}
+		return fault.New(fault.Running, "still-running", "the time ended while waiting for %s", awaitedOfNode(n)).
+			Do("see `csm why %s`", cli.Short(name))
 	})
+}
+
+// awaitedOfNode says what a starting node still lacks, or returns "".
+func awaitedOfNode(n api.Node) string {
+	if n.Liveness != nodehealth.Running {
+		return "Cassandra to run on " + cli.Short(n.Name)
+	}
+
+	for _, store := range n.Stores {
+		if store.State == "moving" || store.State == "installed-unproven" {
+			return "a handshake that verifies the certificate of " + cli.Short(n.Name)
+		}
+	}
+	return ""
 }
 
 func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {

@@ -63,8 +63,7 @@ type Rotation struct {
 	Asides   []Aside         `json:"setAside,omitempty"`
 	Timeline []TimelineEntry `json:"timeline,omitempty"`
 
-	// closesLinks is true while CSM works through the old internode connections, which can take days.
-	closesLinks bool
+	ClosesLinks bool `json:"closesLinks,omitempty" doc:"CSM is closing the old internode connections, which can take days"`
 }
 
 // MemberState is the progress of one member.
@@ -379,7 +378,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 	}
 	d := r.gates.Decide(v)
 	out.Reasons, out.Next, out.WayBack = d.Reasons, describeNext(v, d, x.cluster), r.gates.rollbackReasons(v)
-	out.closesLinks = d.Action == Cycle || slices.ContainsFunc(v.Members, func(m Member) bool { return m.Cycling })
+	out.ClosesLinks = d.Action == Cycle || slices.ContainsFunc(v.Members, func(m Member) bool { return m.Cycling })
 	switch d.Action {
 	case Halt:
 		out.State, out.Reasons = "halted", append(out.Reasons, doubtfulTrustReasons(v)...)

@@ -125,7 +125,7 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 	case r.State == "halted":
 		return report(rotationHalted, "has halted, and waits for an operator"+colonDetail(waves.Note)).
 			Fix("correct the cause, then run {}", resume), true
-	case r.Phase == phases.Reissued && r.closesLinks:
+	case r.Phase == phases.Reissued && r.ClosesLinks:
 		return health.Condition{}, false
 	case r.Phase == phases.Reissued && oldLinks >= 0:
 		c := report(rotationBlocked, "waits for an operator to end the old internode connections of "+r.Reasons[oldLinks].Node)

@@ -25,6 +25,8 @@ type comparison struct {
 	cluster  string
 	findings []RestoreFinding
 	follow   *clusterv1.FollowRing
+	// disconnected counts the nodes whose agents have not connected since the restore.
+	disconnected int
 }
 
 func (c *comparison) add(severity, what string, names []string, next string) {
@@ -63,8 +65,9 @@ func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status
 	if err != nil {
 		return err
 	}
+	c.disconnected = len(silent)
 	c.add(health.Warning, "not connected, so their state is unknown", silent,
-		"wait for their agents, or run `csm node push run --stay 1h`; if they return later, resume again. "+
+		"wait for their agents with `csm backup review --wait`, or run `csm node push run --stay 1h`; if they return later, resume again. "+
 			"A node that was replaced after the backup must join again")
 	// A member has no node until its agent has reported the host ID, so the nodes' addresses count too.
 	addresses, err := state.Collect(ctx, q, func(r state.Scanner) ([]string, error) {

@@ -40,6 +40,9 @@ type RestoreReport struct {
 	Unfinished  []RestoreFinding `json:"unfinished,omitempty" doc:"the processes that were under way in the backup"`
 	Waiting     []string         `json:"waiting,omitempty" doc:"the kinds of work that start when the system resumes"`
 	Repeat      []string         `json:"repeat,omitempty" doc:"lost changes that CSM cannot see, and how to repeat them"`
+
+	Disconnected int `json:"disconnected,omitempty" doc:"how many nodes have no connected agent, so that their differences are unknown"`
+
 	// Version changes with what Resume would do, but not when an agent reconnects or a count grows.
 	Version string `json:"-"`
 }
@@ -84,6 +87,7 @@ func (s Service) Report(ctx context.Context) (RestoreReport, error) {
 	r.Version = fmt.Sprint(status.Index, status.Held)
 	for _, ring := range rings {
 		r.Differences = append(r.Differences, ring.findings...)
+		r.Disconnected += ring.disconnected
 		if f := ring.follow; f != nil {
 			r.Version += fmt.Sprintf(" %s %s %x", f.Cluster, f.Authority, f.Retired)
 		}

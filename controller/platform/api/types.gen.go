@@ -3288,13 +3288,14 @@ type RestoreFinding struct {
 }
 
 type RestoreReport struct {
-	Differences []RestoreFinding `json:"differences,omitzero"` // what nodes, rings and stores know that the backup does not
-	Repeat      []string         `json:"repeat,omitzero"`      // lost changes that CSM cannot see, and how to repeat them
-	RestoreTime time.Time        `json:"restoreTime,omitzero"`
-	Source      string           `json:"source,omitzero"`
-	State       string           `json:"state"`               // none: the system was not restored (known values: none, held, resumed, rehearsal)
-	Unfinished  []RestoreFinding `json:"unfinished,omitzero"` // the processes that were under way in the backup
-	Waiting     []string         `json:"waiting,omitzero"`    // the kinds of work that start when the system resumes
+	Differences  []RestoreFinding `json:"differences,omitzero"`  // what nodes, rings and stores know that the backup does not
+	Disconnected int              `json:"disconnected,omitzero"` // how many nodes have no connected agent, so that their differences are unknown
+	Repeat       []string         `json:"repeat,omitzero"`       // lost changes that CSM cannot see, and how to repeat them
+	RestoreTime  time.Time        `json:"restoreTime,omitzero"`
+	Source       string           `json:"source,omitzero"`
+	State        string           `json:"state"`               // none: the system was not restored (known values: none, held, resumed, rehearsal)
+	Unfinished   []RestoreFinding `json:"unfinished,omitzero"` // the processes that were under way in the backup
+	Waiting      []string         `json:"waiting,omitzero"`    // the kinds of work that start when the system resumes
 }
 
 type ResumeBody struct {
@@ -3583,6 +3584,7 @@ type Rotated struct {
 type Rotation struct {
 	AuthorityAfter  string            `json:"authorityAfter"`
 	AuthorityBefore string            `json:"authorityBefore"`
+	ClosesLinks     bool              `json:"closesLinks,omitzero"` // CSM is closing the old internode connections, which can take days
 	Cluster         string            `json:"cluster"`
 	CreateTime      time.Time         `json:"createTime"`
 	Creator         string            `json:"creator"`

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -34,6 +36,27 @@ func NextPoll(ctx context.Context, what, command string) error {
 		return fault.New(fault.Running, "still-running", "%s has not finished", what).Do("it continues; see `%s`", command)
 	}
 	return err
+}
+
+// Await implements --wait for a resource that was read into v and raw. It reads them again until awaited returns "", and
+// shows what that function returns. It reports false if --timeout ended first. Unreachable controllers are asked again.
+func Await[R any](s *Session, r op.Request[R], v *R, raw *json.RawMessage, awaited func() string) (done bool, _ error) {
+	ctx, cancel := s.WaitContext()
+	defer cancel()
+	line := s.Progress()
+	defer line.Done()
+
+	for s.Wait && awaited() != "" {
+		line.Show("waiting for %s", awaited())
+		if Pause(ctx, time.Second) != nil {
+			return false, s.Cmd.Context().Err()
+		}
+
+		if err := Refresh(s.Cmd.Context(), s, r, v, raw); err != nil && !fault.Is(err, fault.Unavailable) {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // RiskLines prints the risks of a plan.

@@ -203,7 +203,7 @@ func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 
 func (r simulatedRing) restoreAndAwaitAgents(backup string) {
 	r.restore(backup, false)
-	r.until("the agents are back", func() bool { return !strings.Contains(r.prints(0, "backup review"), "not connected") })
+	r.omits("backup review --wait --timeout 2m", "not connected")
 }
 
 func (r simulatedRing) explainFailure() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -65,6 +66,7 @@ func rotationRetire(a *cli.App) *cobra.Command {
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cli.Complete(a, listRotations),
 		Long: "--dry-run shows the plan: which trust anchors are removed, which clients would lose access, and what blocks the step. --except names clients that may lose access.\n" +
 			"--except links accepts that internode connections from before the change stay open, where a host cannot list or close them.\n" +
+			"With --wait the command first waits while CSM closes those connections, at most until --timeout; a dry run does too.\n" +
 			"Exit code 3 when a check fails, 6 when the plan is outdated.",
 		Example: "  csm rotation retire -c prod-eu --dry-run\n  csm rotation retire -c prod-eu --plan 8c1f0e5a99d0b3c7 --reason 'all clients have the new root' --wait\n" +
 			"  csm rotation retire -c prod-eu --plan 8c1f0e5a99d0b3c7 --except 3f9a --reason 'old batch job is gone'"}
@@ -74,15 +76,13 @@ func rotationRetire(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		p, raw, err := planRetire(s, r.Name)
+		if s.DryRun {
+			return showRetirePlan(s, r, except)
+		}
+
+		p, _, err := planRetire(s, r.Name)
 		if err != nil {
 			return err
-		}
-		if s.DryRun && onSystem(s) {
-			return s.Print(ui.View{Object: raw, Prose: true, Text: systemRetireText(p)})
-		}
-		if s.DryRun {
-			return s.Print(ui.View{Object: raw, Prose: true, Text: retireText(p)})
 		}
 		if err := s.NeedReason(); err != nil {
 			return err
@@ -90,11 +90,53 @@ func rotationRetire(a *cli.App) *cobra.Command {
 		if err := planned(s, p.Hash, "csm rotation retire"+systemFlag(s)+" --dry-run"); err != nil {
 			return err
 		}
-		if r, raw, err = retire(s, r.Name, p.Hash, except); err != nil {
+
+		// The controllers compare the hash again, so a plan that changes during the wait is refused.
+		if err := awaitClosedLinks(s, &r, except); err != nil {
+			return err
+		}
+		r, raw, err := retire(s, r.Name, p.Hash, except)
+		if err != nil {
 			return err
 		}
 		return afterRotation(s, r, raw, "done")
 	})
+}
+
+func showRetirePlan(s *cli.Session, r rotationView, except []string) error {
+	if err := awaitClosedLinks(s, &r, except); err != nil {
+		return err
+	}
+	p, raw, err := planRetire(s, r.Name)
+	if err != nil {
+		return err
+	}
+
+	if onSystem(s) {
+		return s.Print(ui.View{Object: raw, Prose: true, Text: systemRetireText(p)})
+	}
+	return s.Print(ui.View{Object: raw, Prose: true, Text: retireText(p, r.awaitedLinks(except) != "")})
+}
+
+// awaitClosedLinks waits under --wait while CSM closes the old internode connections. After --timeout, the gate refuses the retire.
+func awaitClosedLinks(s *cli.Session, r *rotationView, except []string) error {
+	_, err := cli.Await(s, getRotation(r.Name), r, new(json.RawMessage), func() string { return r.awaitedLinks(except) })
+	return err
+}
+
+// awaitedLinks describes the old internode connections that block the retire and that CSM is closing, or returns "".
+func (r rotationView) awaitedLinks(except []string) string {
+	var nodes []string
+	for _, reason := range r.Reasons {
+		if reason.Code == "links" {
+			nodes = append(nodes, reason.Node)
+		}
+	}
+
+	if !r.ClosesLinks || len(nodes) == 0 || slices.Contains(except, "links") {
+		return ""
+	}
+	return "CSM to close the old internode connections of " + cli.NodesCell(nodes)
 }
 
 func planRetire(s *cli.Session, name string) (api.RetirePlan, json.RawMessage, error) {
@@ -109,7 +151,7 @@ func retire(s *cli.Session, name, hash string, except []string) (rotationView, j
 	return cli.Send(s, either(name, op.RetireRotation(name, body), op.RetireSystemRotation(name, api.SystemRotationRetire(body))))
 }
 
-func retireText(p api.RetirePlan) string {
+func retireText(p api.RetirePlan, closesLinks bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "retiring %s takes these anchors (%d) out of the truststores of all nodes (%d), beginning with one\n",
 		resource.Last(p.Rotation), len(p.WithdrawSHA256), len(p.Members))
@@ -122,6 +164,9 @@ func retireText(p api.RetirePlan) string {
 	b.WriteString(reasonLines("closed", p.Reasons))
 	if len(p.Reasons) > 0 {
 		b.WriteString("the retire is refused until these are corrected or waived\n")
+	}
+	if closesLinks {
+		b.WriteString("CSM is closing the old internode connections; add --wait to wait for that\n")
 	}
 	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n",
 		p.Hash[:16], p.Hash[:16])

@@ -14,14 +14,26 @@ import (
 
 func review(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "review", Short: "Show what differs after a restore, and what CSM would do next", Args: cobra.NoArgs,
-		Example: "  csm backup review"}
+		Long:    "With --wait the command first waits until all agents have reconnected. When --timeout ends, it shows what is known.",
+		Example: "  csm backup review\n  csm backup review --wait --timeout 5m"}
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		r, raw, err := cli.Get(s, op.GetRestore())
 		if err != nil {
 			return err
 		}
+
+		if _, err := cli.Await(s, op.GetRestore(), &r, &raw, func() string { return awaitedAgents(r) }); err != nil {
+			return err
+		}
 		return s.Print(ui.View{Object: raw, Prose: true, Text: reportText(r)})
 	})
+}
+
+func awaitedAgents(r api.RestoreReport) string {
+	if r.Disconnected == 0 {
+		return ""
+	}
+	return fmt.Sprintf("agents to reconnect: %d left", r.Disconnected)
 }
 
 func resume(a *cli.App) *cobra.Command {
