@@ -29,7 +29,7 @@ TOOL    := go tool -modfile=$(CURDIR)/test/tools/go.mod
 PACKAGES = $(shell CGO_ENABLED=0 go list ./... | grep -v /protocol/)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
+.PHONY: help setup build programs pkcs11 cross packages packages-pkcs11 run test test-e2e test-packages test-full slowest model mutants race race-full fuzz lint vuln proto proto-fresh java openapi generate web web-check screenshots diagrams bench bench-full drill-rotation drill-hsm drill-region faults contract conformance clean
 
 help: ## list the targets
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -282,6 +282,11 @@ web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface,
 screenshots: ## write the pictures of the README into docs/images
 	@test/setup.sh e2e
 	CSM_SCREENSHOTS=$(CURDIR)/docs/images $(TEST) -count=1 -run Screenshots ./test/e2e/web
+
+diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a test says when they are outdated)
+	for source in docs/images/*.dot; do \
+		svg=$$(dot -Tsvg $$source) && printf '%s\n<!-- make diagrams: %s -->\n' "$$svg" "$$(sha256sum $$source)" >$${source%.dot}.svg || exit; \
+	done
 
 bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.json (ONLY=scan,web: only these parts)
 	@mkdir -p $(BIN)

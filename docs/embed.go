@@ -7,3 +7,8 @@ import "embed"
 //
 //go:embed *.md */*.md
 var Pages embed.FS
+
+// Images holds the pictures of the pages, below images/.
+//
+//go:embed images/*.png images/*.svg
+var Images embed.FS

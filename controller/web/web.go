@@ -43,6 +43,7 @@ func Feature() feature.Feature {
 		"GET /assets/manual/pages.json": http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			manual().serve(w, r, "no-cache")
 		}),
+		"GET /assets/manual/images/{file}": http.HandlerFunc(serveImage),
 	}
 	for _, path := range screenPaths {
 		routes["GET "+path] = http.HandlerFunc(servePage)
@@ -75,18 +76,34 @@ func serveAsset(w http.ResponseWriter, r *http.Request) {
 	load().serve(w, r, caching)
 }
 
-// assets returns the built files by name. Each is compressed at its first request, so starting costs nothing.
-var assets = sync.OnceValue(func() map[string]func() *file {
-	files := map[string]func() *file{}
-	entries, _ := dist.ReadDir("dist/assets") // reading embedded files cannot fail
-	for _, e := range entries {
-		files[e.Name()] = sync.OnceValue(func() *file {
-			content, _ := dist.ReadFile("dist/assets/" + e.Name())
-			return newFile(e.Name(), content)
-		})
+func serveImage(w http.ResponseWriter, r *http.Request) {
+	load, ok := images()[r.PathValue("file")]
+	if !ok {
+		http.NotFound(w, r)
+		return
 	}
-	return files
-})
+	load().serve(w, r, "no-cache")
+}
+
+var (
+	assets = filesOf(dist, "dist/assets")
+	images = filesOf(docs.Images, "images")
+)
+
+// filesOf returns the files of a folder by name. Each is compressed at its first request, so starting costs nothing.
+func filesOf(embedded embed.FS, folder string) func() map[string]func() *file {
+	return sync.OnceValue(func() map[string]func() *file {
+		files := map[string]func() *file{}
+		entries, _ := embedded.ReadDir(folder) // reading embedded files cannot fail
+		for _, e := range entries {
+			files[e.Name()] = sync.OnceValue(func() *file {
+				content, _ := embedded.ReadFile(folder + "/" + e.Name())
+				return newFile(e.Name(), content)
+			})
+		}
+		return files
+	})
+}
 
 // manual returns all pages as one JSON object, by path without ".md". The page searches and renders them.
 var manual = sync.OnceValue(func() *file {

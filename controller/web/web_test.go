@@ -93,6 +93,20 @@ func TestTheManualIsServedAndRevalidated(t *testing.T) {
 	}
 }
 
+func TestEachPictureOfTheManualIsServed(t *testing.T) {
+	pictures := regexp.MustCompile(`\]\([./]*(images/[^)]+)\)`).FindAllStringSubmatch(get("/assets/manual/pages.json").Body.String(), -1)
+	if len(pictures) == 0 {
+		t.Fatal("got no picture in the manual, want some")
+	}
+
+	for _, picture := range pictures {
+		w := get("/assets/manual/" + picture[1])
+		if kind := w.Header().Get("Content-Type"); w.Code != http.StatusOK || !strings.HasPrefix(kind, "image/") {
+			t.Errorf("%s: got status %d and type %q, want an image", picture[1], w.Code, kind)
+		}
+	}
+}
+
 func TestAcceptsGzip(t *testing.T) {
 	for header, want := range map[string]bool{
 		"": false, "identity": false, "gzip;q=0": false, "br, gzip; q=0.0": false,

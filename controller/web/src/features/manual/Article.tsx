@@ -5,7 +5,7 @@ import rehypeSlug from 'rehype-slug'
 import remarkGfm from 'remark-gfm'
 import classes from './Article.module.css'
 
-/** One page of the manual, without its title and pictures. */
+/** One page of the manual, without its title. */
 export function Article({ path, text }: { path: string; text: string }) {
   const hash = useLocation({ select: (location) => location.hash })
   useEffect(() => {
@@ -16,12 +16,15 @@ export function Article({ path, text }: { path: string; text: string }) {
       <Markdown
         remarkPlugins={[remarkGfm]}
         rehypePlugins={[rehypeSlug]}
-        disallowedElements={['h1', 'img']}
+        disallowedElements={['h1']}
         components={{
           a: ({ href = '', children }) => (
             <ManualLink from={path} href={href}>
               {children}
             </ManualLink>
+          ),
+          img: ({ src = '', alt }) => (
+            <img src={new URL(src, `${location.origin}/assets/manual/${path}`).pathname} alt={alt} />
           ),
           table: ({ children }) => (
             // biome-ignore lint/a11y/noNoninteractiveTabindex: a keyboard must be able to scroll a wide table
