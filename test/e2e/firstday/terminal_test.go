@@ -19,7 +19,7 @@ import (
 )
 
 // patience bounds each wait. It is far above what a step takes, because the machine may be busy.
-const patience = 4 * time.Minute
+const patience = 10 * time.Minute
 
 func must(t *testing.T, err error) {
 	t.Helper()

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
@@ -21,7 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
-var update = flag.Bool("update", false, "write the real output into docs/start/tour.md")
+var update = flag.Bool("update", false, "write the real output into the pages of docs/start")
 
 // copied finds the words that the reader copies from an earlier output.
 var copied = map[string]*regexp.Regexp{
@@ -29,10 +30,12 @@ var copied = map[string]*regexp.Regexp{
 	"HASH":                     regexp.MustCompile(`--plan (\w{12,})`),
 }
 
-// tour is a reader of the page, whose second Cassandra is installed and has never run.
+// agentReported is the log line after which the controller knows the node.
+const agentReported = `msg="inventory reported".*\n`
+
+// tour is a reader who types the console blocks of a page.
 type tour struct {
 	*machine
-	second     *ring.Node
 	controller *terminal
 	// typed turns the words of the page into those of this machine, and shown turns them back.
 	typed manual.Shell
@@ -40,32 +43,8 @@ type tour struct {
 }
 
 func TestTheTourShowsWhatItsCommandsPrint(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" && !*update {
-		t.Skip("takes several minutes; runs with make test-full")
-	}
+	skipUnlessFullOrUpdate(t)
 
-	r := newTour(t)
-	page := manual.Read(t, "start/tour.md").Replay(func(e manual.Exchange) []string {
-		out := r.enter(e.Command)
-		for word, pattern := range copied {
-			if found := pattern.FindStringSubmatch(out); found != nil {
-				r.typed.Words[word] = found[len(found)-1]
-			}
-		}
-
-		lines, err := e.Excerpt(r.shown.Replace(out))
-		if err != nil {
-			t.Error(err)
-		}
-		return lines
-	})
-
-	if *update {
-		must(t, os.WriteFile("../../../docs/start/tour.md", []byte(page), 0o644))
-	}
-}
-
-func newTour(t *testing.T) *tour {
 	m := newStockMachine(t, 2)
 	first, second := m.ring.Nodes[0], m.ring.Nodes[1]
 	must(t, m.ring.Rebuild(second)) // without a token, it bootstraps
@@ -80,15 +59,62 @@ func newTour(t *testing.T) *tour {
 		}
 	})
 
-	words := map[string]string{"127.0.0.2": first.Address.String(), "127.0.0.3": second.Address.String(), "7199": strconv.Itoa(first.JMX)}
-	back := []string{programs.Dir(t) + "/", "", m.home, "~", "\x1b[K", ""}
+	r := newTour(m)
+	r.follow("start/tour.md", r.enter)
+}
+
+func skipUnlessFullOrUpdate(t *testing.T) {
+	t.Helper()
+	if !*update {
+		fullOnly(t)
+	}
+}
+
+// newTour starts the first Cassandra. The pages call the nodes' addresses 127.0.0.2 and 127.0.0.3.
+func newTour(m *machine) *tour {
+	first := m.ring.Nodes[0]
+	words := map[string]string{"7199": strconv.Itoa(first.JMX)}
+	for i, n := range m.ring.Nodes {
+		words["127.0.0."+strconv.Itoa(i+2)] = n.Address.String()
+	}
+
+	back := []string{programs.Dir(m.t) + "/", "", m.home, "~", "\x1b[K", "\n"}
 	for page, own := range words {
 		back = append(back, own, page)
 	}
 
-	r := &tour{machine: m, second: second, typed: manual.Shell{Words: words}, shown: strings.NewReplacer(back...)}
+	r := &tour{machine: m, typed: manual.Shell{Words: words}, shown: strings.NewReplacer(back...)}
 	r.start(first)
 	return r
+}
+
+// follow gives each command of a page to enter, and compares what it prints. With -update, it writes that into the page.
+func (r *tour) follow(name string, enter func(command string) string) {
+	page := manual.Read(r.t, name).Replay(func(e manual.Exchange) []string {
+		out := enter(e.Command)
+		r.t.Logf("%s: done with %s", time.Now().Format(time.TimeOnly), e.Command)
+
+		for word, pattern := range copied {
+			if found := pattern.FindStringSubmatch(out); found != nil {
+				r.typed.Words[word] = found[len(found)-1]
+			}
+		}
+
+		lines, err := e.Excerpt(r.shown.Replace(out))
+		if err != nil {
+			r.t.Error(err)
+		}
+		return lines
+	})
+
+	if *update {
+		must(r.t, os.WriteFile(filepath.Join("../../../docs", name), []byte(page), 0o644))
+	}
+}
+
+// typeIn runs a command of the page in a new terminal.
+func (r *tour) typeIn(command string) *terminal {
+	return r.open("sh -c '" + strings.ReplaceAll(r.typed.Fill(command), "'", `'\''`) + "'")
 }
 
 func (r *tour) start(n *ring.Node) {
@@ -103,14 +129,14 @@ func (r *tour) start(n *ring.Node) {
 func (r *tour) enter(command string) string {
 	switch {
 	case command == "~/n2/bin/cassandra":
-		r.start(r.second)
+		must(r.t, r.ring.Nodes[1].Start()) // the script returns at once too
 		return ""
 	case strings.HasPrefix(command, "mv "):
 		r.controller.press(ctrlC)
 		<-r.controller.ended
 	}
 
-	term := r.open("sh -c '" + strings.ReplaceAll(r.typed.Fill(command), "'", `'\''`) + "'")
+	term := r.typeIn(command)
 	switch {
 	case command == "csm-controller dev":
 		r.controller = term
@@ -118,9 +144,11 @@ func (r *tour) enter(command string) string {
 	case strings.HasPrefix(command, "csm-agent join"):
 		term.await(`Allow that on this host\? `)
 		term.press("y\n")
-		term.await(agentRuns + ".*\n")
+		term.await(agentReported)
 	case strings.Contains(command, "csm-agent join"):
 		term.await("next: start Cassandra")
+	case command == "csm status": // the page explains its warnings
+		return term.exits(10)
 	default:
 		return term.exits(0)
 	}
