@@ -82,6 +82,9 @@ func (f folder) open(ctx context.Context, port int, log *slog.Logger) (cfg setti
 	if _, err := os.Stat(filepath.Join(cfg.DataDir, "node.json")); !errors.Is(err, fs.ErrNotExist) {
 		return cfg, nil
 	}
+	if err := f.refuseIfRestorable(); err != nil {
+		return cfg, err
+	}
 	// Init writes node.json last. Without it, these are the remains of an interrupted first start.
 	if err := errors.Join(os.RemoveAll(f.file("data")), os.RemoveAll(f.adminFile()), os.RemoveAll(f.recoveryFile())); err != nil {
 		return cfg, f.unwritable(err)

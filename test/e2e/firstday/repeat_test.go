@@ -76,4 +76,14 @@ func TestCommandsCanBeMistypedAndRepeated(t *testing.T) {
 	for range 2 {
 		m.open(rejoin).await(`nodes/n1 +\S+ +2 `)
 	}
+
+	// A start before the restore must not replace the recovery share of the backup.
+	m.open("csm backup create --wait").exits(0)
+	controller.press(ctrlC)
+	controller.exits(0)
+	must(t, os.RemoveAll(filepath.Join(m.home, ".local/state/csm/dev/data")))
+	early := m.open("csm-controller dev")
+	early.exits(3)
+	m.open(early.await("`(csm-controller backup restore .*?)`")).exits(0)
+	m.open("csm-controller dev").await("the system was restored")
 }
