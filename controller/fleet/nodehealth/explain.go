@@ -81,7 +81,7 @@ func (n Node) explainAgent() string {
 	case away:
 		return "the agent has been disconnected since " + formatTime(n.Agent.Transition) + ": files stay as they are"
 	case len(n.Stores) == 0:
-		return "the agent has reported no TLS store: see findings"
+		return "the agent has found no keystore; `csm cluster readiness` says why"
 	}
 	return ""
 }

@@ -41,6 +41,8 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 			if len(v.Doubts) > 0 || r.Shown.Code != wording.AsStored {
 				r.Remedy = startPeers + "; remove a member that is lost with `nodetool removenode`"
 			}
+		case "signer":
+			r.Remedy = "if the CA only lacks an issuer, run `csm ca create-issuer NAME --region REGION`; otherwise use another CA"
 		case "paused":
 			r.Remedy = "`csm rotation resume --reason ...`"
 		case "by-hand":

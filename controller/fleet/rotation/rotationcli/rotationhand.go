@@ -115,7 +115,7 @@ func showRetirePlan(s *cli.Session, r rotationView, except []string) error {
 	if onSystem(s) {
 		return s.Print(ui.View{Object: raw, Prose: true, Text: systemRetireText(p)})
 	}
-	return s.Print(ui.View{Object: raw, Prose: true, Text: retireText(p, r.awaitedLinks(except) != "")})
+	return s.Print(ui.View{Object: raw, Prose: true, Text: r.retireText(p, except)})
 }
 
 // awaitClosedLinks waits under --wait while CSM closes the old internode connections. After --timeout, the gate refuses the retire.
@@ -151,10 +151,18 @@ func retire(s *cli.Session, name, hash string, except []string) (rotationView, j
 	return cli.Send(s, either(name, op.RetireRotation(name, body), op.RetireSystemRotation(name, api.SystemRotationRetire(body))))
 }
 
-func retireText(p api.RetirePlan, closesLinks bool) string {
+func (r rotationView) retireText(p api.RetirePlan, except []string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "retiring %s takes these anchors (%d) out of the truststores of all nodes (%d), beginning with one\n",
-		resource.Last(p.Rotation), len(p.WithdrawSHA256), len(p.Members))
+	switch name := resource.Last(p.Rotation); {
+	case len(p.WithdrawSHA256) > 0:
+		fmt.Fprintf(&b, "retiring %s takes these anchors (%d) out of the truststores of all nodes (%d), beginning with one\n",
+			name, len(p.WithdrawSHA256), len(p.Members))
+	case r.Kind == "takeover":
+		fmt.Fprintf(&b, "retiring %s deletes the previous keystores that the agents saved; no CA leaves the truststores\n", name)
+	default:
+		fmt.Fprintf(&b, "retiring %s ends the rotation; no CA leaves the truststores\n", name)
+	}
+
 	for _, x := range p.WithdrawSHA256 {
 		fmt.Fprintf(&b, "  anchor %s\n", x)
 	}
@@ -165,7 +173,7 @@ func retireText(p api.RetirePlan, closesLinks bool) string {
 	if len(p.Reasons) > 0 {
 		b.WriteString("the retire is refused until these are corrected or waived\n")
 	}
-	if closesLinks {
+	if r.awaitedLinks(except) != "" {
 		b.WriteString("CSM is closing the old internode connections; add --wait to wait for that\n")
 	}
 	fmt.Fprintf(&b, "plan %s\nthere is no way back from a retire; to do it: the same command with --plan %s --reason '…' instead of --dry-run\n",

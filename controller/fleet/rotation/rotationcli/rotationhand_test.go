@@ -1,6 +1,7 @@
 package rotationcli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
@@ -22,5 +23,12 @@ func TestARetireWaitsOnlyForConnectionsThatCSMIsClosing(t *testing.T) {
 		if got := (rotationView{Rotation: c.rotation}).awaitedLinks(c.except) != ""; got != c.want {
 			t.Errorf("%s: got waiting %t, want %t", name, got, c.want)
 		}
+	}
+}
+
+func TestTheRetireOfATakeOverSaysWhatIsLost(t *testing.T) {
+	got := rotationView{Rotation: api.Rotation{Kind: "takeover"}}.retireText(api.RetirePlan{Hash: strings.Repeat("0", 64)}, nil)
+	if want := "deletes the previous keystores"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q in it", got, want)
 	}
 }
