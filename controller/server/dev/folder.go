@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/controller/server/setup"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -121,6 +122,19 @@ func (f folder) claim(port int) error {
 		return f.unwritable(err)
 	}
 	return nil
+}
+
+// refuseIfRestorable keeps a new trial from replacing the only recovery share that opens the backups of a lost one.
+func (f folder) refuseIfRestorable() error {
+	backups, _ := os.ReadDir(f.file("backups")) // offerBackups has just created it
+	if _, err := os.Stat(f.recoveryFile()); err != nil || len(backups) == 0 {
+		return nil
+	}
+
+	restore := cli.ShellWords("csm-controller", "backup", "restore", f.file("backups/"+backups[len(backups)-1].Name()),
+		"--recovery-share", f.recoveryFile(), "--config", f.configFile())
+	return fault.New(fault.Conflict, "folder-in-use", "%s has backups, but the controller's data is gone", f).
+		Do("restore it with `%s`; or, for a new trial, delete that folder or name another with --dir", restore)
 }
 
 func (f folder) unwritable(err error) error {
