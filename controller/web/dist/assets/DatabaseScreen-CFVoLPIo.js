@@ -1,4 +1,8 @@
+<<<<<<<< HEAD:controller/web/dist/assets/DatabaseScreen-CFVoLPIo.js
 import{t as e}from"./database-COKInrB4.js";import{Cr as t,Gt as P,Ia as r,Mo as i,R,S,Si as s,T,Wn as l,Xt as u,Ys as d,Zn as f,at as p,b,ds as h,dt as y,fs as _,ft as v,g,ic as m,j,jt as o,ka as C,kc as w,lt as c,ps as E,st as D,t as O,wa as k,xr as A,ys as x}from"./index-6BIZUW7C.js";import{t as M}from"./Action-BztUvmtP.js";import{t as N}from"./CodeBlock-CaSzyfre.js";import{n,t as F}from"./DataTable-BGa5xMz3.js";import{t as I}from"./NameLink-DJIOIhVJ.js";import{n as L,t as a}from"./cluster-C8GJoSHw.js";import{n as z}from"./Progress-Dmka24RI.js";var B=w(),V=`roles:
+========
+import{t as e}from"./database-CAO7oDgC.js";import{Cr as t,Gt as P,Ia as r,Mo as i,R,S,Si as s,T,Wn as l,Xt as u,Ys as d,Zn as f,at as p,b,ds as h,dt as y,fs as _,ft as v,g,ic as m,j,jt as o,ka as C,kc as w,lt as c,ps as E,st as D,t as O,wa as k,xr as A,ys as x}from"./index-CEZV6VlF.js";import{t as M}from"./Action-DC2VNXQB.js";import{t as N}from"./CodeBlock-evXwCfUe.js";import{n,t as F}from"./DataTable-RRqbNv4E.js";import{t as I}from"./NameLink-CJepdPMO.js";import{n as L,t as a}from"./cluster-C-u9In0k.js";import{n as z}from"./Progress-59azml1J.js";var B=w(),V=`roles:
+>>>>>>>> manual:controller/web/dist/assets/DatabaseScreen-gbw310Tb.js
   - name: shop_reader
     grants:
       - {keyspace: shop, permissions: [SELECT]}

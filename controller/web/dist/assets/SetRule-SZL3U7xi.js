@@ -1,4 +1,8 @@
+<<<<<<<< HEAD:controller/web/dist/assets/SetRule-SZL3U7xi.js
 import{t as e}from"./pencil-4g_VevfO.js";import{t}from"./plus-BeGLFBee.js";import{$ as n,Ao as T,C,Et as l,G as o,Ho as s,Qs as c,S,Vo as u,Ys as d,aa as f,cc as p,j,kc as h,ko as g,ps as _,q as v,rt as y,st as b,ut as x,w,zi as D}from"./index-6BIZUW7C.js";import{a,r,t as E}from"./Action-BztUvmtP.js";import{i}from"./Fields-DleNbPPr.js";var O={name:`flask-conical`,size:24,node:[[`path`,{d:`M14 2v6a2 2 0 0 0 .245.96l5.51 10.08A2 2 0 0 1 18 22H6a2 2 0 0 1-1.755-2.96l5.51-10.08A2 2 0 0 0 10 8V2`,key:`18mbvz`}],[`path`,{d:`M6.453 15h11.094`,key:`3shlmq`}],[`path`,{d:`M8.5 2h7`,key:`csnxdl`}]]};O.node;var k=l(O),A={template:`description: Short-lived certificates for applications
+========
+import{t as e}from"./pencil-Dc_wsG_N.js";import{t}from"./plus-DD71Qwj_.js";import{$ as n,Ao as T,C,Et as l,G as o,Ho as s,Qs as c,S,Vo as u,Ys as d,aa as f,cc as p,j,kc as h,ko as g,ps as _,q as v,rt as y,st as b,ut as x,w,zi as D}from"./index-CEZV6VlF.js";import{a,r,t as E}from"./Action-DC2VNXQB.js";import{i}from"./Fields-DOm2jd51.js";var O={name:`flask-conical`,size:24,node:[[`path`,{d:`M14 2v6a2 2 0 0 0 .245.96l5.51 10.08A2 2 0 0 1 18 22H6a2 2 0 0 1-1.755-2.96l5.51-10.08A2 2 0 0 0 10 8V2`,key:`18mbvz`}],[`path`,{d:`M6.453 15h11.094`,key:`3shlmq`}],[`path`,{d:`M8.5 2h7`,key:`csnxdl`}]]};O.node;var k=l(O),A={template:`description: Short-lived certificates for applications
+>>>>>>>> manual:controller/web/dist/assets/SetRule-CRYC14Bk.js
 base: application
 subject:
   organization: [Example AG]
