@@ -107,7 +107,8 @@ func unencryptedLinks(f facts) (out []Reason) {
 			say("links-unknown", logHelp+"; if the log was rotated, "+redial,
 				"the log of %s does not show whether its links from %s are encrypted", name, strings.Join(c.UnknownPeers, ", "))
 		case c.GetEncrypted()+c.GetPlaintext() == 0 && len(f.nodes) > 1:
-			say("links-unknown", "", "%s has reported no link from another node yet", name)
+			say("links-unknown", "if this lasts and the nodes share a machine, move "+name+" off 127.0.0.1: its peers dial from that address",
+				"%s has reported no link from another node yet", name)
 		}
 	}
 	return out

@@ -1,5 +1,0 @@
-<<<<<<<< HEAD:controller/web/dist/assets/ClustersScreen-DFCoPag-.js
-import{L as e,ds as o,dt as n,ft as c,kc as i,vi as a}from"./index-6BIZUW7C.js";import{t}from"./CreateCluster-BucNXTLL.js";import{t as s}from"./ClusterTable-DPHx14Wf.js";import{r}from"./Freeze-lrXO1mxk.js";var l=i();function u(){let i=e(),u=o(a,i);return l.jsxs(n,{title:`Clusters`,description:`The Cassandra clusters whose certificates CSM manages.`,actions:l.jsx(t,{tenant:i}),children:[l.jsx(r,{scope:i}),l.jsx(c,{children:l.jsx(s,{clusters:u})})]})}export{u as default};
-========
-import{L as e,ds as o,dt as n,ft as c,kc as i,vi as a}from"./index-CEZV6VlF.js";import{t}from"./CreateCluster-CT4xUiKq.js";import{t as s}from"./ClusterTable-Dw9l1_6K.js";import{r}from"./Freeze-BVLarac9.js";var l=i();function u(){let i=e(),u=o(a,i);return l.jsxs(n,{title:`Clusters`,description:`The Cassandra clusters whose certificates CSM manages.`,actions:l.jsx(t,{tenant:i}),children:[l.jsx(r,{scope:i}),l.jsx(c,{children:l.jsx(s,{clusters:u})})]})}export{u as default};
->>>>>>>> manual:controller/web/dist/assets/ClustersScreen-DspXz_Fq.js

@@ -1,5 +1,0 @@
-<<<<<<<< HEAD:controller/web/dist/assets/ReadinessScreen-DbsVX-o2.js
-import{I as e,W as l,Wt as n,b as r,dt as i,fs as a,ft as o,kc as s,q as c}from"./index-6BIZUW7C.js";import{t}from"./Readiness-B92TGmBo.js";var u=s();function d(){let s=l(e(),`clusters`),d=a(n,s);return u.jsx(i,{title:`Readiness`,parent:{label:c(s),name:s},description:`What the agents found in the configuration and the stores of their nodes.`,children:u.jsx(o,{children:u.jsx(r,{query:d,children:e=>u.jsx(t,{report:e})})})})}export{d as default};
-========
-import{I as e,W as l,Wt as n,b as r,dt as i,fs as a,ft as o,kc as s,q as c}from"./index-CEZV6VlF.js";import{t}from"./Readiness-GQPTVWzR.js";var u=s();function d(){let s=l(e(),`clusters`),d=a(n,s);return u.jsx(i,{title:`Readiness`,parent:{label:c(s),name:s},description:`What the agents found in the configuration and the stores of their nodes.`,children:u.jsx(o,{children:u.jsx(r,{query:d,children:e=>u.jsx(t,{report:e})})})})}export{d as default};
->>>>>>>> manual:controller/web/dist/assets/ReadinessScreen-BxRUOrVB.js

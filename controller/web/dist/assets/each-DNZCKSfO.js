@@ -1,5 +1,0 @@
-<<<<<<<< HEAD:controller/web/dist/assets/each-CLuL6VW4.js
-import{ys as e}from"./index-6BIZUW7C.js";var t=5;async function n(t,n){let i=[],a=[],o;for(let s of t)try{if(o)throw o;i.push(await r(()=>n(s)))}catch(t){a.push({item:s,error:t}),t instanceof e&&(t.temporary||t.status===401)&&(o=Error(`not tried after an earlier failure`))}return{done:i,failed:a}}async function r(n){for(let r=1;;r++)try{return await n()}catch(n){if(!(n instanceof e&&n.status===429)||r===t)throw n;await new Promise(e=>setTimeout(e,r*1e3))}}export{r as n,n as t};
-========
-import{ys as e}from"./index-CEZV6VlF.js";var t=5;async function n(t,n){let i=[],a=[],o;for(let s of t)try{if(o)throw o;i.push(await r(()=>n(s)))}catch(t){a.push({item:s,error:t}),t instanceof e&&(t.temporary||t.status===401)&&(o=Error(`not tried after an earlier failure`))}return{done:i,failed:a}}async function r(n){for(let r=1;;r++)try{return await n()}catch(n){if(!(n instanceof e&&n.status===429)||r===t)throw n;await new Promise(e=>setTimeout(e,r*1e3))}}export{r as n,n as t};
->>>>>>>> manual:controller/web/dist/assets/each-DNZCKSfO.js
