@@ -95,7 +95,7 @@ func TestOnlyARunningNodeIsAsItShouldBe(t *testing.T) {
 		{Unreachable, "the agent has been disconnected", func(n *Node) { n.Agent.Connected = false }},
 		{Unknown, "as it should be at the last push", func(n *Node) { n.Agent.Connected, n.Agent.Pushed = false, true }},
 		{Unknown, "the agent is suspended", func(n *Node) { n.State = suspended }},
-		{Unknown, "the agent has reported no", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
+		{Unknown, "the agent has found no keystore", func(n *Node) { n.Running, n.PortsKnown, n.Stores = false, false, nil }},
 	} {
 		n := wellNode()
 		c.change(&n)
