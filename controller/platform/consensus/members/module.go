@@ -333,7 +333,7 @@ func revokeToken(a *state.Apply, c *clusterv1.RevokeControllerToken) (*clusterv1
 		return nil, err
 	} else if n == 0 {
 		return nil, fault.New(fault.NotFound, "no-such-token", "there is no join token %q", c.GetId()).
-			Do("list them: `csm api GET /v1/system/controllerJoinTokens`")
+			Do("list them: `csm system join-token list`")
 	}
 	a.Touch(state.Deleted, resource.ControllerJoinToken(c.GetId()))
 	return &clusterv1.Empty{}, nil
