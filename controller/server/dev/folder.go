@@ -127,7 +127,7 @@ func (f folder) claim(port int) error {
 // refuseIfRestorable keeps a new trial from replacing the only recovery share that opens the backups of a lost one.
 func (f folder) refuseIfRestorable() error {
 	backups, _ := os.ReadDir(f.file("backups")) // offerBackups has just created it
-	if _, err := os.Stat(f.recoveryFile()); err != nil || len(backups) == 0 {
+	if _, err := os.Stat(f.recoveryFile()); errors.Is(err, fs.ErrNotExist) || len(backups) == 0 {
 		return nil
 	}
 
