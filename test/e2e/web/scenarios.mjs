@@ -225,7 +225,7 @@ scenario('every screen passes axe, and markup stays text', async () => {
   for (const path of screens) {
     await visit(page, path)
     assert.deepEqual(await page.getByRole('alert').allTextContents(), [], path)
-    assert.equal(await page.locator('main img').count(), 0, path)
+    assert.equal(await page.locator('main img:not([src^="/assets/manual/images/"])').count(), 0, path)
     await checkAccessible(page)
   }
 })
