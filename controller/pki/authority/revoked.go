@@ -94,9 +94,13 @@ type RevokedCA struct {
 
 // RevokedCAs returns the highest revoked CA of each chain, until it is retired and no valid certificate depends on it.
 func (s *Authorities) RevokedCAs(ctx context.Context) ([]RevokedCA, error) {
+	all, err := s.withRevokedCA(ctx)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+
 	now := s.clock.Now()
-	return state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) (out []RevokedCA, err error) {
-		all, err := readAuthorities(ctx, q, `a.name IN (SELECT i.authority`+stoppingCertificates+` AND c.state <> 'active')`)
+	return state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) (out []RevokedCA, _ error) {
 		for _, a := range all {
 			if slices.ContainsFunc(a.Issuers, func(i Issuer) bool { return i.Shredded() }) {
 				continue
@@ -115,8 +119,34 @@ func (s *Authorities) RevokedCAs(ctx context.Context) ([]RevokedCA, error) {
 				}
 			}
 		}
-		return out, err
+		return out, nil
 	})
+}
+
+// withRevokedCA returns the authorities that have a revoked CA. Each status asks, so the cache rules out the others.
+func (s *Authorities) withRevokedCA(ctx context.Context) ([]Authority, error) {
+	names, err := s.Names(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the authorities: %w", err)
+	}
+
+	var found []string
+	for _, name := range names {
+		a, err := s.getCached(ctx, name)
+		if fault.Is(err, fault.NotFound) { // deleted since it was listed
+			continue
+		} else if err != nil {
+			return nil, fmt.Errorf("read %s: %w", name, err)
+		}
+		if slices.ContainsFunc(a.Issuers, func(i Issuer) bool { return i.RevokedCA != "" }) {
+			found = append(found, name)
+		}
+	}
+
+	if len(found) == 0 {
+		return nil, nil
+	}
+	return s.Named(ctx, found)
 }
 
 func (a *Authority) inUseBelow(ctx context.Context, q state.Querier, revoked string, now time.Time) (string, error) {
