@@ -27,6 +27,11 @@ func (c *Catalog) readApplications(ctx context.Context) ([]access.Application, e
 
 // applicationHolders returns the certificate that each holder uses.
 func (c *Catalog) applicationHolders(ctx context.Context, _ Kind) (out []ExpiringItem, _ error) {
+	all, err := holder.All(ctx, c.Env.Store)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+
 	apps, err := c.readApplications(ctx)
 	if err != nil {
 		return nil, err
@@ -36,7 +41,6 @@ func (c *Catalog) applicationHolders(ctx context.Context, _ Kind) (out []Expirin
 		owners[app.Name] = app.Owners
 	}
 
-	all, err := holder.All(ctx, c.Env.Store)
 	for _, h := range all {
 		if h.IsRevoked() && h.ProblemCode == "" {
 			continue
@@ -52,7 +56,7 @@ func (c *Catalog) applicationHolders(ctx context.Context, _ Kind) (out []Expirin
 		}
 		out = append(out, item)
 	}
-	return out, err
+	return out, nil
 }
 
 // maxUnsealed limits the sealed certificates that one list opens to find their applications.

@@ -55,7 +55,7 @@ func KindNamed(name string) (Kind, bool) {
 }
 
 var certificateKinds = []Kind{
-	{Name: "ca", Permission: "authority:get", Columns: "issuers.not_after", read: (*Catalog).issuers},
+	{Name: "ca", Permission: "authority:get", Columns: "issuers.not_after", cached: true, read: (*Catalog).issuers},
 	{Name: "cross-certificate", Permission: "authority:get", Alert: health.Warning, read: (*Catalog).crossCertificates},
 	{Name: "api-port", Permission: "controller:list", read: (*Catalog).apiPort},
 	{Name: "controller", Permission: "controller:list", RenewedBy: ByCSM,
@@ -70,10 +70,10 @@ var certificateKinds = []Kind{
 	{Name: "node", Permission: "node:list", Columns: "stores.not_after_ms", RenewedBy: ByCSM, Query: selectStores(storeRenews)},
 	{Name: "unmanaged-node", Permission: "node:list", RenewedBy: ByPerson, Query: selectStores("NOT " + storeRenews),
 		Remedy: "`csm why {name}` says why CSM does not renew it"},
-	{Name: "gateway", Permission: "gateway:list", RenewedBy: ByCSM,
+	{Name: "gateway", Permission: "gateway:list", RenewedBy: ByCSM, cached: true,
 		Query: `SELECT g.name, 'newest certificate of the gateway at ' || host, 0, max(not_after), 0, ''
 		FROM ` + newestIssued + ` c JOIN gateways g ON ` + ofGateway + ` GROUP BY g.name`},
-	{Name: "application", Permission: "certificate:list", Columns: "certificates.not_after", RenewedBy: ByPerson,
+	{Name: "application", Permission: "certificate:list", Columns: "certificates.not_after", RenewedBy: ByPerson, cached: true,
 		Remedy: "issue it again, unless a program does; `csm inventory list -T {tenant}` lists them all",
 		Query: `SELECT 'tenants/' || tenant || '/certificates/' || lower(hex(sha256)),
 		subject, 0, not_after, 0, '' FROM ` + newestIssued + ` c WHERE actor NOT LIKE 'spiffe://%/controller/%'

@@ -202,3 +202,24 @@ func TestTheListOfExpiriesShowsOnlyWhatTheCallerMayRead(t *testing.T) {
 		t.Errorf("another tenant sees more than its own login: %s", got)
 	}
 }
+
+func TestTheListOfExpiriesShowsEachChangeAtOnce(t *testing.T) {
+	t.Parallel()
+	ada := newUser(t)
+	const applications, cas = "inventory expiries --kind application", "inventory expiries --kind ca"
+	ada.omits(applications, "shop.example")
+	ada.omits(cas, "second/")
+
+	name := strings.TrimSpace(ada.prints(0, "certificate issue --ca internal -o name --csr "+ada.csrFile("shop.example")))
+	ada.prints(0, applications, "shop.example", "no registered application")
+	ada.omits(applications, "root CA")
+
+	ada.prints(0, "app create shop --dns shop.example")
+	ada.prints(0, applications, "application shop")
+
+	ada.prints(0, "certificate revoke "+name+" --why superseded --reason test --yes")
+	ada.omits(applications, "shop.example")
+
+	ada.prints(0, "ca create second")
+	ada.prints(0, cas, "root CA second/")
+}
