@@ -94,6 +94,11 @@ func (s *api) joinTokenRoutes() {
 		func(ctx context.Context, in *struct {
 			Token string `path:"token" maxLength:"63"`
 		}) (*struct{}, error) {
-			return nil, s.Members.RevokeJoinToken(ctx, in.Token, rest.Actor(ctx))
+			err := s.Members.RevokeJoinToken(ctx, in.Token, rest.Actor(ctx))
+			if fault.HasReason(err, "no-such-token") { // the replicated remedy names a command that does not exist
+				return nil, fault.New(fault.NotFound, "no-such-token", "there is no join token %q", in.Token).
+					Do("list them with `csm api GET /v1/system/controllerJoinTokens`")
+			}
+			return nil, err
 		})
 }
