@@ -77,13 +77,18 @@ func nodeList(a *cli.App) *cobra.Command {
 func nodeGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Long: "With --wait the command first waits until the node's Cassandra runs, and CSM has verified the stores that it wrote.\n" +
+		Long: "With --wait-ready the command first waits until the node's Cassandra runs, and CSM has verified the stores that it wrote.\n" +
 			"Exit code 9 when --timeout ends first.",
-		Example: "  csm node get prod-eu/n7\n  csm node get prod-eu/n8 --wait\n  csm node get n7 -c prod-eu -o json"}
+		Example: "  csm node get prod-eu/n7\n  csm node get prod-eu/n8 --wait-ready\n  csm node get n7 -c prod-eu -o json"}
+	// Released programs ignore --wait here, and scripts pass it to every command.
+	wait := c.Flags().Bool("wait-ready", false, "wait until Cassandra runs and its certificate is verified")
 	return a.OnNode(c, func(s *cli.Session, name string) error {
 		n, raw, err := cli.Get(s, op.GetNode(name))
 		if err != nil {
 			return err
+		}
+		if !*wait {
+			return printNode(s, n, raw)
 		}
 
 		done, err := cli.Await(s, op.GetNode(name), &n, &raw, func() string { return awaitedOfNode(n) })

@@ -67,7 +67,7 @@ func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status
 	}
 	c.disconnected = len(silent)
 	c.add(health.Warning, "not connected, so their state is unknown", silent,
-		"wait for their agents with `csm backup review --wait`, or run `csm node push run --stay 1h`; if they return later, resume again. "+
+		"wait for their agents with `csm backup review --wait-agents`, or run `csm node push run --stay 1h`; if they return later, resume again. "+
 			"A node that was replaced after the backup must join again")
 	// A member has no node until its agent has reported the host ID, so the nodes' addresses count too.
 	addresses, err := state.Collect(ctx, q, func(r state.Scanner) ([]string, error) {

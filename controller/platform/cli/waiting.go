@@ -38,7 +38,7 @@ func NextPoll(ctx context.Context, what, command string) error {
 	return err
 }
 
-// Await implements --wait for a resource that was read into v and raw. It reads them again until awaited returns "", and
+// Await waits for a resource that was read into v and raw. It reads them again until awaited returns "", and
 // shows what that function returns. It reports false if --timeout ended first. Unreachable controllers are asked again.
 func Await[R any](s *Session, r op.Request[R], v *R, raw *json.RawMessage, awaited func() string) (done bool, _ error) {
 	ctx, cancel := s.WaitContext()
@@ -46,7 +46,7 @@ func Await[R any](s *Session, r op.Request[R], v *R, raw *json.RawMessage, await
 	line := s.Progress()
 	defer line.Done()
 
-	for s.Wait && awaited() != "" {
+	for awaited() != "" {
 		line.Show("waiting for %s", awaited())
 		if Pause(ctx, time.Second) != nil {
 			return false, s.Cmd.Context().Err()

@@ -10,9 +10,10 @@ func TestNodeGetWaitsUntilCassandraRunsAndIsProved(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	nodes := u.runningRing((*resttest.Agent).Install)
-	const wait = "node get prod/n1 --wait --timeout 1500ms"
+	const wait = "node get prod/n1 --wait-ready --timeout 1500ms"
 
 	u.prints(0, "node get prod/n1")
+	u.prints(0, "node get prod/n1 --wait --timeout 1500ms") // as in released programs
 	u.prints(9, wait, "waiting for a handshake")
 
 	u.prove(nodes[0], nodes[1])

@@ -203,7 +203,7 @@ func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
 
 func (r simulatedRing) restoreAndAwaitAgents(backup string) {
 	r.restore(backup, false)
-	r.omits("backup review --wait --timeout 2m", "not connected")
+	r.omits("backup review --wait-agents --timeout 2m", "not connected")
 }
 
 func (r simulatedRing) explainFailure() {

@@ -120,6 +120,9 @@ func showRetirePlan(s *cli.Session, r rotationView, except []string) error {
 
 // awaitClosedLinks waits under --wait while CSM closes the old internode connections. After --timeout, the gate refuses the retire.
 func awaitClosedLinks(s *cli.Session, r *rotationView, except []string) error {
+	if !s.Wait {
+		return nil
+	}
 	_, err := cli.Await(s, getRotation(r.Name), r, new(json.RawMessage), func() string { return r.awaitedLinks(except) })
 	return err
 }

@@ -14,16 +14,19 @@ import (
 
 func review(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "review", Short: "Show what differs after a restore, and what CSM would do next", Args: cobra.NoArgs,
-		Long:    "With --wait the command first waits until all agents have reconnected. When --timeout ends, it shows what is known.",
-		Example: "  csm backup review\n  csm backup review --wait --timeout 5m"}
+		Long:    "With --wait-agents the command first waits until all agents have reconnected. When --timeout ends, it shows what is known.",
+		Example: "  csm backup review\n  csm backup review --wait-agents --timeout 5m"}
+	wait := c.Flags().Bool("wait-agents", false, "wait until all agents have reconnected")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		r, raw, err := cli.Get(s, op.GetRestore())
 		if err != nil {
 			return err
 		}
 
-		if _, err := cli.Await(s, op.GetRestore(), &r, &raw, func() string { return awaitedAgents(r) }); err != nil {
-			return err
+		if *wait {
+			if _, err := cli.Await(s, op.GetRestore(), &r, &raw, func() string { return awaitedAgents(r) }); err != nil {
+				return err
+			}
 		}
 		return s.Print(ui.View{Object: raw, Prose: true, Text: reportText(r)})
 	})
