@@ -288,13 +288,16 @@ diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a tes
 		svg=$$(dot -Tsvg $$source) && printf '%s\n<!-- make diagrams: %s -->\n' "$$svg" "$$(sha256sum $$source)" >$${source%.dot}.svg || exit; \
 	done
 
+# docs/bench.md describes one build: the last commit that changed the programs.
+BENCH = $(BIN)/bench -bin $(BIN) -page docs/bench.md -build $$(git log -1 --format=%h --abbrev=8 -- agent controller internal protocol shared go.mod)
+
 bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.json (ONLY=scan,web: only these parts)
 	@mkdir -p $(BIN)
 	@$(BUILD) -tags "$(TAGS)" -o $(BIN)/ $(PROGRAMS) ./test/cmd/bench ./test/faults ./test/harness/fleetsim/cmd/fleetsim
-	@$(BIN)/bench -bin $(BIN) -out build/bench.json -page docs/bench.md -only "$(ONLY)"
+	@$(BENCH) -out build/bench.json -only "$(ONLY)"
 
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: 20 minutes more, into build/bench-full.json
-	@$(BIN)/bench -bin $(BIN) -out build/bench-full.json -page docs/bench.md -only large-fleet,storm
+	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
 drill-rotation: ## replace the root of a real ring of two data centres under load while things break (3 to 9 minutes; DELAY=20ms between nodes)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo

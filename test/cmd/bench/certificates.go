@@ -40,12 +40,12 @@ func (b *bench) certificates(ctx context.Context) error {
 
 const (
 	keyClients = 4
-	// keyStock is how many RSA keys a controller prepares once they are asked for (package handout).
+	// keyStock is how many RSA keys a controller prepares once they are asked for (package serverkeys).
 	keyStock = 32
 )
 
-// serverKeys asks for RSA-4096 certificates whose keys the controller makes: first with none prepared, then after a
-// pause in which it prepares them.
+// serverKeys asks for RSA-4096 certificates whose keys the controller makes: first with none prepared, then once it
+// has prepared them.
 func (b *bench) serverKeys(ctx context.Context) error {
 	p, release, err := b.plane(ctx, "keys", 1)
 	if err != nil {
@@ -66,15 +66,15 @@ func (b *bench) serverKeys(ctx context.Context) error {
 		return err
 	}
 	b.add(figure{Name: "RSA-4096 certificate with a server-made key, none prepared, p95", Value: ms(cold.p95), Unit: "ms", Load: load})
-	pause := time.Minute // shorter than a connection may rest
-	if b.short {
-		pause = 10 * time.Second
+
+	// Preparing takes a quarter of a core or more, so the stock is full when the controller rests.
+	emptied := time.Now()
+	if err := awaitRest(ctx, p, 0.1); err != nil {
+		return err
 	}
-	select {
-	case <-time.After(pause):
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	b.add(figure{Name: fmt.Sprintf("%d RSA-4096 keys prepared", keyStock), Value: time.Since(emptied).Seconds(), Unit: "s",
+		Load: "one controller without requests; until it has rested for five seconds"})
+
 	var took []time.Duration
 	began := time.Now()
 	for range keyStock / keyClients {
@@ -99,7 +99,7 @@ func (b *bench) serverKeys(ctx context.Context) error {
 	}
 	b.add(figure{Name: "RSA-4096 certificate with a server-made key, p95", Value: ms(warm.p95), Unit: "ms",
 		Goal: "< 2000 ms", Holds: yes(warm.p95 < 2*time.Second),
-		Load: fmt.Sprintf("%s, %d certificates after %s without requests", load, len(took), pause)})
+		Load: fmt.Sprintf("%s, %d certificates with prepared keys", load, len(took))})
 	return nil
 }
 

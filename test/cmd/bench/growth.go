@@ -75,20 +75,28 @@ func (b *bench) growth(ctx context.Context) error {
 // awaitIdle returns when the controllers are ready and use less than a fifth of a core. A new leader first assesses
 // and counts all certificates, which takes minutes for a million. Both begin within firstPasses.
 func awaitIdle(ctx context.Context, p *controllers.Plane) error {
-	const firstPasses, span = 85 * time.Second, 5 * time.Second
+	const firstPasses = 85 * time.Second
 	if err := p.Ready(ctx); err != nil {
 		return err
 	}
 	if err := pause(ctx, firstPasses); err != nil {
 		return err
 	}
+	return awaitRest(ctx, p, 0.2)
+}
+
+// awaitRest returns once the controllers have used at most the given share of a core for five seconds.
+func awaitRest(ctx context.Context, p *controllers.Plane, share float64) error {
+	const span = 5 * time.Second
+	defer p.API.Client.CloseIdleConnections() // a controller may have closed them meanwhile
+
 	return controllers.Eventually(ctx, 30*time.Minute, func() error {
 		before, err := spent(p)()
 		if err := errors.Join(err, pause(ctx, span)); err != nil {
 			return err
 		}
 		after, err := spent(p)()
-		if err == nil && after.CPU-before.CPU > span/5 {
+		if err == nil && (after.CPU-before.CPU).Seconds() > share*span.Seconds() {
 			err = errors.New("the controllers are still busy")
 		}
 		return err

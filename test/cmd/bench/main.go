@@ -37,7 +37,9 @@ type figure struct {
 
 type bench struct {
 	bin, work string
-	short     bool
+	// build names the programs on the page.
+	build string
+	short bool
 	// command is what makes the figures.
 	command string
 	// agents of the simulated fleet; 0 is all of them.
@@ -59,6 +61,7 @@ func main() {
 	b := &bench{}
 	out := flag.String("out", "build/bench.json", "file for the figures")
 	page := flag.String("page", "", "Markdown file whose tables get the figures, such as docs/bench.md")
+	flag.StringVar(&b.build, "build", "unknown", "commit of the programs, for the page; a page of another build loses its other figures")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
 	only := flag.String("only", "", "parts to measure, with commas between them: "+strings.Join(b.partNames(), ", ")+
@@ -120,7 +123,7 @@ func (b *bench) measure(ctx context.Context, p part, page string) error {
 	if page == "" || b.short || len(b.figures) == before {
 		return nil
 	}
-	return updatePage(page, published[p.name], b.figures[before:])
+	return updatePage(page, b.build, published[p.name], b.figures[before:])
 }
 
 // inOwnFolder runs one part in an empty folder and removes it afterwards. Parts use the same file names, and some write gigabytes.

@@ -6,42 +6,81 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 )
 
-// updatePage writes figures into their rows of the file at path, dated today.
-func updatePage(path string, rows []row, figures []figure) error {
+// notMeasured is the value of a row that has no figure from the page's build.
+const notMeasured = "not measured"
+
+// pageBuild finds the commit that the page describes.
+var pageBuild = regexp.MustCompile("All figures are from build `([^`]+)`")
+
+// updatePage writes the figures of a build into their rows of the file at path.
+func updatePage(path, build string, rows []row, figures []figure) error {
 	old, err := os.ReadFile(path)
 	if err != nil {
-		return err
+		return fmt.Errorf("read the page: %w", err)
 	}
-	page, err := fillPage(string(old), rows, figures, time.Now())
+
+	page, err := moveToBuild(string(old), build)
 	if err != nil {
 		return err
 	}
+	if page, err = fillPage(page, rows, figures); err != nil {
+		return err
+	}
+
 	return os.WriteFile(path, []byte(page), 0o644)
 }
 
-// fillPage replaces the value and the date of each row, and no other text.
+// moveToBuild empties every row of a page that describes another build, so that a page never mixes builds.
+func moveToBuild(page, build string) (_ string, err error) {
+	at := pageBuild.FindStringSubmatchIndex(page)
+	if at == nil {
+		return "", fmt.Errorf("the page names no build: it needs a sentence that matches %s", pageBuild)
+	}
+	if page[at[2]:at[3]] == build {
+		return page, nil
+	}
+
+	page = page[:at[2]] + build + page[at[3]:]
+	for _, rows := range published {
+		for _, r := range rows {
+			if page, err = setRow(page, r.label, notMeasured); err != nil {
+				return "", err
+			}
+		}
+	}
+	return page, nil
+}
+
+// fillPage replaces the value of each row, and no other text.
 // A missing figure is an error, so that renaming one does not leave an old value on the page.
-func fillPage(page string, rows []row, figures []figure, measured time.Time) (string, error) {
+func fillPage(page string, rows []row, figures []figure) (_ string, err error) {
 	for _, r := range rows {
 		i := slices.IndexFunc(figures, func(f figure) bool { return f.Name == r.figure })
 		if i < 0 {
 			return "", fmt.Errorf("the run has no figure %q, which published.go lists", r.figure)
 		}
-		start := "\n| " + r.label + " | "
-		if strings.Count(page, start) != 1 {
-			return "", fmt.Errorf("the page needs exactly one row %q", r.label)
+		if page, err = setRow(page, r.label, valueCell(figures[i])); err != nil {
+			return "", err
 		}
-		before, rest, _ := strings.Cut(page, start)
-		_, after, _ := strings.Cut(rest, "\n")
-		page = before + start + valueCell(figures[i]) + " | " + measured.UTC().Format(time.DateOnly) + " |\n" + after
 	}
 	return page, nil
+}
+
+func setRow(page, label, value string) (string, error) {
+	start := "\n| " + label + " | "
+	if strings.Count(page, start) != 1 {
+		return "", fmt.Errorf("the page needs exactly one row %q", label)
+	}
+
+	before, rest, _ := strings.Cut(page, start)
+	_, after, _ := strings.Cut(rest, "\n")
+	return before + start + value + " |\n" + after, nil
 }
 
 func valueCell(f figure) string {

@@ -56,6 +56,8 @@ var published = map[string][]row{
 	"scale": {
 		{"Status", "CPU: status"},
 		{"Inventory of a tenant with ten certificates", "CPU: inventory of a small tenant"},
+		{"Page of expiries", "CPU: page of expiringItems?pageSize=10"},
+		{"Page of expiries after a new certificate", "CPU: issue a certificate, then a page of expiringItems"},
 		{"Create an application", "CPU: create an application"},
 		{"Assess the large tenant", "CPU: assessment"},
 		{"Peak resident memory", "controller's peak resident memory"},

@@ -43,6 +43,10 @@ func scaledRequests() []scaledRequest {
 		all = append(all, scaledRequest{"page of " + list, 2, 11, get(list)})
 	}
 
+	all = append(all, scaledRequest{"issue a certificate, then a page of expiringItems", 2, 11, func(s *scaledSystem, ctx context.Context) error {
+		return errors.Join(s.addCertificate(ctx, "default", 0), get("expiringItems?pageSize=10")(s, ctx))
+	}})
+
 	create := func(what string, add func(*scaledSystem, context.Context, int) error) scaledRequest {
 		return scaledRequest{"create " + what, 2, 11, func(s *scaledSystem, ctx context.Context) error {
 			s.created++
@@ -80,6 +84,11 @@ func (b *bench) scale(ctx context.Context) error {
 		if err := systems[i].fill(ctx, 10*factor, certificates*factor); err != nil {
 			return err
 		}
+	}
+
+	// The process's clock also counts the background work that follows such a burst.
+	if err := awaitIdle(ctx, systems[1].Plane); err != nil {
+		return err
 	}
 
 	load := fmt.Sprintf("one controller; 100 tenants and CAs, 1000 applications, users and bindings, %d certificates", 10*certificates)
