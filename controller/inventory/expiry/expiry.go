@@ -140,10 +140,15 @@ func (c *Catalog) selectItems(ctx context.Context, k Kind) ([]ExpiringItem, erro
 	return state.Select(ctx, c.Env.Store, func(row state.Scanner) (i ExpiringItem, err error) {
 		var owners string
 		err = row.Scan(&i.Resource, &i.Label, state.Millis(&i.start), state.Millis(&i.ExpireTime), state.Millis(&i.LastUseTime), &owners)
-		i.Owners, i.RenewedBy = subjectsOf(owners), k.RenewedBy
-		i.Remedy = strings.NewReplacer("{name}", i.Resource, "{id}", resource.Last(i.Resource),
-			"{tenant}", resource.Segment(i.Resource, "tenants")).Replace(k.Remedy)
+		i.Owners, i.RenewedBy, i.Remedy = subjectsOf(owners), k.RenewedBy, remedyFor(k.Remedy, i.Resource)
 		return i, err
 	}, `WITH at (now, unused_ms, keys_renew) AS (VALUES (?, ?, ?)) `+k.Query,
 		c.Env.Clock.Now().UnixMilli(), c.Login.DisableUnusedAfter.Milliseconds(), c.Login.RenewsKeys())
+}
+
+// remedyFor fills in Kind.Remedy. A strings.Replacer would cost more to build than the row costs to read.
+func remedyFor(remedy, name string) string {
+	remedy = strings.ReplaceAll(remedy, "{tenant}", resource.Segment(name, "tenants"))
+	remedy = strings.ReplaceAll(remedy, "{id}", resource.Last(name))
+	return strings.ReplaceAll(remedy, "{name}", name)
 }
