@@ -38,6 +38,10 @@ func (b *bench) push(ctx context.Context) error {
 		return err
 	}
 	defer server.Stop()
+	// Each agent searches all processes for Cassandra. On separate hosts it would not meet the sshd and sudo of the others.
+	if err := server.HideOtherUsers(ctx); err != nil {
+		return err
+	}
 	p, err := controllers.Start(ctx, controllers.Options{Dir: filepath.Join(b.work, "push"), Bin: b.bin, Root: "lab",
 		Regions: []string{"eu-west"}, From: lab.Host(1), Place: lab.Host, Extra: "push: {allow: [10.1.0.0/24], parallel: 20}\n"})
 	if p != nil {

@@ -141,6 +141,16 @@ func (s *Server) Processes() map[int]string {
 	return out
 }
 
+// HideOtherUsers lets each user of the server see only its own processes.
+func (s *Server) HideOtherUsers(ctx context.Context) error {
+	mount := exec.CommandContext(ctx, "nsenter", "--mount", "--target", strconv.Itoa(s.process.Pid()),
+		"mount", "-t", "proc", "-o", "hidepid=invisible", "proc", "/proc")
+	if out, err := mount.CombinedOutput(); err != nil {
+		return fmt.Errorf("mount /proc for sshd: %w: %s", err, out)
+	}
+	return nil
+}
+
 // Cut kills the server's side of all connections, and leaves their commands running.
 func (s *Server) Cut() { s.kill("sshd") }
 
