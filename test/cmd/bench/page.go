@@ -94,8 +94,11 @@ func valueCell(f figure) string {
 	return cell
 }
 
-// number has three significant digits, or all that stand before the point.
+// number has three significant digits, or all that stand before the point. A share below 100 % never rounds up to it.
 func number(v float64) string {
+	if v > 99.9 && v < 100 {
+		return strconv.FormatFloat(math.Floor(v*1000)/1000, 'f', -1, 64)
+	}
 	if math.Abs(v) >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}

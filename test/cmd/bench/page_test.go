@@ -72,3 +72,11 @@ func TestARenamedFigureOrRowIsAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestAShareWithFailuresIsNotShownAsComplete(t *testing.T) {
+	for value, want := range map[float64]string{99.99221: "99.992", 99.99999: "99.999", 100: "100", 38.21: "38.2"} {
+		if got := number(value); got != want {
+			t.Errorf("number(%v): got %s, want %s", value, got, want)
+		}
+	}
+}
