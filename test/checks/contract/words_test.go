@@ -148,7 +148,7 @@ const otherFlags = `
 	signatures since skip source start state state-dir status stay store store-as stores strict subject sum superuser system
 	table template temporary tenant timeout title tls-port to token token-file trust trust-file trust-rule try-default-password
 	type upload-dir uri url usage uses vault-key verbose verify verify-endpoints version wait warning web-url why width wildcards window windows
-	withdraw witness work-dir workers yes`
+	wait-agents wait-ready withdraw witness work-dir workers yes`
 
 // judgeWord returns why a command or flag must not follow parent, or "".
 func judgeWord(parent, word string) string {
