@@ -50,6 +50,7 @@ type host struct {
 	mu      sync.Mutex
 	random  *rand.Rand
 	inst    *cassandra.Instance
+	files   string    // stamp of the files that inst was read from
 	stored  bool      // its stores were there once
 	boots   time.Time // when it will be up; zero before its ring starts
 	up      bool
@@ -81,18 +82,41 @@ func (h *host) take(ctx context.Context, mean time.Duration) error {
 	}
 }
 
-// read reads cassandra.yaml; no process table is searched, which thousands of agents on one host share.
+// read reads cassandra.yaml; no process table is searched, which thousands of agents on one host share. An agent
+// asks at each poll while Cassandra is down, so the result is reused then, until a file changes.
 func (h *host) read() (*cassandra.Instance, []cassandra.Finding, error) {
 	dir := h.spec.folder(h.ring.Ring, h.number)
+	files := stampFiles(dir, "cassandra.yaml", "tls/node.pem", "tls/trust.pem")
+
+	h.mu.Lock()
+	last, reusable := h.inst, !h.up && h.files == files
+	h.mu.Unlock()
+	if reusable {
+		inst := *last // the agent changes its copy
+		return &inst, inst.Findings, nil
+	}
+
 	o := cassandra.Options{Roots: []string{filepath.Join(dir, "tls")}, WorkDir: dir, Proc: filepath.Join(dir, "tls")}
 	i, findings, err := o.Read(filepath.Join(dir, "cassandra.yaml"))
 	if err == nil {
 		i.Process.Version = version
 		h.mu.Lock()
-		h.inst = i
+		h.inst, h.files = i, files
 		h.mu.Unlock()
 	}
 	return i, findings, err
+}
+
+// stampFiles returns a text that changes when one of the named files in dir does. It is never empty.
+func stampFiles(dir string, names ...string) string {
+	var stamp []byte
+	for _, name := range names {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			stamp = fmt.Append(stamp, info.ModTime().UnixNano(), info.Size())
+		}
+		stamp = append(stamp, '/')
+	}
+	return string(stamp)
 }
 
 // detect reports whether Cassandra is up. It starts when every member of its ring has its stores.
