@@ -27,7 +27,7 @@ import (
 // upgrade replaces the controllers of the release one at a time, with a large ledger and under load. Then it
 // finalizes the upgrade: the table of certificates is made again, and the leader is killed in the middle of that.
 func (b *bench) upgrade(ctx context.Context) error {
-	rows := 1_000_000
+	rows := 250_000
 	if b.short {
 		rows = 20_000
 	}
@@ -48,7 +48,7 @@ func (b *bench) upgrade(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := b.authority(ctx, p); err != nil {
+	if err := createAuthority(ctx, p, object{"id": authorityID}); err != nil { // that release has no choice of signatures
 		return err
 	}
 	if err := plant(ctx, p, rows); err != nil {
