@@ -296,7 +296,7 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 	@$(BUILD) -tags "$(TAGS)" -o $(BIN)/ $(PROGRAMS) ./test/cmd/bench ./test/faults ./test/harness/fleetsim/cmd/fleetsim
 	@$(BENCH) -out build/bench.json -only "$(ONLY)"
 
-bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: 20 minutes more, into build/bench-full.json
+bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
 	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
 drill-rotation: ## replace the root of a real ring of two data centres under load while things break (3 to 9 minutes; DELAY=20ms between nodes)

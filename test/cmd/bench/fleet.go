@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// fleetAgents fit two cores beside other work. largeFleetAgents take a quarter of an hour.
-	fleetAgents, largeFleetAgents = 500, 10_000
+	// fleetAgents fit two cores that they share with the controllers. largeFleetAgents can saturate them.
+	fleetAgents, largeFleetAgents = 2_000, 10_000
 	// ringNodes is the size of each ring of the fleet; simAgents what one simulator runs: each agent holds two descriptors.
 	ringNodes, simAgents = 100, 5_000
 	// fleetRamp is how many agents join in a second, fleetReturn how many of a simulator that starts again come back with full handshakes:

@@ -23,7 +23,9 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
 )
 
-var ledgerSize = flag.Int("certificates", 1_000_000, "certificates in the part ledger")
+const usualLedgerSize = 1_000_000
+
+var ledgerSize = flag.Int("certificates", usualLedgerSize, "certificates in the part ledger")
 
 const (
 	// ledgerName is the name of a certificate. Ten certificates share a number.

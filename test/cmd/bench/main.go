@@ -60,7 +60,7 @@ func main() {
 	netlab.Enter()
 	b := &bench{}
 	out := flag.String("out", "build/bench.json", "file for the figures")
-	page := flag.String("page", "", "Markdown file whose tables get the figures, such as docs/bench.md")
+	page := flag.String("page", "", "Markdown file whose tables get the figures, such as docs/bench.md; not with -short, -agents or -certificates")
 	flag.StringVar(&b.build, "build", "unknown", "commit of the programs, for the page; a page of another build loses its other figures")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
@@ -113,17 +113,22 @@ func (b *bench) run(ctx context.Context, only, out, page string) (err error) {
 }
 
 // measure runs one part, and writes its published figures into page unless that is empty. A part without figures keeps its rows.
+// One that fails after its last published figure still writes them.
 func (b *bench) measure(ctx context.Context, p part, page string) error {
 	fmt.Fprintf(os.Stderr, "%s ...\n", p.name)
 	before, began := len(b.figures), time.Now()
-	if err := b.inOwnFolder(ctx, p.run); err != nil {
+	err := b.inOwnFolder(ctx, p.run)
+	fmt.Fprintf(os.Stderr, "  took %s\n", time.Since(began).Round(time.Second))
+
+	if page == "" || !b.hasUsualLoad() || len(b.figures) == before {
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "  took %s\n", time.Since(began).Round(time.Second))
-	if page == "" || b.short || len(b.figures) == before {
-		return nil
-	}
-	return updatePage(page, b.build, published[p.name], b.figures[before:])
+	return errors.Join(err, updatePage(page, b.build, published[p.name], b.figures[before:]))
+}
+
+// hasUsualLoad reports whether the run has the sizes and times that the page describes.
+func (b *bench) hasUsualLoad() bool {
+	return !b.short && b.agents == 0 && *ledgerSize == usualLedgerSize
 }
 
 // inOwnFolder runs one part in an empty folder and removes it afterwards. Parts use the same file names, and some write gigabytes.

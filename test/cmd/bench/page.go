@@ -85,20 +85,21 @@ func setRow(page, label, value string) (string, error) {
 
 func valueCell(f figure) string {
 	cell := strings.TrimSpace(number(f.Value) + " " + f.Unit)
-	if f.Unit == "1/s" {
+	switch {
+	case f.Unit == "1/s":
 		cell = number(f.Value) + "/s"
+	case strings.HasPrefix(f.Unit, "%") && f.Value > 99.9 && f.Value < 100: // a share with failures never rounds up to 100
+		cell = strconv.FormatFloat(math.Floor(f.Value*1000)/1000, 'f', -1, 64) + " " + f.Unit
 	}
+
 	if f.PeerValue != nil {
 		cell += " (" + f.Peer + ": " + number(*f.PeerValue) + ")"
 	}
 	return cell
 }
 
-// number has three significant digits, or all that stand before the point. A share below 100 % never rounds up to it.
+// number has three significant digits, or all that stand before the point.
 func number(v float64) string {
-	if v > 99.9 && v < 100 {
-		return strconv.FormatFloat(math.Floor(v*1000)/1000, 'f', -1, 64)
-	}
 	if math.Abs(v) >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}

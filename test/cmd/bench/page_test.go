@@ -3,7 +3,10 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -74,9 +77,55 @@ func TestARenamedFigureOrRowIsAnError(t *testing.T) {
 }
 
 func TestAShareWithFailuresIsNotShownAsComplete(t *testing.T) {
-	for value, want := range map[float64]string{99.99221: "99.992", 99.99999: "99.999", 100: "100", 38.21: "38.2"} {
-		if got := number(value); got != want {
-			t.Errorf("number(%v): got %s, want %s", value, got, want)
+	for value, want := range map[float64]string{99.99221: "99.992 %", 99.99999: "99.999 %", 100: "100 %", 38.21: "38.2 %"} {
+		if got := valueCell(figure{Value: value, Unit: "%"}); got != want {
+			t.Errorf("%v: got %s, want %s", value, got, want)
 		}
+	}
+
+	if got, want := valueCell(figure{Value: 99.995, Unit: "kB"}), "100 kB"; got != want {
+		t.Errorf("a size: got %s, want %s", got, want)
+	}
+}
+
+func TestWhichRunsWriteTheirRows(t *testing.T) {
+	failure := errors.New("a later step failed")
+	freeze := figure{Name: published["fleet"][0].figure, Value: 1234, Unit: "s"}
+	restart := figure{Name: published["fleet"][1].figure, Value: 5678, Unit: "s"}
+
+	for _, c := range []struct {
+		name    string
+		bench   bench
+		figures []figure
+		err     error
+		want    bool
+	}{
+		{name: "a whole run", figures: []figure{freeze, restart}, want: true},
+		{name: "a failure after the last row", figures: []figure{freeze, restart}, err: failure, want: true},
+		{name: "a failure before the last row", figures: []figure{freeze}, err: failure},
+		{name: "another size of the fleet", bench: bench{agents: 100}, figures: []figure{freeze, restart}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			path := filepath.Join(t.TempDir(), "bench.md")
+			if err := os.WriteFile(path, []byte(readPage(t)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+
+			run := func(context.Context) error {
+				c.bench.figures = c.figures
+				return c.err
+			}
+			if err := c.bench.measure(t.Context(), part{"fleet", run}, path); !errors.Is(err, c.err) {
+				t.Errorf("error: got %v, want %v", err, c.err)
+			}
+
+			page, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := strings.Contains(string(page), "| 1234 s |"); got != c.want {
+				t.Errorf("row written: got %t, want %t", got, c.want)
+			}
+		})
 	}
 }

@@ -80,11 +80,13 @@ var published = map[string][]row{
 	"faults": {
 		{"Requests answered that a healthy quorum could serve", "requests answered that a healthy quorum could serve"},
 	},
+	"fleet": {
+		{"A freeze reaches all 2,000 agents", "one command to all agents, last"},
+		{"2,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
+	},
 	"large-fleet": {
 		{"Status of 10,000 nodes, median", "status, with 10000 nodes"},
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
-		{"A freeze reaches all 10,000 agents", "one command to all agents, last"},
-		{"10,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
 		{"Diagnosis of 10,000 nodes in the browser, median", "web: diagnosis of 10000 nodes shown"},
 	},
 	"root": {
@@ -103,7 +105,7 @@ var published = map[string][]row{
 		{"Restore on an empty machine", "restore on an empty machine"},
 	},
 	"upgrade": {
-		{"Finalize an upgrade that copies all certificates", "table of certificates made again, its leader killed once"},
+		{"Finalize an upgrade that copies 250,000 certificates", "table of certificates made again, its leader killed once"},
 	},
 	"audit": {
 		{"Verify a million audit events offline", "offline verification"},
