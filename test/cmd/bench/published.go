@@ -25,7 +25,7 @@ var published = map[string][]row{
 		{"Failed queries without cuts", "control: failed queries"},
 		{"Failed queries with drained connections", "drained: failed queries"},
 		{"Failed queries with resets, one request timeout apart", "spaced resets: failed queries"},
-		{"Failed queries with resets without a pause, as by older agents", "unspaced resets: failed queries"},
+		{"Failed queries with resets without a pause", "unspaced resets: failed queries"},
 	},
 	"migration": {
 		{"Time that a migration to TLS adds to each restart, mean", "migration: added to a restart, mean"},
@@ -78,7 +78,7 @@ var published = map[string][]row{
 		{"Leader's region cut off, until the next certificate, median", "leader's region lost to next certificate, p50"},
 	},
 	"faults": {
-		{"Requests answered that a healthy quorum could serve", "requests answered that a healthy quorum could serve"},
+		{"Requests answered, of those that a healthy quorum could serve", "requests answered that a healthy quorum could serve"},
 	},
 	"fleet": {
 		{"A freeze reaches all 2,000 agents", "one command to all agents, last"},
