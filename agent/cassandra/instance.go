@@ -72,6 +72,8 @@ type Instance struct {
 	Listen, Broadcast netip.Addr
 	// RPC is where CQL listens and may be 0.0.0.0. BroadcastRPC is the address advertised to drivers.
 	RPC, BroadcastRPC netip.Addr
+	// HostNames are the names that stand for those addresses and for the seeds.
+	HostNames []HostName
 	// StoragePort and NativePort are TCP ports, 7000 and 9042 by default.
 	StoragePort, NativePort uint16
 	// NativeTransport reports whether CQL is started with the node (start_native_transport).
@@ -83,6 +85,8 @@ type Instance struct {
 	// Authenticator and InternodeAuthenticator are the classes that authenticate CQL clients and peers, without their
 	// package.
 	Authenticator, InternodeAuthenticator string
+	// AuthReads is auth_read_consistency_level, or the default of Cassandra 4.1 and later.
+	AuthReads string
 	// Security is nil if a TLS section is not understood.
 	Security Security
 	// Loaded holds the settings that the running Cassandra started with, or is nil. MarkDormant sets it.

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -120,6 +122,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.inst.RequestTimeout = requestTimeout(top)
 	r.authenticators(top)
 	r.addresses(top)
+	r.hostNames(top)
 	r.auditOptions(top)
 	r.guardrails(top)
 	r.snitch(top)
@@ -145,6 +148,7 @@ func (r *reader) authenticators(top *snakeyaml.Mapping) {
 	client, _, _ := top.Class("authenticator")
 	peer, _, _ := top.Class("internode_authenticator")
 	i.Authenticator, i.InternodeAuthenticator = strings.TrimPrefix(client, authPackage), strings.TrimPrefix(peer, authPackage)
+	i.AuthReads = clip.Bytes(strings.ToUpper(top.Text(authreads.Key, authreads.Default)), 12)
 	var ok bool
 	if i.OldProtocols, ok = top.Boolean("native_transport_allow_older_protocols", true); !ok {
 		r.notUnderstood(top, "native_transport_allow_older_protocols", "")

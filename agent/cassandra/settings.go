@@ -13,7 +13,7 @@ func (i *Instance) Settings() *tlschange.Settings {
 	if n.Unknown || c.Unknown {
 		return nil
 	}
-	return &tlschange.Settings{Authenticator: i.Authenticator, JVM: i.Launch.File,
+	return &tlschange.Settings{Authenticator: i.Authenticator, AuthReads: i.AuthReads, JVM: i.Launch.File,
 		Access: tlschange.Access{Authorizer: clip.Bytes(i.Security["authorizer"], 120), AuditLog: i.AuditOptions.writes()},
 		Internode: tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
 			ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification, Peers: i.PeerTrust()},

@@ -64,7 +64,7 @@ func awaitPrepared(ctx context.Context, g *cli.Global, h *setup.Host, since time
 			g.Say("do not start Cassandra yet: %s", missing)
 			return nil
 		case slices.ContainsFunc(s.Stores, func(store nodestatus.StoreStatus) bool { return store.Next.Reason == "wrong-names" }):
-			return fault.New(fault.Refused, "not-fit-to-start", "do not start Cassandra yet: the node's names lack an address that it uses").
+			return fault.New(fault.Refused, "not-fit-to-start", "do not start Cassandra yet: the node's names lack an address or a host name that it uses").
 				Do("run `csm cluster keep-names %s`, then `csm-agent join --start` here", resource.Short(resource.Parent(s.Node)))
 		case p.Problem != "" || time.Since(began) > preparedWithin:
 			return fault.New(fault.Unavailable, "not-fit-to-start", "do not start Cassandra yet: %s", missing).

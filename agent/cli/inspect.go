@@ -132,6 +132,11 @@ func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspectio
 		x.Broadcast = i.Broadcast.String()
 	}
 	names := i.RequiredNames()
+	for _, h := range i.HostNames {
+		if !h.IsSeed {
+			names.DNS = append(names.DNS, h.Name)
+		}
+	}
 	x.Names = strings.Split(names.String(), ", ")
 	for _, s := range i.Stores {
 		x.Stores = append(x.Stores, inspectStore(i, s, g))

@@ -37,13 +37,12 @@ func (i *Installer) Facts(site Site) *agentv1.StoreFacts {
 	for _, p := range s.Ports {
 		f.Ports = append(f.Ports, p.Proto())
 	}
-	if site.Instance != nil {
-		names := site.Instance.RequiredNamesFor(s.Name)
-		f.Required = &agentv1.Names{Dns: names.DNS, Ips: names.IPStrings()}
-	}
 	folder := i.folder(site)
 	t := &transaction{i: i, site: site, f: folder}
 	disk, openErr := t.open()
+	if inst := site.Instance; inst != nil {
+		f.Required = &agentv1.Names{Dns: inst.VerifiedNames(s, disk.leafOrNil()), Ips: inst.RequiredNamesFor(s.Name).IPStrings()}
+	}
 	if disk.keystore.Exists {
 		f.KeystoreSha256 = unhex(disk.keystore.Sum)
 	}

@@ -164,6 +164,7 @@ func (t *transaction) preflightNew(context.Context) error {
 		}
 	}
 	required := t.site.Instance.RequiredNamesFor(s.Name)
+	required.DNS = t.site.Instance.VerifiedNames(s, t.old.leafOrNil())
 	if t.old.key != nil {
 		required.IPs = append(required.IPs, t.site.Instance.VerifiedSources(s, t.old.key.Leaf()).IPs...)
 	}

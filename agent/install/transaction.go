@@ -42,6 +42,14 @@ func (p pair) leaf() (sum [32]byte) {
 	return fingerprint(p.key.Leaf())
 }
 
+// leafOrNil returns nil if the keystore has no certificate.
+func (p pair) leafOrNil() *x509.Certificate {
+	if p.key == nil {
+		return nil
+	}
+	return p.key.Leaf()
+}
+
 func (p pair) snapshot(generation uint64) snapshot {
 	s := snapshot{Generation: generation, Keystore: p.keystore.Sum, Truststore: p.truststore.Sum,
 		KeystoreMeta: p.keystore.Meta, TruststoreMeta: p.truststore.Meta}

@@ -17,6 +17,8 @@ import (
 type Port struct {
 	// Address is the listen address, which identifies inbound connections. Unspecified or invalid means any address.
 	Address netip.Addr
+	// Broadcast is the address under which the node dials itself, if it is known.
+	Broadcast netip.Addr
 	// Number is the storage port, of this node and of its peers.
 	Number uint16
 	// PID is Cassandra's process ID, or 0 if unknown. It separates its outbound connections from those of another
@@ -103,7 +105,7 @@ func (p Port) is(a netip.Addr) bool {
 
 // own reports whether a is certainly this node's address, as with the agent's own probes.
 func (p Port) own(a netip.Addr) bool {
-	return p.Address.IsValid() && !p.Address.IsUnspecified() && p.Address.Unmap() == a
+	return a == p.Broadcast || p.Address.IsValid() && !p.Address.IsUnspecified() && p.Address.Unmap() == a
 }
 
 func (p Port) String() string {

@@ -11,5 +11,5 @@ type Listener struct {
 
 // PortOf is the internode port of an instance.
 func PortOf(i *cassandra.Instance) Port {
-	return Port{Address: i.Listen, Number: i.StoragePort, PID: i.Process.PID}
+	return Port{Address: i.Listen, Broadcast: i.Broadcast, Number: i.StoragePort, PID: i.Process.PID}
 }

@@ -32,6 +32,10 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	n.mu.Lock()
 	f.InternodeGroup, f.CqlGroup = n.observed.Groups()
 	f.JmxClients = slices.Sorted(maps.Keys(n.jmxClients))
+	f.HostNames = hostNameFacts(n.checks.reverse.addTo(inst))
+	if inst.Datacenter == "" { // otherwise the controllers count, and no change of the ring costs a report of each node
+		f.DatacenterMembers = uint32(n.checks.membersHere)
+	}
 	n.mu.Unlock()
 
 	noEdit := inst.Launch.NoScript

@@ -60,6 +60,7 @@ func (n *Node) watchHealth(ctx context.Context) {
 	every := cmp.Or(n.o.Instance.CQL.Every, healthEvery)
 	due := n.o.Clock.Now().Add(time.Duration(float64(healthFirst) * (0.5 + n.o.Jitter())))
 	for {
+		n.checkSelf(ctx)
 		n.proveProtections(ctx)
 
 		wake := due
@@ -76,6 +77,9 @@ func (n *Node) watchHealth(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
+		case <-n.selfCheckDue():
+			timer.Stop()
+			continue
 		case <-proofsDue:
 			timer.Stop()
 			continue
@@ -110,6 +114,7 @@ func (n *Node) restBeforeLook(ctx context.Context) bool {
 			return true
 		case <-n.protections.asked:
 			timer.Stop()
+			n.checkSelf(ctx)
 			n.proveProtections(ctx)
 		case <-n.health.soon:
 			timer.Stop()

@@ -41,6 +41,12 @@ func (n *Node) migrate(ctx context.Context, target *agentv1.Target) {
 	if n.inst != nil {
 		v.LogFile = n.logFile(n.inst)
 	}
+	if n.o.Examine {
+		n.mu.Lock()
+		v.Checked, v.Check, v.Alone = n.checks.report, n.askSelfCheck, len(n.ring.view.GetMembers()) == 1
+		n.mu.Unlock()
+	}
+
 	if n.migration.runner.Advance(ctx, v) {
 		n.look(ctx, true)
 		n.poke()

@@ -192,6 +192,8 @@ type Node struct {
 	examined time.Time
 
 	protections protectionProofs
+	checks      selfChecks
+	seeds       seedCache
 
 	// peerAnchors came with the last claim. Only the main loop uses them.
 	peerAnchors [][]byte
@@ -248,6 +250,7 @@ func Open(o Options) (*Node, error) {
 	n.openLinks()
 	n.openMigration()
 	n.openGuard()
+	n.openSelfChecks()
 	n.watch = watch.None()
 	if !o.Unwatched {
 		n.watch = watch.New(n.log)
@@ -409,6 +412,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.inst, n.stores = nil, nil
 		} else {
 			inst.LinkSources = n.linkSources(inst)
+			n.resolveSeeds(ctx, inst)
 			n.followManifest(ctx, inst)
 			n.log.Debug("cassandra.yaml read", "findings", len(findings))
 		}
@@ -529,7 +533,7 @@ func (n *Node) instanceFacts() *agentv1.InstanceFacts {
 	n.mu.Lock()
 	f.Ring, f.Health, f.Clients, f.Migration.Links = n.ring.view, n.health.facts, n.health.clients, n.health.links
 	f.Migration.Proofs = n.proofFacts()
-	for _, finding := range []*agentv1.Finding{n.health.finding, n.auditFinding} {
+	for _, finding := range append(n.selfCheckFindings(), n.health.finding, n.auditFinding) {
 		if finding != nil && len(f.Findings) < 99 {
 			f.Findings = append(f.Findings, finding)
 		}

@@ -18,17 +18,26 @@ const ringLoginFor = 10 * time.Second
 type ringLogin struct {
 	call lease.Caller
 	held *agentv1.GetRingLoginResponse
+	// failure is why the agent holds no login although the ring may have one: Cassandra refused it, or no controller answered.
+	failure error
 }
 
 // ask returns nil if the controllers give no login, which is normal for a ring that is not connected.
 func (l *ringLogin) ask(ctx context.Context, byCertificate bool) (r *agentv1.GetRingLoginResponse) {
 	ctx, cancel := context.WithTimeout(ctx, ringLoginFor)
 	defer cancel()
-	if l.call == nil || l.call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
+
+	l.failure = nil
+	if l.call == nil {
+		return nil
+	}
+
+	err := l.call(ctx, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {
 		r, err = c.GetRingLogin(ctx, &agentv1.GetRingLoginRequest{ByCertificate: byCertificate})
 		return err
-	}) != nil {
-		return nil
+	})
+	if fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown) {
+		l.failure = err
 	}
 	return r
 }
@@ -45,11 +54,13 @@ func (l *ringLogin) obtain(ctx context.Context) bool {
 func (l *ringLogin) open(ctx context.Context, inst *cassandra.Instance, o cql.Options) (*cql.Conn, error) {
 	for try := 0; try < 2 && l.obtain(ctx); try++ {
 		o.Username, o.Password = l.held.Username, l.held.Password
-		if c, err := cql.Open(ctx, o); !fault.HasReason(err, "cql-login-refused") {
+		c, err := cql.Open(ctx, o)
+		if !fault.HasReason(err, "cql-login-refused") || cql.RolesUnreadable(err) {
 			return c, err
 		}
+
 		clear(l.held.Password)
-		l.held = nil
+		l.held, l.failure = nil, err
 	}
 	return nil, noLogin(inst)
 }

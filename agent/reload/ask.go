@@ -19,6 +19,12 @@ type Streamer interface {
 	Netstats(ctx context.Context) (string, error)
 }
 
+// SchemaReader is a Reloader that can also make its Cassandra ask all members for their schema versions.
+type SchemaReader interface {
+	// SchemaVersions returns the output of `nodetool describecluster`.
+	SchemaVersions(ctx context.Context) (string, error)
+}
+
 // question is a read-only nodetool command.
 type question struct {
 	// word is the nodetool subcommand that replaces reloadssl.
@@ -34,6 +40,16 @@ type question struct {
 var questions = map[string]question{
 	"ring":     {"status", func(c Command) []string { return c.Ring }, "ring", "no-ring-command", "ring-unknown"},
 	"netstats": {"netstats", func(c Command) []string { return c.Netstats }, "netstats", "no-netstats-command", "streams-unknown"},
+	"schema":   {"describecluster", describeCommand, "ring", "no-ring-command", "ring-unknown"},
+}
+
+// describeCommand derives `nodetool describecluster` from the operator's own command for `nodetool status`.
+func describeCommand(c Command) []string {
+	last := len(c.Ring) - 1
+	if last < 1 || c.Ring[last] != "status" {
+		return nil
+	}
+	return append(slices.Clone(c.Ring[:last]), "describecluster")
 }
 
 // command returns the configured command for q, or the reload command with q.word in place of reloadssl.

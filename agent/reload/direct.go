@@ -21,6 +21,7 @@ const (
 	messaging = "org.apache.cassandra.net:type=MessagingService"
 	storage   = "org.apache.cassandra.db:type=StorageService"
 	streaming = "org.apache.cassandra.net:type=StreamManager"
+	proxy     = "org.apache.cassandra.db:type=StorageProxy"
 )
 
 // maxPasswords bounds a file of passwords, in bytes.
@@ -128,6 +129,8 @@ func (t target) ask(ctx context.Context, c *jmx.Conn) (string, error) {
 		return status(ctx, c)
 	case "netstats":
 		return netstats(ctx, c)
+	case "describecluster":
+		return schemaVersions(ctx, c)
 	}
 	return "", errIndirect
 }
@@ -178,6 +181,24 @@ func status(ctx context.Context, c *jmx.Conn) (string, error) {
 
 func first(all ...string) string {
 	return all[slices.IndexFunc(all, func(s string) bool { return s != "" })]
+}
+
+// schemaVersions prints a line for each schema version, with its members.
+func schemaVersions(ctx context.Context, c *jmx.Conn) (string, error) {
+	value, err := c.Attribute(ctx, proxy, "SchemaVersionsWithPort")
+	if err != nil {
+		return "", err
+	}
+	versions, known := jmx.Lists(value)
+	if !known {
+		return "", errIndirect
+	}
+
+	var b strings.Builder
+	for version, members := range versions {
+		fmt.Fprintf(&b, "%s: [%s]\n", version, strings.Join(members, ", "))
+	}
+	return b.String(), nil
 }
 
 // netstats prints the mode, and a line for each plan of streams.

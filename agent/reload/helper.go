@@ -110,6 +110,11 @@ func (r instanceReloader) Netstats(ctx context.Context) (string, error) {
 	return r.ask(ctx, "netstats")
 }
 
+// SchemaVersions implements SchemaReader.
+func (r instanceReloader) SchemaVersions(ctx context.Context) (string, error) {
+	return r.ask(ctx, "schema")
+}
+
 func (r instanceReloader) ask(ctx context.Context, what string) (string, error) {
 	var out Output
 	err := r.h.client.Call(ctx, request{Do: what, Instance: r.instance}, &out)

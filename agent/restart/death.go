@@ -72,15 +72,20 @@ func (r *Runner) whyDead(v View) string {
 	return ""
 }
 
+// stackTrace matches the lines that follow the message of an error.
+const stackTrace = `((?:\n(?:\s|Caused by: |[a-z]+\.).*)*)`
+
 var (
 	// logError matches an error of the thread that starts Cassandra, with its stack trace. The previous process logs its
 	// shutdown from other threads.
-	logError  = regexp.MustCompile(`(?m)^ERROR +\[main\].*? - (.*)((?:\n(?:\s|Caused by: |[a-z]+\.).*)*)`)
+	logError  = regexp.MustCompile(`(?m)^ERROR +\[main\].*? - (.*)` + stackTrace)
 	exception = regexp.MustCompile(`(?m)^(?:Caused by: )?(?:[a-z]\w*\.)+([A-Z].*)`)
 )
 
 // startError quotes the last error that Cassandra has logged during this start, with its root cause.
-func (r *Runner) startError() (cause string, found bool) {
+func (r *Runner) startError() (cause string, found bool) { return r.loggedError(logError) }
+
+func (r *Runner) loggedError(pattern *regexp.Regexp) (cause string, found bool) {
 	s := r.Step.Start
 	if r.inst == nil { // the passwords to hide are not known
 		return "see " + s.Log, false
@@ -90,7 +95,7 @@ func (r *Runner) startError() (cause string, found bool) {
 	if err != nil {
 		return "its log cannot be read: " + err.Error(), false
 	}
-	logged := logError.FindAllStringSubmatch(text, -1)
+	logged := pattern.FindAllStringSubmatch(text, -1)
 	if len(logged) == 0 {
 		return s.Log + " has no error; see the output of its service", false
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -18,7 +19,7 @@ type SecurityKeys map[string]map[string]string
 // topKeys are the keys at the top level that come back with a protection.
 var topKeys = map[string][]string{
 	tlschange.InternodeCertificates: {"internode_authenticator"},
-	tlschange.LoginsRequired:        {"authenticator", "role_manager", "network_authorizer", "cidr_authorizer"},
+	tlschange.LoginsRequired:        {"authenticator", "role_manager", "network_authorizer", "cidr_authorizer", authreads.Key},
 	tlschange.PermissionsChecked:    {"authorizer"},
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -83,7 +84,12 @@ func (r *Runner) raise(required []string, model tlschange.Settings) (data []byte
 	if err == nil {
 		have, err = r.Site.settingsOf(data)
 	}
-	return data, have.Raised(required, model), err
+
+	want = have.Raised(required, model)
+	if want.HasLogins() && !have.HasLogins() {
+		want.AuthReads = authreads.Inherit(want.AuthReads, model.AuthReads)
+	}
+	return data, want, err
 }
 
 // Repaired returns what Repair would write.

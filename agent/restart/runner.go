@@ -113,6 +113,7 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 		_ = r.save() // logged; the next run compares the times again
 	}
 	if running := r.running(); running != nil {
+		running.AuthReads = cmp.Or(running.AuthReads, inst.AuthReads) // an older agent did not save it
 		inst.MarkDormant(*running)
 	}
 	r.problem = r.check()

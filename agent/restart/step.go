@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -43,6 +44,7 @@ type step struct {
 	// Protections are those of cassandra.yaml when the step began.
 	Protections []string `json:"protections,omitempty"`
 	Start       start    `json:"start,omitzero"`
+	Service     service  `json:"service,omitzero"`
 }
 
 // View is what the node shows now.
@@ -63,6 +65,11 @@ type View struct {
 	Required []string
 	// LogFile is the log of the running Cassandra.
 	LogFile string
+	// Checked is the newest self-check, and Check asks for another. Check is nil if the agent makes none.
+	Checked selfcheck.Report
+	Check   func()
+	// Alone is true if the ring has no other member.
+	Alone bool
 }
 
 // Poll returns how soon the node should look again, or 0 if the step does not care.
@@ -120,6 +127,10 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 	}
 	s.Process, s.Before, s.Detail = r.process(), cmp.Or(r.running(), s.Before), ""
 	s.Start = newStart(v.LogFile, s.Process)
+	if v.Stores == "" && tlschange.Same(r.inst.Settings(), s.Want) {
+		v.Stores = r.whyNamesFail(v)
+	}
+
 	switch weakening := r.whyWeakening(v.Required); {
 	case s.Want != nil && !tlschange.Same(r.inst.Settings(), s.Want):
 		return r.edit(ctx, v)
@@ -136,11 +147,18 @@ func (r *Runner) prepare(ctx context.Context, v View) (changedFile bool) {
 		s.Phase = done
 	default:
 		s.Phase, s.Detail = ready, describe(v.Held)
-		if until := v.Target.GetRestartUntil(); until != nil && v.Now.Before(until.AsTime()) && r.Site.Hook != "" && v.Held == nil && v.Up {
+		r.noteService(v)
+		if r.mayRestart(v) && (v.Check == nil || r.hasNewCheck(v)) {
 			r.restart(ctx, v)
 		}
 	}
 	return false
+}
+
+func (r *Runner) mayRestart(v View) bool {
+	until := v.Target.GetRestartUntil()
+	isPermitted := until != nil && v.Now.Before(until.AsTime())
+	return isPermitted && r.Site.Hook != "" && v.Held == nil && v.Up
 }
 
 func (r *Runner) edit(ctx context.Context, v View) (changedFile bool) {
@@ -177,7 +195,7 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 	s := &r.Step
 	runs, err := r.hookResult()
 	if !v.Up {
-		s.IsolatedSince = time.Time{}
+		s.IsolatedSince, s.Service.InRing, s.Service.Working = time.Time{}, time.Time{}, time.Time{}
 	}
 	switch {
 	case err != nil:
@@ -200,14 +218,11 @@ func (r *Runner) awaitNode(ctx context.Context, v View) (changedFile bool) {
 		s.Phase, s.Detail = failed, "another program changed cassandra.yaml during the restart"
 		return false
 	default:
-		if s.Detail = v.Isolated(); s.Detail == "" {
-			s.Phase = done
-			return false
+		if why := r.awaitService(v); why != "" {
+			return r.giveUp(ctx, v, why)
 		}
-		// Cassandra opens its CQL port after gossip has settled. A node that stays alone then only fails its clients' queries.
-		s.IsolatedSince = cmp.Or(s.IsolatedSince, v.Now)
-		if limit := max(r.Site.Timeout/10, time.Minute); v.Now.Sub(s.IsolatedSince) > limit {
-			return r.giveUp(ctx, v, fmt.Sprintf("the node did not find its ring within %s: %s", limit, s.Detail))
+		if s.Phase == done || !s.Service.Working.IsZero() { // the wait for the drivers has its own limit
+			return false
 		}
 	}
 	if why := r.whyDead(v); why != "" {

@@ -60,6 +60,23 @@ func membersOf(ctx context.Context, r Reader) (ms members, partitioner string, e
 	return ms, partitioner, nil
 }
 
+// Datacenters returns the data centre of each other member, and the number of members in the node's own.
+func Datacenters(ctx context.Context, r Reader) (peers map[netip.Addr]string, here int, err error) {
+	ms, _, err := membersOf(ctx, r)
+	if err != nil {
+		return nil, 0, err
+	}
+
+	peers, here = map[netip.Addr]string{}, 1
+	for _, m := range ms.all[1:] {
+		peers[m.peer.Unmap()] = m.dc
+		if m.dc == ms.self().dc {
+			here++
+		}
+	}
+	return peers, here, nil
+}
+
 func (ms members) self() *member { return ms.all[0] }
 
 // next returns the members whose ranges this node probes.

@@ -26,6 +26,9 @@ import (
 // DriverName is what the agent's own connection is called in system_views.clients.
 const DriverName = "csm-agent"
 
+// ControllerDriverName is the same for the controllers.
+const ControllerDriverName = "csm-controller"
+
 // ErrLate means that no answer came in time. The connection stays usable and skips the late answer.
 var ErrLate = errors.New("no answer in time")
 

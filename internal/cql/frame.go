@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // native_protocol_v4.spec, sections 2 to 4 and 9.
@@ -55,6 +56,12 @@ func (e *Error) Error() string {
 func NotGranted(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && e.Code == codeUnauthorized
+}
+
+// RolesUnreadable reports whether Cassandra refused a login or a statement only because it could not read system_auth.
+func RolesUnreadable(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && strings.Contains(e.Message, "Unable to perform auth") // authentication, or authorization
 }
 
 // NotThere reports whether a statement names what this release does not have.

@@ -157,15 +157,25 @@ func Texts(v any) (out []string, ok bool) {
 
 // Pairs returns the entries of a map of strings; ok is false for anything else.
 func Pairs(v any) (out map[string]string, ok bool) {
+	return entries(v, func(value any) (string, bool) {
+		text, isText := value.(string)
+		return text, isText
+	})
+}
+
+// Lists returns the entries of a map from strings to lists of strings; ok is false for anything else.
+func Lists(v any) (out map[string][]string, ok bool) { return entries(v, Texts) }
+
+func entries[T any](v any, convert func(any) (T, bool)) (out map[string]T, ok bool) {
 	o := bare(v)
 	if o == nil || !slices.Contains([]string{"java.util.HashMap", "java.util.LinkedHashMap", "java.util.TreeMap"}, o.Class) {
 		return nil, false
 	}
 	flat := o.written()
-	out = make(map[string]string, len(flat)/2)
+	out = make(map[string]T, len(flat)/2)
 	for i := 0; i+1 < len(flat); i += 2 {
 		k, isKey := flat[i].(string)
-		value, isValue := flat[i+1].(string)
+		value, isValue := convert(flat[i+1])
 		if !isKey || !isValue {
 			return nil, false
 		}

@@ -44,7 +44,7 @@ func (j *judge) nextNames() {
 	for _, s := range j.node.Stores {
 		required := HostNames{s.GetRequired().GetDns(), s.GetRequired().GetIps()}
 		j.missing(s, Blocker, "names-required", required.without(*j.node.Names),
-			"the next certificate would lack addresses from cassandra.yaml, so the agent would refuse to install it")
+			"the next certificate would lack addresses or host names from cassandra.yaml, so the agent would refuse to install it")
 		covered := j.node.Names.with(required)
 		leaf := j.node.leaf(s)
 		var lost HostNames

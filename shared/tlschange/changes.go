@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -63,7 +64,7 @@ func Check(from, to Settings) error {
 	_, knownTo := authenticators[to.Authenticator]
 	if slices.Contains([]string{"none", "dc", "rack", "all"}, to.Internode.Mode) && slices.Contains(clientAuth, to.Internode.ClientAuth) &&
 		slices.Contains(clientAuth, to.Client.ClientAuth) && (to.Authenticator == from.Authenticator || knownFrom && knownTo) &&
-		from.Access.mayBecome(to.Access) && to.Internode.Peers <= OnlyPeerCA {
+		from.Access.mayBecome(to.Access) && to.Internode.Peers <= OnlyPeerCA && authreads.MayChange(from.AuthReads, to.AuthReads) {
 		return nil
 	}
 	return fault.New(fault.Invalid, "bad-settings", "a migration does not write the settings %.300q", to.Proto().String()).
@@ -106,6 +107,9 @@ func Changes(from, to Settings, paths Paths) []KeyChange {
 	var top section
 	if from.Authenticator != to.Authenticator {
 		top.write("authenticator", from.Authenticator, authenticators[to.Authenticator])
+	}
+	if authreads.Differ(from.AuthReads, to.AuthReads) {
+		top.write(authreads.Key, from.AuthReads, authreads.Written(to.AuthReads))
 	}
 	return slices.Concat(node.changes, client.changes, top.changes, from.Access.changesTo(to.Access), from.JVM.changesTo(to.JVM))
 }

@@ -2,7 +2,10 @@
 // that each pass changes. The controller's plan and the agent's edit both come from it, so the two cannot differ. It is pure.
 package tlschange
 
-import agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+import (
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
 
 // The passes, in order. Each is one rolling restart.
 const (
@@ -28,6 +31,8 @@ type Settings struct {
 	// Access is zero in the settings of a migration that leaves it alone, and in the reports of older agents.
 	Access Access `json:"access,omitzero"`
 	JVM    JVM    `json:"jvm,omitzero"`
+	// AuthReads is auth_read_consistency_level. Like Access, it is empty if a migration leaves it alone or an agent does not tell.
+	AuthReads string `json:"authReads,omitempty"`
 }
 
 // Internode is server_encryption_options.
@@ -91,7 +96,7 @@ func FromProto(p *agentv1.TLSSettings) *Settings {
 	return &Settings{Authenticator: p.Authenticator, Client: Client{p.ClientEnabled, p.ClientOptional, p.ClientAuth},
 		Internode: Internode{p.Internode, p.InternodeOptional, p.InternodeOptionalUnset, p.InternodeClientAuth, p.VerifyEndpoints,
 			PeerTrust(p.PeerTrust)},
-		Access: Access{p.Authorizer, p.AuditLog}, JVM: JVM{p.GuardJmx, p.PostQuantum}}
+		Access: Access{p.Authorizer, p.AuditLog}, JVM: JVM{p.GuardJmx, p.PostQuantum}, AuthReads: p.AuthReads}
 }
 
 // Proto converts to the protocol message. It returns nil for nil.
@@ -103,11 +108,11 @@ func (s *Settings) Proto() *agentv1.TLSSettings {
 	return &agentv1.TLSSettings{Internode: n.Mode, InternodeOptional: n.Optional, InternodeOptionalUnset: n.OptionalUnset,
 		InternodeClientAuth: n.ClientAuth, VerifyEndpoints: n.VerifyEndpoints, ClientEnabled: c.Enabled, ClientOptional: c.Optional,
 		ClientAuth: c.ClientAuth, Authenticator: s.Authenticator, Authorizer: s.Access.Authorizer, AuditLog: s.Access.AuditLog,
-		PeerTrust: uint32(n.Peers), GuardJmx: s.JVM.GuardJMX, PostQuantum: s.JVM.PostQuantum}
+		PeerTrust: uint32(n.Peers), GuardJmx: s.JVM.GuardJMX, PostQuantum: s.JVM.PostQuantum, AuthReads: s.AuthReads}
 }
 
-// Same reports whether both settings are known and equal. It compares Access only if both have it.
+// Same reports whether both settings are known and equal. It compares Access and AuthReads only if both have them.
 func Same(a, b *Settings) bool {
 	return a != nil && b != nil && a.Internode == b.Internode && a.Client == b.Client && a.Authenticator == b.Authenticator && a.JVM == b.JVM &&
-		(a.Access == b.Access || !a.Access.Known() || !b.Access.Known())
+		(a.Access == b.Access || !a.Access.Known() || !b.Access.Known()) && !authreads.Differ(a.AuthReads, b.AuthReads)
 }

@@ -43,7 +43,7 @@ public final class Client {
         try {
             read(args);
         } catch (RuntimeException e) {
-            System.err.println("usage: [-h HOST] [-p PORT] [--ssl] [-u USER -pwf FILE] reloadssl|status|netstats: " + e.getMessage());
+            System.err.println("usage: [-h HOST] [-p PORT] [--ssl] [-u USER -pwf FILE] reloadssl|status|netstats|describecluster: " + e.getMessage());
             return 1;
         }
         MBeanServerConnection cassandra;
@@ -136,6 +136,7 @@ public final class Client {
             case "reloadssl": cassandra.invoke(new ObjectName("org.apache.cassandra.net:type=MessagingService"), "reloadSslCertificates", null, null); return;
             case "status": status(cassandra, out); return;
             case "netstats": netstats(cassandra, out); return;
+            case "describecluster": schemaVersions(cassandra, out); return;
             default: throw new IllegalArgumentException("unknown word");
         }
     }
@@ -162,6 +163,14 @@ public final class Client {
         }
         for (Object plan : plans) {
             out.println(((CompositeData) plan).get("description") + " " + ((CompositeData) plan).get("planId"));
+        }
+    }
+
+    /** A line for each schema version with its members, as in `nodetool describecluster`. */
+    private static void schemaVersions(MBeanServerConnection cassandra, PrintStream out) throws Exception {
+        ObjectName proxy = new ObjectName("org.apache.cassandra.db:type=StorageProxy");
+        for (Map.Entry<?, ?> version : ((Map<?, ?>) cassandra.getAttribute(proxy, "SchemaVersionsWithPort")).entrySet()) {
+            out.println(version.getKey() + ": " + version.getValue());
         }
     }
 

@@ -170,8 +170,10 @@ type TLSSettings struct {
 	// How far the internode port has moved to the cluster's peer CA: 0 to 3, as tlschange.PeerTrust.
 	PeerTrust uint32 `protobuf:"varint,220,opt,name=peer_trust,json=peerTrust,proto3" json:"peer_trust,omitempty"`
 	// CSM's lines in cassandra-env.sh.
-	GuardJmx      bool `protobuf:"varint,221,opt,name=guard_jmx,json=guardJmx,proto3" json:"guard_jmx,omitempty"`
-	PostQuantum   bool `protobuf:"varint,222,opt,name=post_quantum,json=postQuantum,proto3" json:"post_quantum,omitempty"`
+	GuardJmx    bool `protobuf:"varint,221,opt,name=guard_jmx,json=guardJmx,proto3" json:"guard_jmx,omitempty"`
+	PostQuantum bool `protobuf:"varint,222,opt,name=post_quantum,json=postQuantum,proto3" json:"post_quantum,omitempty"`
+	// auth_read_consistency_level, or Cassandra's default. If it is empty, the message says nothing about it.
+	AuthReads     string `protobuf:"bytes,223,opt,name=auth_reads,json=authReads,proto3" json:"auth_reads,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -302,6 +304,13 @@ func (x *TLSSettings) GetPostQuantum() bool {
 		return x.PostQuantum
 	}
 	return false
+}
+
+func (x *TLSSettings) GetAuthReads() string {
+	if x != nil {
+		return x.AuthReads
+	}
+	return ""
 }
 
 // MigrationTarget is a node's part in the migration of its ring.
@@ -566,8 +575,12 @@ type DoorFacts struct {
 	// The groups that the two ports chose in the agent's handshakes, such as X25519MLKEM768.
 	InternodeGroup string `protobuf:"bytes,5,opt,name=internode_group,json=internodeGroup,proto3" json:"internode_group,omitempty"`
 	CqlGroup       string `protobuf:"bytes,6,opt,name=cql_group,json=cqlGroup,proto3" json:"cql_group,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Absent from older agents.
+	HostNames *HostNameFacts `protobuf:"bytes,7,opt,name=host_names,json=hostNames,proto3" json:"host_names,omitempty"`
+	// The members of the ring in this node's data centre, itself included; 0 if that is not known.
+	DatacenterMembers uint32 `protobuf:"varint,8,opt,name=datacenter_members,json=datacenterMembers,proto3" json:"datacenter_members,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -642,6 +655,139 @@ func (x *DoorFacts) GetCqlGroup() string {
 	return ""
 }
 
+func (x *DoorFacts) GetHostNames() *HostNameFacts {
+	if x != nil {
+		return x.HostNames
+	}
+	return nil
+}
+
+func (x *DoorFacts) GetDatacenterMembers() uint32 {
+	if x != nil {
+		return x.DatacenterMembers
+	}
+	return 0
+}
+
+// HostNameFacts are the host names that cassandra.yaml has in place of addresses. They take at most 2,000 bytes, because
+// earlier controllers limit the fields that they do not know.
+type HostNameFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Names []*HostName            `protobuf:"bytes,1,rep,name=names,proto3" json:"names,omitempty"`
+	// Some names did not fit.
+	Truncated     bool `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostNameFacts) Reset() {
+	*x = HostNameFacts{}
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostNameFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostNameFacts) ProtoMessage() {}
+
+func (x *HostNameFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostNameFacts.ProtoReflect.Descriptor instead.
+func (*HostNameFacts) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *HostNameFacts) GetNames() []*HostName {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *HostNameFacts) GetTruncated() bool {
+	if x != nil {
+		return x.Truncated
+	}
+	return false
+}
+
+// HostName is one such name.
+type HostName struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In lower case, without a dot at the end.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// What the node resolves it to; empty if it does not resolve.
+	Addresses []string `protobuf:"bytes,2,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	// Cassandra opens internode links to this name. With require_endpoint_verification, the certificate there must have it.
+	Dialled       bool `protobuf:"varint,3,opt,name=dialled,proto3" json:"dialled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostName) Reset() {
+	*x = HostName{}
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostName) ProtoMessage() {}
+
+func (x *HostName) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostName.ProtoReflect.Descriptor instead.
+func (*HostName) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *HostName) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *HostName) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *HostName) GetDialled() bool {
+	if x != nil {
+		return x.Dialled
+	}
+	return false
+}
+
 // Door is one such protection on one node.
 type Door struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -656,7 +802,7 @@ type Door struct {
 
 func (x *Door) Reset() {
 	*x = Door{}
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +814,7 @@ func (x *Door) String() string {
 func (*Door) ProtoMessage() {}
 
 func (x *Door) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +827,7 @@ func (x *Door) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Door.ProtoReflect.Descriptor instead.
 func (*Door) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Door) GetName() string {
@@ -732,7 +878,7 @@ type LinkCheck struct {
 
 func (x *LinkCheck) Reset() {
 	*x = LinkCheck{}
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +890,7 @@ func (x *LinkCheck) String() string {
 func (*LinkCheck) ProtoMessage() {}
 
 func (x *LinkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +903,7 @@ func (x *LinkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCheck.ProtoReflect.Descriptor instead.
 func (*LinkCheck) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LinkCheck) GetLook() uint64 {
@@ -850,7 +996,7 @@ type AccessAttempt struct {
 
 func (x *AccessAttempt) Reset() {
 	*x = AccessAttempt{}
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -862,7 +1008,7 @@ func (x *AccessAttempt) String() string {
 func (*AccessAttempt) ProtoMessage() {}
 
 func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -875,7 +1021,7 @@ func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessAttempt.ProtoReflect.Descriptor instead.
 func (*AccessAttempt) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AccessAttempt) GetName() string {
@@ -919,7 +1065,7 @@ type ProtectionTarget struct {
 
 func (x *ProtectionTarget) Reset() {
 	*x = ProtectionTarget{}
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1077,7 @@ func (x *ProtectionTarget) String() string {
 func (*ProtectionTarget) ProtoMessage() {}
 
 func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1090,7 @@ func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionTarget.ProtoReflect.Descriptor instead.
 func (*ProtectionTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProtectionTarget) GetRequired() []string {
@@ -1012,7 +1158,7 @@ type GuardFacts struct {
 
 func (x *GuardFacts) Reset() {
 	*x = GuardFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1024,7 +1170,7 @@ func (x *GuardFacts) String() string {
 func (*GuardFacts) ProtoMessage() {}
 
 func (x *GuardFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1037,7 +1183,7 @@ func (x *GuardFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardFacts.ProtoReflect.Descriptor instead.
 func (*GuardFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GuardFacts) GetRequired() []string {
@@ -1108,7 +1254,7 @@ type ProtectionProofs struct {
 
 func (x *ProtectionProofs) Reset() {
 	*x = ProtectionProofs{}
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1120,7 +1266,7 @@ func (x *ProtectionProofs) String() string {
 func (*ProtectionProofs) ProtoMessage() {}
 
 func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1133,7 +1279,7 @@ func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProofs.ProtoReflect.Descriptor instead.
 func (*ProtectionProofs) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ProtectionProofs) GetProve() uint64 {
@@ -1164,7 +1310,7 @@ type ProtectionProof struct {
 
 func (x *ProtectionProof) Reset() {
 	*x = ProtectionProof{}
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1322,7 @@ func (x *ProtectionProof) String() string {
 func (*ProtectionProof) ProtoMessage() {}
 
 func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1335,7 @@ func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProof.ProtoReflect.Descriptor instead.
 func (*ProtectionProof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ProtectionProof) GetName() string {
@@ -1224,7 +1370,7 @@ var File_agent_v1_migration_proto protoreflect.FileDescriptor
 
 const file_agent_v1_migration_proto_rawDesc = "" +
 	"\n" +
-	"\x18agent/v1/migration.proto\x12\fcsm.agent.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xd5\x04\n" +
+	"\x18agent/v1/migration.proto\x12\fcsm.agent.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xfd\x04\n" +
 	"\vTLSSettings\x12$\n" +
 	"\tinternode\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tinternode\x12-\n" +
 	"\x12internode_optional\x18\x02 \x01(\bR\x11internodeOptional\x128\n" +
@@ -1243,7 +1389,9 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\n" +
 	"peer_trust\x18\xdc\x01 \x01(\rR\tpeerTrust\x12\x1c\n" +
 	"\tguard_jmx\x18\xdd\x01 \x01(\bR\bguardJmx\x12\"\n" +
-	"\fpost_quantum\x18\xde\x01 \x01(\bR\vpostQuantum\"\xf8\x01\n" +
+	"\fpost_quantum\x18\xde\x01 \x01(\bR\vpostQuantum\x12&\n" +
+	"\n" +
+	"auth_reads\x18\xdf\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tauthReads\"\xf8\x01\n" +
 	"\x0fMigrationTarget\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x125\n" +
 	"\bsettings\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\bsettings\x12\x14\n" +
@@ -1267,7 +1415,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\x8c\x02\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xf7\x02\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1277,7 +1425,17 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\vjmx_clients\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\n" +
 	"jmxClients\x12/\n" +
 	"\x0finternode_group\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\x0einternodeGroup\x12#\n" +
-	"\tcql_group\x18\x06 \x01(\tB\x06\xea\xe0\x18\x02\b R\bcqlGroup\"_\n" +
+	"\tcql_group\x18\x06 \x01(\tB\x06\xea\xe0\x18\x02\b R\bcqlGroup\x12:\n" +
+	"\n" +
+	"host_names\x18\a \x01(\v2\x1b.csm.agent.v1.HostNameFactsR\thostNames\x12-\n" +
+	"\x12datacenter_members\x18\b \x01(\rR\x11datacenterMembers\"c\n" +
+	"\rHostNameFacts\x124\n" +
+	"\x05names\x18\x01 \x03(\v2\x16.csm.agent.v1.HostNameB\x06\xea\xe0\x18\x02\x10@R\x05names\x12\x1c\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"i\n" +
+	"\bHostName\x12\x1b\n" +
+	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\x04name\x12&\n" +
+	"\taddresses\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x04R\taddresses\x12\x18\n" +
+	"\adialled\x18\x03 \x01(\bR\adialled\"_\n" +
 	"\x04Door\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x12#\n" +
@@ -1351,7 +1509,7 @@ func file_agent_v1_migration_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_migration_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_agent_v1_migration_proto_goTypes = []any{
 	(StepPhase)(0),                // 0: csm.agent.v1.StepPhase
 	(ProtectionResult)(0),         // 1: csm.agent.v1.ProtectionResult
@@ -1359,40 +1517,44 @@ var file_agent_v1_migration_proto_goTypes = []any{
 	(*MigrationTarget)(nil),       // 3: csm.agent.v1.MigrationTarget
 	(*MigrationFacts)(nil),        // 4: csm.agent.v1.MigrationFacts
 	(*DoorFacts)(nil),             // 5: csm.agent.v1.DoorFacts
-	(*Door)(nil),                  // 6: csm.agent.v1.Door
-	(*LinkCheck)(nil),             // 7: csm.agent.v1.LinkCheck
-	(*AccessAttempt)(nil),         // 8: csm.agent.v1.AccessAttempt
-	(*ProtectionTarget)(nil),      // 9: csm.agent.v1.ProtectionTarget
-	(*GuardFacts)(nil),            // 10: csm.agent.v1.GuardFacts
-	(*ProtectionProofs)(nil),      // 11: csm.agent.v1.ProtectionProofs
-	(*ProtectionProof)(nil),       // 12: csm.agent.v1.ProtectionProof
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*HostNameFacts)(nil),         // 6: csm.agent.v1.HostNameFacts
+	(*HostName)(nil),              // 7: csm.agent.v1.HostName
+	(*Door)(nil),                  // 8: csm.agent.v1.Door
+	(*LinkCheck)(nil),             // 9: csm.agent.v1.LinkCheck
+	(*AccessAttempt)(nil),         // 10: csm.agent.v1.AccessAttempt
+	(*ProtectionTarget)(nil),      // 11: csm.agent.v1.ProtectionTarget
+	(*GuardFacts)(nil),            // 12: csm.agent.v1.GuardFacts
+	(*ProtectionProofs)(nil),      // 13: csm.agent.v1.ProtectionProofs
+	(*ProtectionProof)(nil),       // 14: csm.agent.v1.ProtectionProof
+	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
 }
 var file_agent_v1_migration_proto_depIdxs = []int32{
 	2,  // 0: csm.agent.v1.MigrationTarget.settings:type_name -> csm.agent.v1.TLSSettings
-	13, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
+	15, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
 	2,  // 2: csm.agent.v1.MigrationFacts.file:type_name -> csm.agent.v1.TLSSettings
 	2,  // 3: csm.agent.v1.MigrationFacts.running:type_name -> csm.agent.v1.TLSSettings
 	0,  // 4: csm.agent.v1.MigrationFacts.phase:type_name -> csm.agent.v1.StepPhase
-	7,  // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
-	10, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
-	11, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
+	9,  // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
+	12, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
+	13, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
 	5,  // 8: csm.agent.v1.MigrationFacts.doors:type_name -> csm.agent.v1.DoorFacts
-	6,  // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
-	8,  // 10: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
-	2,  // 11: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
-	13, // 12: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
-	13, // 13: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
-	13, // 14: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
-	13, // 15: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
-	12, // 16: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
-	1,  // 17: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
-	13, // 18: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	8,  // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
+	6,  // 10: csm.agent.v1.DoorFacts.host_names:type_name -> csm.agent.v1.HostNameFacts
+	7,  // 11: csm.agent.v1.HostNameFacts.names:type_name -> csm.agent.v1.HostName
+	10, // 12: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
+	2,  // 13: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
+	15, // 14: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
+	15, // 15: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
+	15, // 16: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
+	15, // 17: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
+	14, // 18: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
+	1,  // 19: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
+	15, // 20: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_migration_proto_init() }
@@ -1406,7 +1568,7 @@ func file_agent_v1_migration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_migration_proto_rawDesc), len(file_agent_v1_migration_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

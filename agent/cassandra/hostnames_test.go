@@ -1,0 +1,93 @@
+package cassandra_test
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+)
+
+func parseWithNames(t *testing.T, yaml string) *cassandra.Instance {
+	t.Helper()
+	o := cassandra.Options{Proc: t.TempDir(), Hostname: func() (string, error) { return "Host7", nil },
+		Resolve: func(context.Context, string) ([]netip.Addr, error) {
+			return []netip.Addr{netip.MustParseAddr("10.0.0.7")}, nil
+		}}
+
+	inst, err := o.Parse("/etc/cassandra/cassandra.yaml", []byte(yaml))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return inst
+}
+
+func seeds(class, list string) string {
+	return fmt.Sprintf("seed_provider:\n  - class_name: %s\n    parameters:\n      - seeds: %q\n", class, list)
+}
+
+func TestWhichHostNamesCassandraDials(t *testing.T) {
+	const simple = "org.apache.cassandra.locator.SimpleSeedProvider"
+
+	for yaml, want := range map[string]map[string]bool{
+		"listen_address: 10.0.0.7\n":                                  {},
+		"listen_address: DB7.example.\n":                              {"db7.example": true},
+		"listen_address:\n":                                           {"host7": true},
+		"cluster_name: a\n":                                           {"host7": true},
+		"listen_address: ''\n":                                        {"localhost": true},
+		"listen_address: db7\nbroadcast_address: 10.1.0.7\n":          {"db7": false},
+		"listen_address: db7\nbroadcast_address: public7\n":           {"db7": false, "public7": true},
+		"listen_address: 10.0.0.7\nrpc_address: cql7\n":               {"cql7": false},
+		"listen_address: 10.0.0.7\n" + seeds("io.Other", "seed1"):     {},
+		"listen_address: 10.0.0.7\n" + seeds(simple, "[::1]:7, ::2,"): {},
+
+		"listen_address: db7\nrpc_address: 0.0.0.0\nbroadcast_rpc_address: cql7\n":               {"db7": true, "cql7": false},
+		"listen_address: db7\nbroadcast_address: 10.1.0.7\n" + seeds(simple, "db7:7000, Seed1 "): {"db7": true, "seed1": true},
+	} {
+		got := map[string]bool{}
+		for _, h := range parseWithNames(t, yaml).HostNames {
+			got[h.Name] = h.Dialled
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("%q: got %v, want %v", yaml, got, want)
+		}
+	}
+}
+
+func TestARenewalKeepsTheNamesThatCassandraVerifies(t *testing.T) {
+	inst := parseWithNames(t, "listen_address: db7.example\n"+seeds("SimpleSeedProvider", "alias.example,other.example")+
+		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, keystore: /k, truststore: /t}\n")
+	inst.HostNames[1].Addresses = []netip.Addr{inst.Listen}
+	inst.HostNames[2].Addresses = []netip.Addr{netip.MustParseAddr("10.0.0.8")}
+
+	for name, c := range map[string]struct {
+		leaf *x509.Certificate
+		want []string
+	}{
+		"the first certificate":       {nil, []string{"db7.example"}},
+		"a wildcard":                  {&x509.Certificate{DNSNames: []string{"*.example"}}, []string{"db7.example", "alias.example"}},
+		"one that lacks them already": {&x509.Certificate{}, nil},
+	} {
+		if got := inst.VerifiedNames(inst.Stores[0], c.leaf); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestSchemaVersionsAreReadFromDescribeCluster(t *testing.T) {
+	const version = "d03783d7-b468-3c1a-82f1-8e30b2edde8b"
+	got, err := cassandra.ParseSchemaVersions("Cluster Information:\n\tName: shop\n\tSchema versions:\n\t\t" + version +
+		": [10.0.0.1, [fd00:0:0:0:0:0:0:2]:7000]\n\n\t\tUNREACHABLE: [10.0.0.3:7000]\n\nDatabase versions:\n\t5.0.8: [10.0.0.3:7000]\n")
+
+	want := map[netip.Addr]string{netip.MustParseAddr("10.0.0.1"): version, netip.MustParseAddr("fd00::2"): version, netip.MustParseAddr("10.0.0.3"): ""}
+	if err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+	if _, err := cassandra.ParseSchemaVersions("error: no such bean\n"); err == nil {
+		t.Error("output without members: got no error, want one")
+	}
+}

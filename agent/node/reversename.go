@@ -1,0 +1,77 @@
+package node
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/selfcheck"
+)
+
+const reverseValidFor = 10 * time.Minute
+
+// reverseName is the name that the broadcast address resolves back to.
+//
+// A query of system_views.gossip_info makes Java look that name up and remember it. From then on Cassandra verifies it when it
+// dials itself, although cassandra.yaml has only a number.
+type reverseName struct {
+	name     string
+	address  netip.Addr
+	resolved time.Time
+	// isSuspect is true while Cassandra cannot reach its own port, and this name may be the cause.
+	isSuspect bool
+}
+
+// lookUpReverseName runs on the health goroutine, because many networks never answer such a lookup.
+func (n *Node) lookUpReverseName(ctx context.Context, inst *cassandra.Instance, ring selfcheck.Report) {
+	r := n.checks.reverse
+	if r.address != inst.Broadcast || n.o.Clock.Since(r.resolved) > reverseValidFor {
+		r = reverseName{name: confirmedNameOf(ctx, inst.Broadcast), address: inst.Broadcast, resolved: n.o.Clock.Now()}
+	}
+
+	ownPort := ring.Result(selfcheck.OwnPort)
+	couldWork := inst.Broadcast == inst.Listen || slices.Contains(n.checks.history.Worked, selfcheck.OwnPort)
+	r.isSuspect = ownPort.Failure != "" && !ownPort.Untried && couldWork
+
+	n.mu.Lock()
+	n.checks.reverse = r
+	n.mu.Unlock()
+}
+
+// confirmedNameOf returns "" unless the name resolves to the address again, as java.net.InetAddress demands.
+func confirmedNameOf(ctx context.Context, address netip.Addr) string {
+	if !address.IsValid() {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupFor)
+	defer cancel()
+
+	names, _ := net.DefaultResolver.LookupAddr(ctx, address.String()) // an address needs no name
+	if len(names) == 0 {
+		return ""
+	}
+	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", names[0])
+	if !slices.ContainsFunc(found, func(a netip.Addr) bool { return a.Unmap() == address }) {
+		return ""
+	}
+	return strings.ToLower(strings.TrimSuffix(names[0], "."))
+}
+
+// addTo returns the host names of cassandra.yaml with this one. It counts as dialled only once it is suspect.
+func (r reverseName) addTo(inst *cassandra.Instance) []cassandra.HostName {
+	hasOwnName := slices.ContainsFunc(inst.HostNames, func(h cassandra.HostName) bool { return h.Dialled && !h.IsSeed })
+	if r.name == "" || r.address != inst.Broadcast || hasOwnName {
+		return inst.HostNames
+	}
+
+	names := slices.Clone(inst.HostNames)
+	if at := slices.IndexFunc(names, func(h cassandra.HostName) bool { return h.Name == r.name }); at >= 0 {
+		names[at].Dialled = names[at].Dialled || r.isSuspect
+		return names
+	}
+	return append(names, cassandra.HostName{Name: r.name, Addresses: []netip.Addr{r.address}, Dialled: r.isSuspect})
+}

@@ -1,0 +1,43 @@
+// Package authreads holds the rules for auth_read_consistency_level, at which Cassandra reads roles and permissions.
+//
+// A quorum of two replicas is both, so with the default a data centre of two nodes answers no query while one is down. Reading
+// one replica loses nothing there, because Cassandra writes roles at EACH_QUORUM, and so to both. With three replicas it could
+// miss a revocation, so larger data centres keep the default.
+//
+// An empty level is unknown, or one that a change leaves alone.
+package authreads
+
+// Key is the option of cassandra.yaml. Default and OneReplica are the levels between which CSM changes it.
+const (
+	Key        = "auth_read_consistency_level"
+	Default    = "LOCAL_QUORUM"
+	OneReplica = "LOCAL_ONE"
+)
+
+// SmallDatacenter is the most nodes of a data centre that gets OneReplica.
+const SmallDatacenter = 2
+
+// Differ reports whether both levels are known and are not the same.
+func Differ(a, b string) bool { return a != b && a != "" && b != "" }
+
+// MayChange reports whether CSM may make this change. It leaves alone any other level that an operator has chosen.
+func MayChange(from, to string) bool {
+	isOurs := func(level string) bool { return level == Default || level == OneReplica }
+	return !Differ(from, to) || isOurs(from) && isOurs(to)
+}
+
+// Inherit returns the level of a node that gets logins in a data centre whose nodes have the level model.
+func Inherit(own, model string) string {
+	if own == Default && model == OneReplica {
+		return OneReplica
+	}
+	return own
+}
+
+// Written returns the value for cassandra.yaml. It is empty for the default, which needs no line.
+func Written(level string) string {
+	if level == Default {
+		return ""
+	}
+	return level
+}
