@@ -46,7 +46,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 	out := nodehealth.Store{ID: resource.Last(s.Name), State: s.State, Detail: s.Detail, Leaf: s.times(),
 		Generation: s.Generation, Installed: s.Installed, Issued: s.Wanted != "", Proved: s.Proven != "", Readable: s.Leaf != "",
 		Foreign: s.foreign, Revoked: s.Revoked, Rotating: s.rotating, Planned: s.planned,
-		MissingNames: slices.DeleteFunc(slices.Clone(s.required), func(ip string) bool { return slices.Contains(n.Names.IPs, ip) })}
+		MissingNames: slices.DeleteFunc(slices.Clone(s.required), func(name string) bool { return slices.Contains(n.Names.All(), name) })}
 
 	if m := n.last; m != nil && m.Store == out.ID && m.Generation == s.Generation {
 		reason, _ := older.CutCode(m.Detail)

@@ -273,7 +273,7 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 			return s, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", s.Name)
 		}
 		s.Format, s.KeystorePath, s.TruststorePath, s.Detail = record.FormatName(x.Format), x.KeystorePath, x.TruststorePath, x.Detail
-		s.required = x.GetRequired().GetIps()
+		s.required = nodenames.FromWire(x.GetRequired()).All()
 		for _, p := range x.Ports {
 			s.Ports = append(s.Ports, Port{Kind: record.PortName(p.Kind), Address: p.Address, Port: p.Port})
 		}

@@ -91,11 +91,9 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
-		declared, err := protection.Read(ctx, q, cluster)
-		if err != nil {
+		if t.Protection, err = protection.TargetFor(ctx, q, cluster, node, f.clock.Now()); err != nil {
 			return nil, err
 		}
-		t.Protection = declared.Target()
 		if err := withholdAfterRestore(ctx, q, t); err != nil {
 			return nil, err
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit/auditarchive"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push/pushapi"
@@ -127,7 +128,12 @@ func (s Services) rotation() feature.Feature {
 }
 
 func (s Services) readiness() readiness.Sources {
-	return readiness.Sources{Fleet: s.Fleet, Ledger: s.Ledger, Rules: s.Rules, Clusters: s.Fleet, Issuers: s.Authorities}
+	return readiness.Sources{Fleet: s.Fleet, Ledger: s.Ledger, Rules: s.Rules, Clusters: s.Fleet, Issuers: s.Authorities,
+		HostNames: s.hostNames()}
+}
+
+func (s Services) hostNames() hostnames.Judge {
+	return hostnames.Judge{Rules: &hostnames.Rules{Fleet: s.Fleet, Authorities: s.Authorities, Issuance: s.Issuance, Clock: s.Env.Clock}}
 }
 
 func (s Services) people() feature.Feature {

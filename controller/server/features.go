@@ -108,7 +108,7 @@ var features = []struct {
 	{rotation.Module(rotation.Rollouts{}), Services.rotation},
 	{push.Module(), Services.push},
 	{migration.Module(), func(s Services) feature.Feature {
-		return migrationapi.Feature(s.Env, firstroles.Reader(s.Database), firstroles.Writer(s.Database))
+		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database))
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env) }},

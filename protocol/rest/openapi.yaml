@@ -1418,6 +1418,21 @@ components:
       required:
         - chain
       type: object
+    AddedHostNames:
+      additionalProperties: false
+      properties:
+        dns:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        node:
+          type: string
+      required:
+        - node
+        - dns
+      type: object
     AgentView:
       additionalProperties: false
       properties:
@@ -9396,6 +9411,13 @@ components:
           type: string
         goal:
           type: string
+        outages:
+          description: which clients are not served while a node restarts; secure.warnings has them too
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         passes:
           description: empty if the ring has reached the goal
           items:
@@ -17526,6 +17548,13 @@ components:
           description: seen in the last 30 days
           items:
             $ref: '#/components/schemas/SecureClient'
+          type:
+            - array
+            - "null"
+        hostNames:
+          description: add these to the names of the nodes before the start
+          items:
+            $ref: '#/components/schemas/AddedHostNames'
           type:
             - array
             - "null"

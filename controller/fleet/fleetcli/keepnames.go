@@ -18,9 +18,9 @@ import (
 func clusterKeepNames(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "keep-names [CLUSTER]", Short: "Add the names that nodes use today to their next certificates",
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
-		Long: "The command adds the names that `csm cluster readiness` reports as missing: names in the current certificates, addresses from\n" +
-			"cassandra.yaml, and source addresses of internode links. The nodes report these names, so read the list before you confirm it.\n" +
-			"A node whose certificate from CSM lacks its address gets a new one now; no other file changes.\n" +
+		Long: "The command adds the names that `csm cluster readiness` reports as missing: names in the current certificates, addresses and host names\n" +
+			"from cassandra.yaml, and source addresses of internode links. The nodes report these names, so read the list before you confirm it.\n" +
+			"A node whose certificate from CSM lacks its address, or a name that Cassandra verifies, gets a new one now; no other file changes.\n" +
 			"To choose the names of a node yourself, use `csm node set-names`.",
 		Example: "  csm cluster keep-names prod-eu --dry-run\n  csm cluster keep-names prod-eu --yes"}
 	return a.OnCluster(c, func(s *cli.Session, name string) error {
@@ -46,7 +46,8 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			added[n.Node], kept = n.MissingNames, append(kept, KeepNames(n.Node, node.Names, *n.MissingNames))
 		}
 		effects := DescribeKeptNames(kept)
-		moved, err := movedNodes(s, name)
+		warnOfHostNames(s, r)
+		moved, err := movedNodes(s, name, r)
 		if err != nil {
 			return err
 		}
@@ -66,7 +67,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			}
 		}
 		for _, node := range moved {
-			if _, _, err := cli.Send(s, op.RenewNode(node, api.RenewBody{Reason: "its address has changed"})); err != nil {
+			if _, _, err := cli.Send(s, op.RenewNode(node, api.RenewBody{Reason: "its certificate lacks an address or a host name"})); err != nil {
 				return err
 			}
 		}
@@ -78,10 +79,23 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 }
 
 // movedNodes returns the nodes whose certificate from CSM lacks an address that they use, or whose first one was refused for that.
-func movedNodes(s *cli.Session, cluster string) (moved []string, err error) {
+// If Cassandra misses a host name, it adds those that get one now: a seed does not know by which names the others dial it.
+func movedNodes(s *cli.Session, cluster string, r api.Readiness) (moved []string, err error) {
 	nodes, _, _, err := cli.List(s, op.ListNodes(cluster), 0)
+	missesName := func(n api.Node) bool { return hasFinding(n, "name-not-certified") }
+	anyMissesName := slices.ContainsFunc(nodes, missesName)
+
+	getsName, isRefused := map[string]bool{}, map[string]bool{}
+	for _, n := range r.Nodes {
+		for _, f := range n.Findings {
+			getsName[n.Node] = getsName[n.Node] || f.Code == "host-name-missing" || f.Code == "host-name-unconfirmed"
+			isRefused[n.Node] = isRefused[n.Node] || f.Code == "host-name-refused"
+		}
+	}
+
 	for _, n := range nodes {
-		uncertified := slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == "address-not-certified" })
+		lacksName := anyMissesName && getsName[n.Name] || missesName(n) && !isRefused[n.Name]
+		uncertified := lacksName || hasFinding(n, "address-not-certified")
 		waiting := slices.ContainsFunc(n.Conditions, func(c api.Condition) bool { return c.Type == "names-required" }) &&
 			slices.ContainsFunc(n.Stores, func(store api.Store) bool { return store.State == "absent" })
 		if n.State == "active" && n.Agent.Mode == "manage" && (uncertified || waiting) {
@@ -89,6 +103,24 @@ func movedNodes(s *cli.Session, cluster string) (moved []string, err error) {
 		}
 	}
 	return moved, err
+}
+
+func hasFinding(n api.Node, code string) bool {
+	return slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == code })
+}
+
+// warnOfHostNames names the host names that the controller refuses, or cannot confirm.
+func warnOfHostNames(s *cli.Session, r api.Readiness) {
+	for _, n := range r.Nodes {
+		for _, f := range n.Findings {
+			switch f.Code {
+			case "host-name-refused":
+				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message+"; "+f.Remedy))
+			case "host-name-unconfirmed":
+				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message))
+			}
+		}
+	}
 }
 
 // KeptNames are the names of a node after the missing ones are added. `csm cluster adopt` and `secure` use them too.

@@ -39,7 +39,7 @@ func (r *run) advance(f facts) []Reason {
 		return append([]Reason{{Code: Paused, Message: "paused: " + r.Note, Remedy: "`csm migration resume`"}}, busy...)
 	case r.State == Halted:
 		return append([]Reason{{Code: Halted, Message: "halted: " + r.Note,
-			Remedy: "correct the cause, then `csm migration resume`; or `csm migration back`"}}, busy...)
+			Remedy: "correct the cause, then `csm migration resume`; or `csm migration rollback`"}}, busy...)
 	case len(busy) > 0:
 		return busy
 	case r.passInProgress():

@@ -60,7 +60,7 @@ func (r *run) declare(a *state.Apply, f facts, before milestones) error {
 }
 
 func (r *run) raise(a *state.Apply, names []string) error {
-	return protection.Raise(a, r.Spec.Cluster, names, *r.settingsAt(r.members[0], r.Level), r.Creator, r.Reason)
+	return protection.Raise(a, r.Spec.Cluster, names, r.model(), r.Creator, r.Reason)
 }
 
 // undone returns the protections that a rollback gives up.

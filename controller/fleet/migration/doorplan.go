@@ -1,12 +1,14 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -24,29 +26,49 @@ type doorChoice struct {
 	skip    []string
 	// obstacles says, by door, why the ring cannot have it.
 	obstacles map[string]string
+
+	facts     facts
+	nodes     []reportedNode
+	hostNames []hostnames.Missing
 }
 
 // withDoors sets s.Doors. The command carries them, so that Apply decides as earlier releases do without them.
-func (m Migrations) withDoors(ctx context.Context, s Spec) (Spec, error) {
+func (m Migrations) withDoors(ctx context.Context, s Spec) (_ Spec, c doorChoice, _ error) {
 	if i := slices.IndexFunc(s.Add, func(name string) bool { return !isDoor(name) || slices.Contains(s.Skip, name) }); i >= 0 {
-		return s, fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", s.Add[i]).
-			Do("use nodes-only, endpoints, jmx or post-quantum, and do not skip it")
+		return s, c, fault.New(fault.Invalid, "bad-stage", "%.40q cannot be added", s.Add[i]).
+			Do("use nodes-only, endpoints, jmx, post-quantum or local-logins, and do not skip it")
 	}
 
-	c := doorChoice{skip: s.Skip}
+	c.skip = s.Skip
 	s.Skip = slices.DeleteFunc(slices.Clone(s.Skip), isDoor)
 	if s.Goal != Secure || !m.Store.InForce(authority.SchemaPeers) {
 		if len(s.Add) > 0 {
-			return s, state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
+			return s, c, state.NotUpgraded("the controllers cannot add %s yet", s.Add[0])
 		}
-		return s, nil
+		return s, c, nil
 	}
 
 	err := m.Store.View(ctx, func(ctx context.Context, q state.Querier) error { return c.read(ctx, q, s, m.Clock.Now()) })
-	if err == nil && c.plain.name == "" { // otherwise a migration runs
-		s.Doors, err = c.choose()
+	if err != nil || c.plain.name != "" { // a migration runs
+		return s, doorChoice{}, err
 	}
-	return s, err
+
+	if !slices.Contains(c.skip, StageEndpoints) {
+		c.hostNames = findHostNames(c.nodes)
+		if err := m.HostNames.Confirm(ctx, c.hostNames); err != nil {
+			return s, c, err
+		}
+		c.obstacles[StageEndpoints] = cmp.Or(c.obstacles[StageEndpoints], c.whyNamesFail())
+	}
+	if s.Doors, err = c.choose(); err != nil {
+		return s, c, err
+	}
+
+	localLogins, err := c.chooseLocalLogins(s.Doors)
+	if localLogins {
+		s.Doors = append(s.Doors, StageLocalLogins)
+	}
+	return s, c, err
 }
 
 func (c *doorChoice) read(ctx context.Context, q state.Querier, s Spec, now time.Time) (err error) {
@@ -56,20 +78,18 @@ func (c *doorChoice) read(ctx context.Context, q state.Querier, s Spec, now time
 	if c.cluster, err = protection.ReadCluster(ctx, q, s.Cluster, now); err != nil {
 		return err
 	}
-	standings, err := move.Standings(ctx, q, s.Cluster, now)
-	if err != nil {
-		return fmt.Errorf("read the stores of %s: %w", s.Cluster, err)
+	if c.facts, err = readFacts(ctx, q, s, now); err != nil {
+		return fmt.Errorf("read the nodes of %s: %w", s.Cluster, err)
 	}
-	nodes, err := readReportedNodes(ctx, q, s.Cluster)
-	if err != nil {
+	if c.nodes, err = readReportedNodes(ctx, q, s.Cluster); err != nil {
 		return fmt.Errorf("read the names of the nodes of %s: %w", s.Cluster, err)
 	}
 
-	c.obstacles = map[string]string{StageEndpoints: whyNoEndpoints(nodes, slices.Contains(s.Add, StageEndpoints) && !c.plain.usesTLSLinks())}
+	c.obstacles = map[string]string{StageEndpoints: whyNoEndpoints(c.nodes, slices.Contains(s.Add, StageEndpoints) && !c.plain.usesTLSLinks())}
 	for _, name := range protection.Doors {
 		c.obstacles[name] = c.cluster.Obstacle(name)
 	}
-	for _, n := range standings {
+	for _, n := range c.facts.nodes {
 		if slices.ContainsFunc(n.Stores, func(s move.StoreStanding) bool { return s.Theirs || s.Kept }) {
 			c.obstacles[tlschange.NodesOnly] = "finish `csm cluster adopt " + resource.Last(s.Cluster) + "` first"
 		}

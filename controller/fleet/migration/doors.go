@@ -23,7 +23,7 @@ var doors = []stage{
 }
 
 func isDoor(name string) bool {
-	return slices.ContainsFunc(doors, func(x stage) bool { return x.name == name })
+	return name == StageLocalLogins || slices.ContainsFunc(doors, func(x stage) bool { return x.name == name })
 }
 
 func (r *run) closes(door string) bool { return slices.Contains(r.Spec.Doors, door) }
@@ -60,6 +60,9 @@ func (r *run) newDoors() (names []string) {
 			names = append(names, x.name)
 		}
 	}
+	if r.closes(StageLocalLogins) {
+		names = append(names, StageLocalLogins)
+	}
 	return names
 }
 
@@ -81,7 +84,7 @@ func (r *run) describeDoors(level int) (out []SecureStage) {
 		}
 		out = append(out, v)
 	}
-	return out
+	return append(out, r.describeLocalLogins(level)...)
 }
 
 // jmxUsers holds the last pass for remote users of JMX that the operator has not agreed to cut off.

@@ -16,7 +16,7 @@ import (
 func withDoors(t *testing.T, origin tlschange.Settings) *ring {
 	r := toSecure(t, 3, origin, "audit", "logins", "replication", "superuser")
 	for _, n := range r.nodes {
-		n.facts.Doors = &agentv1.DoorFacts{Keystore: "/tls/keys", Truststore: "/tls/trust"}
+		n.facts.Doors = &agentv1.DoorFacts{Keystore: "/tls/keys", Truststore: "/tls/trust", HostNames: &agentv1.HostNameFacts{}}
 		n.Instance.BroadcastAddress, n.Instance.LinkSources = "10.0.0.1", []string{"10.0.0.1"}
 		for _, name := range protection.Doors {
 			n.facts.Doors.Doors = append(n.facts.Doors.Doors, &agentv1.Door{Name: name})

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -30,7 +31,7 @@ type NodeSettings struct {
 // shipped are the settings of Apache's cassandra.yaml.
 var shipped = tlschange.Settings{Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"},
 	Client: tlschange.Client{ClientAuth: "false"}, Authenticator: tlschange.NoLogins,
-	Access: tlschange.Access{Authorizer: tlschange.NoPermissions}}
+	Access: tlschange.Access{Authorizer: tlschange.NoPermissions}, AuthReads: authreads.Default}
 
 // SecuredSettings returns the required settings. Before and during securing, it returns those after the last pass.
 func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (SecuredSettings, error) {
@@ -39,7 +40,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 		return SecuredSettings{}, err
 	}
 
-	spec, err := m.withDoors(ctx, spec)
+	spec, _, err := m.withDoors(ctx, spec)
 	if err != nil {
 		return SecuredSettings{}, err
 	}
@@ -74,8 +75,9 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 				want = new(securing).settingsAt(want, tlschange.Require)
 			}
 			if !out.InForce && r.Secure != nil {
-				want = r.withDoors(want, tlschange.Require)
+				want = r.member(n.Node).withLocalLogins(r.withDoors(want, tlschange.Require), tlschange.Require)
 			}
+			want = f.inheritAuthReads(n.Node, want)
 
 			stores, err := readStores(ctx, q, n.Node)
 			if err != nil {

@@ -50,6 +50,9 @@ type facts struct {
 	model            tlschange.Settings
 	// isForgotten is true if only the agents know some of them, after a restore.
 	isForgotten bool
+	// seesAuthReads is true once schemaLocalLogins is in force. datacenterSizes has the size of each node's data centre.
+	seesAuthReads   bool
+	datacenterSizes map[string]int
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
@@ -64,6 +67,10 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return f, err
 	}
 	f.nodes = slices.DeleteFunc(f.nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
+	f.datacenterSizes = protection.DatacenterSizes(f.nodes)
+	if err := f.hideAuthReads(ctx, q); err != nil {
+		return f, err
+	}
 	if err := f.readGates(ctx, q, s); err != nil {
 		return f, err
 	}

@@ -45,7 +45,7 @@ func laterBlockers(ctx context.Context, q state.Querier, s Spec) (out []Reason, 
 	for _, n := range nodes {
 		out = slices.Concat(out, missingNames(n), n.blockers("migration-blocker"))
 	}
-	return append(out, keyConflicts(nodes)...), err
+	return slices.Concat(out, missingHostNames(s, nodes), keyConflicts(nodes)), err
 }
 
 // blockers returns the node's findings with this code, unless the plan names a problem of the node already.
@@ -108,10 +108,7 @@ func missingNames(n reportedNode) []Reason {
 	if len(missing) == 0 {
 		return nil
 	}
-	command := "csm node set-names " + resource.Short(n.name) + " --ip " + strings.Join(slices.Concat(n.names.IPs, missing), ",")
-	if len(n.names.DNS) > 0 {
-		command += " --dns " + strings.Join(n.names.DNS, ",")
-	}
+	command := n.host().Command(nodenames.Names{IPs: missing})
 	return []Reason{{Code: "names-required", Node: n.name, Remedy: "run `" + command + "`",
 		Message: resource.Last(n.name) + ": its certificate would lack addresses from cassandra.yaml: " + strings.Join(missing, ", ")}}
 }

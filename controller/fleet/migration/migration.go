@@ -17,6 +17,7 @@ import (
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -114,6 +115,7 @@ type Migrations struct {
 	Clock clockwork.Clock
 	// ReadRoles may be nil.
 	ReadRoles RoleReader
+	HostNames hostnames.Judge
 }
 
 func (m Migrations) propose(ctx context.Context, name, actor, reason string, c proto.Message) (string, error) {
@@ -129,7 +131,7 @@ func (m Migrations) Start(ctx context.Context, s Spec, hash []byte, reason, acto
 	}
 	s, _, err := m.withSeenStages(ctx, s)
 	if err == nil {
-		s, err = m.withDoors(ctx, s)
+		s, _, err = m.withDoors(ctx, s)
 	}
 	if err != nil {
 		return "", err

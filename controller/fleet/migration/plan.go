@@ -25,6 +25,7 @@ type MigrationPlan struct {
 	// Passes omits the passes that change nothing.
 	Passes   []PlannedPass `json:"passes" doc:"empty if the ring has reached the goal"`
 	Blockers []Reason      `json:"blockers,omitempty" doc:"the migration cannot start until these are corrected"`
+	Outages  []string      `json:"outages,omitempty" doc:"which clients are not served while a node restarts; secure.warnings has them too"`
 	Hash     string        `json:"planHash"`
 	Secure   *SecurePlan   `json:"secure,omitempty" doc:"only for the goal secure"`
 }
@@ -57,9 +58,10 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 		return MigrationPlan{}, err
 	}
 	s, roles, err := m.withSeenStages(ctx, s)
-	if err == nil {
-		s, err = m.withDoors(ctx, s)
+	if err != nil {
+		return MigrationPlan{}, err
 	}
+	s, choice, err := m.withDoors(ctx, s)
 	if err != nil {
 		return MigrationPlan{}, err
 	}
@@ -72,6 +74,11 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 		if err != nil {
 			return p, err
 		}
+		if p.Secure != nil {
+			p.Secure.HostNames = choice.addedHostNames(s)
+			p.Secure.Warnings = append(p.Secure.Warnings, choice.endpointsWarning(s)...)
+		}
+
 		later, err := laterBlockers(ctx, q, s)
 		p.Blockers = append(p.Blockers, later...)
 		return p, err
@@ -109,7 +116,7 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 			m.Origin = *settings
 		}
 		if s.Goal != Secure && (s.Goal != Restart || !f.keepsProtections) { // the other goals must store and decide what older controllers do
-			m.Origin.Access = tlschange.Access{}
+			m.Origin.Access, m.Origin.AuthReads = tlschange.Access{}, ""
 		}
 		r.members = append(r.members, m)
 	}
@@ -118,7 +125,9 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 	}
 	blockers := r.startBlockers(f)
 	if s.Goal == Secure {
-		if r.chooseStages(); len(blockers) == 0 {
+		r.chooseStages()
+		r.planLocalLogins(f)
+		if len(blockers) == 0 {
 			blockers = r.secureBlockers(f)
 		}
 		if slices.Contains(f.required, tlschange.NoDefaultPassword) && r.Secure.runs(StageRetire) {
@@ -194,7 +203,7 @@ func (r *run) buildPlan(f facts, blockers []Reason) MigrationPlan {
 		}
 	}
 	sum := sha256.Sum256([]byte(toJSON(r.Spec) + toJSON(p.Passes)))
-	p.Hash = hex.EncodeToString(sum[:])
+	p.Hash, p.Outages = hex.EncodeToString(sum[:]), r.outages(f, p)
 	return p
 }
 

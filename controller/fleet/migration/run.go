@@ -59,6 +59,8 @@ type member struct {
 	Until int64
 	// Weakened is true if the node lacked required protections at the start. Origin has them.
 	Weakened bool `json:",omitempty"`
+	// LocalLoginsFrom is the first level with StageLocalLogins, or 0 if the stage leaves the node alone.
+	LocalLoginsFrom int `json:",omitempty"`
 }
 
 func (r *run) member(node string) *member {
@@ -74,7 +76,7 @@ func (r *run) settingsAt(m *member, level int) *tlschange.Settings {
 		return nil
 	}
 	if r.Secure != nil {
-		return new(r.withDoors(r.Secure.settingsAt(m.Origin, level), level))
+		return new(m.withLocalLogins(r.withDoors(r.Secure.settingsAt(m.Origin, level), level), level))
 	}
 	return new(m.Origin.After(level, r.Spec.VerifyEndpoints))
 }

@@ -17,13 +17,14 @@ import (
 
 // SecurePlan is the part of a plan that only the goal Secure has. It is not a part of the plan's hash.
 type SecurePlan struct {
-	Stages    []SecureStage  `json:"stages"`
-	Restarts  int            `json:"restarts" doc:"of single nodes, in all passes"`
-	Quiet     string         `json:"quiet" example:"24h0m0s" doc:"how long clients are watched before each step that could cut them off"`
-	Warnings  []string       `json:"warnings"`
-	Clients   []SecureClient `json:"clients" doc:"seen in the last 30 days"`
-	SecuredBy string         `json:"securedBy,omitempty" doc:"the migration that has already done all these stages"`
-	Roles     []string       `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
+	Stages    []SecureStage    `json:"stages"`
+	Restarts  int              `json:"restarts" doc:"of single nodes, in all passes"`
+	Quiet     string           `json:"quiet" example:"24h0m0s" doc:"how long clients are watched before each step that could cut them off"`
+	Warnings  []string         `json:"warnings"`
+	Clients   []SecureClient   `json:"clients" doc:"seen in the last 30 days"`
+	SecuredBy string           `json:"securedBy,omitempty" doc:"the migration that has already done all these stages"`
+	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
+	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
 }
 
 // SecureStage is one result of securing a ring.
@@ -118,7 +119,7 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 			}
 		}
 	}
-	v.Warnings = append([]string{}, r.warnings(f, v.Restarts)...)
+	v.Warnings = append(append([]string{}, p.Outages...), r.warnings(f, v.Restarts)...)
 	cluster, err := protection.ReadCluster(ctx, q, r.Spec.Cluster, now)
 	if err != nil {
 		return nil, err
@@ -192,19 +193,15 @@ func (r *run) warnings(f facts, restarts int) (out []string) {
 			out = append(out, text)
 		}
 	}
-	s, sizes := r.Secure, map[string]int{}
-	for _, n := range f.nodes {
-		sizes[n.Datacenter]++
-	}
-	warn(s.Alone && restarts > 0, "the ring has one node, so each restart is an outage")
+	s := r.Secure
 	warn(r.firstPass() == 0 && restarts > 0, "pass 0 does not wait for clients: any that rely on a weakened node lose their access")
 	warn(s.RetiresAgain, "the role cassandra is retired again at once: any client that uses it loses its access")
 	warn(!s.Alone && s.runs(StageLogins) && s.skips(StageReplication),
-		"unless system_auth has three replicas, logins fail while a node restarts")
+		"unless system_auth is replicated in each data centre, each restart is an outage for some logins")
 	for _, m := range r.members {
 		n := f.node(m.node)
-		warn(!s.Alone && restarts > 0 && sizes[n.Datacenter] < 3,
-			"%s has fewer than three nodes, so logins and quorum queries there can fail while one restarts or is down", n.Datacenter)
+		warn(s.runs(StageLogins) && !f.isInSmallDatacenter(m.node) && protection.LoginsNeedQuorum(m.Origin.AuthReads, n.Version),
+			"logins need two of three replicas, so two nodes down can be an outage even at ONE (docs/guides/secure.md#small-data-centres)")
 		warn(!s.Alone && s.runs(StageCertificates) && m.Origin.HasLogins() && !m.Origin.Client.AcceptsTLS(),
 			"CSM can replicate system_auth only after pass 1; with fewer than three replicas, logins fail during that pass")
 		warn(!m.Weakened && slices.ContainsFunc(n.Migration.GetProofs().GetProofs(), isLostAuditLog),

@@ -41,7 +41,8 @@ func Module() state.Module {
 		Migrations: []state.Migration{{Number: nodetarget.Since, SQL: schema + nodetarget.Schema,
 			Opens: "migrations of running rings to mutual TLS (csm migration)"}},
 		Alterations: []state.Alteration{{Number: schemaPeerGates, Opens: "migrations that go back from the settings that the nodes run"},
-			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"}},
+			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"},
+			{Number: schemaLocalLogins, Opens: "logins that survive the loss of one of two nodes (csm cluster secure --add local-logins)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)

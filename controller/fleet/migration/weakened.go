@@ -37,7 +37,7 @@ func (r *run) markWeakened(f facts) {
 		running := cmp.Or(runningSettings(f.node(m.node)), file)
 		switch {
 		case len(file.Lacks(f.required)) > 0:
-			m.Origin, m.Done = running.Raised(f.required, f.model), false
+			m.Origin, m.Done = f.inheritAuthReads(m.node, running.Raised(f.required, f.model)), false
 		case len(running.Lacks(f.required)) > 0: // the file was repaired too late
 			m.Done = false
 		}

@@ -24,6 +24,23 @@ func defineFinding(code, doc string) *health.Kind {
 
 var restartFails = defineFinding("restart-fails", "Cassandra could not load a store at its next start.")
 
+// The results of the agent's self-checks.
+var (
+	ownPortUnreachable = health.Define(health.Kind{Type: "own-port-unreachable", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckCassandra, Doc: "Cassandra no longer reaches its own internode port, so repairs and TRUNCATE fail."})
+	datacenterUnreachable = health.Define(health.Kind{Type: "datacenter-unreachable", Scope: health.Node, Severity: health.Warning,
+		Advice: true, Check: health.CheckCassandra, Doc: "Cassandra no longer reaches any other node of a data centre."})
+	_ = health.Define(health.Kind{Type: "name-not-certified", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckCassandra, Causes: []*health.Kind{ownPortUnreachable, datacenterUnreachable},
+		Doc: "Cassandra verifies a host name that the certificate there lacks."})
+	_ = health.Define(health.Kind{Type: "queries-fail", Scope: health.Node, Severity: health.Error,
+		Check: health.CheckCassandra, Doc: "Cassandra runs, but no longer answers the agent's login or its query."})
+	_ = health.Define(health.Kind{Type: "agent-login-lost", Scope: health.Node, Severity: health.Warning, Advice: true,
+		Check: health.CheckCassandra, Doc: "Cassandra no longer accepts the agent's password."})
+	_ = health.Define(health.Kind{Type: "schema-differs", Scope: health.Node, Severity: health.Warning, Advice: true,
+		Check: health.CheckCassandra, Doc: "Cassandra no longer has the same schema as most other members."})
+)
+
 var (
 	_ = defineFinding("address-not-certified", "The node's certificate lacks an address that the node now uses.")
 	_ = defineFinding("address-unknown", "cassandra.yaml names an interface or host that gives no address.")

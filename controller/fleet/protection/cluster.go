@@ -32,6 +32,9 @@ type Node struct {
 	Name               string
 	Connected, Running bool
 	Facts              *agentv1.MigrationFacts
+	// Version is Cassandra's. Only ReadCluster sets it, and DatacenterSize.
+	Version        string
+	DatacenterSize int
 }
 
 // ReadCluster reads the declaration and the reports of a cluster.
@@ -50,10 +53,11 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 	if err != nil {
 		return c, fmt.Errorf("read the nodes of %s: %w", name, err)
 	}
+	nodes = slices.DeleteFunc(nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
+
+	sizes := DatacenterSizes(nodes)
 	for _, n := range nodes {
-		if n.Incarnation > 0 && n.Agent != record.Revoked {
-			c.Nodes = append(c.Nodes, Node{n.Node, n.Connected, n.Running, n.Migration})
-		}
+		c.Nodes = append(c.Nodes, Node{n.Node, n.Connected, n.Running, n.Migration, n.Version, sizes[n.Node]})
 	}
 	return c, nil
 }
@@ -92,6 +96,7 @@ func (c Cluster) strongest() (best tlschange.Settings) {
 			best = *s
 		}
 	}
+	best.AuthReads = "" // only a migration chooses it, and earlier controllers do not see it
 	return best
 }
 

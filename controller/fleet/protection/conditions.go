@@ -33,9 +33,10 @@ var (
 
 // Conditions returns the problems that all nodes of the cluster share.
 func (c Cluster) Conditions() (out []health.Condition) {
+	out = c.loginConditions()
 	required := c.Required()
 	if len(required) == 0 {
-		return nil
+		return out
 	}
 	id := resource.Last(c.Name)
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -39,6 +40,8 @@ type Sources struct {
 
 	Clusters *fleet.Fleet
 	Issuers  *authority.Authorities
+
+	HostNames hostnames.Judge
 }
 
 // pageSize is the page size for reading the inventory. Only one page of raw certificates is in memory at a time.
@@ -47,13 +50,22 @@ const pageSize = 1000
 // Cluster reports on the cluster with the given full name, as of now. A CA certificate that is on every node is parsed
 // only once.
 func (s Sources) Cluster(ctx context.Context, cluster string, now time.Time) (readiness.Report, error) {
-	report, err := s.buildReport(ctx, cluster, "", now)
+	nodes, err := s.readNodes(ctx, cluster, "")
+	if err != nil {
+		return readiness.Report{}, err
+	}
+
+	report := judge(nodes, now)
+	if err := s.addHostNames(ctx, nodes, &report); err != nil {
+		return readiness.Report{}, err
+	}
+
 	for _, n := range report.Nodes {
 		for i, f := range n.Findings {
 			n.Findings[i].Remedy = health.Qualify(cluster, f.Remedy)
 		}
 	}
-	return report, err
+	return report, nil
 }
 
 // buildReport builds the report for the case that authority signs the next certificates. An empty authority selects the cluster's.
@@ -62,13 +74,16 @@ func (s Sources) buildReport(ctx context.Context, cluster, authority string, now
 	if err != nil {
 		return readiness.Report{}, err
 	}
+	return judge(nodes, now), nil
+}
 
+func judge(nodes []readiness.Node, now time.Time) readiness.Report {
 	for _, n := range nodes {
 		for _, f := range n.Instance.GetFindings() {
 			f.Severity = nodehealth.FindingSeverity(f.Code, f.Severity)
 		}
 	}
-	return readiness.Judge(nodes, now), nil
+	return readiness.Judge(nodes, now)
 }
 
 // readNodes joins the facts of each node with its inventory.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -25,7 +26,7 @@ const (
 )
 
 // ControllerDriver is the driver name of the controllers' own CQL sessions.
-const ControllerDriver = "csm-controller"
+const ControllerDriver = cql.ControllerDriverName
 
 // Client stands for all CQL connections to a cluster from one address with the same user, driver and protocol versions.
 type Client struct {

@@ -2,22 +2,17 @@ package forecast
 
 import (
 	"context"
-	"crypto/rand"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
-	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rehearsal"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
-	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -109,15 +104,6 @@ func isRefusal(f *fault.Error) bool {
 		slices.Contains([]string{"no-issuer", "issuer-expiring", "signer"}, f.Reason)
 }
 
-// rehearsalCSR stands in for an agent's request. Its key is of the type that agents generate, and is never certified.
-var rehearsalCSR = sync.OnceValues(func() ([]byte, error) {
-	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	return certificate.NewRequest(key, certificate.Names{})
-})
-
 // rehearse passes the request that the node's agent will make through the checks of issuance.
 func (f *Forecaster) rehearse(ctx context.Context, e *evidence) error {
 	s, n, at := e.store, e.node, later(e.store.due, e.now)
@@ -125,20 +111,12 @@ func (f *Forecaster) rehearse(ctx context.Context, e *evidence) error {
 	if err != nil {
 		return err
 	}
-	domain, err := f.Authorities.TrustDomain(ctx)
+	r, err := rehearsal.Renewal{Node: n.Name, UID: n.UID, Incarnation: n.Incarnation, Authority: s.authority, Region: s.region,
+		Store: resource.Last(s.name), Names: n.Names}.Request(ctx, f.Authorities)
 	if err != nil {
 		return err
 	}
-	r := issuance.Request{RequestID: "rehearsal", Actor: identity.AgentID(domain, n.UID, n.Incarnation).String(),
-		Tenant: resource.Segment(n.Name, "tenants"), Authority: s.authority, Region: s.region, Template: fleet.TemplateNode,
-		Node: n.Name, Incarnation: n.Incarnation, Store: resource.Last(s.name)}
-	if r.CSR, err = rehearsalCSR(); err != nil {
-		return err
-	}
-	if r.Names, err = n.Names.Certificate(); err != nil {
-		return err
-	}
-	r.Names.URIs = []string{identity.NodeID(domain, r.Tenant, resource.Last(n.Cluster), resource.Last(n.Name)).String()}
+
 	e.issuerEnd = issuerEnd
 	e.newNotAfter, err = f.Issuance.Rehearse(ctx, r, at, issuer, issuerEnd)
 	return err

@@ -3,23 +3,20 @@ package gatewayapi
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
-	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rehearsal"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/stored/storedapi"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
-	"github.com/cassandra-security-manager/csm/shared/identity"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -121,38 +118,28 @@ func (s *service) rehearse(ctx context.Context, g gateway.Gateway, ring gateway.
 
 // futureRequests returns the requests that the gateway and each node will make once the gateway exists.
 func (s *service) futureRequests(ctx context.Context, g gateway.Gateway, ring gateway.Ring) ([]issuance.Request, error) {
-	csr, err := throwawayCSR()
+	csr, err := rehearsal.CSR()
 	if err != nil {
 		return nil, err
 	}
-	domain, err := s.Authorities.TrustDomain(ctx)
-	if err != nil {
-		return nil, err
-	}
+
 	all := []issuance.Request{metadataRequest(g, ring, csr, rest.Actor(ctx))}
 	for _, n := range ring.Nodes {
-		r := issuance.Request{RequestID: "rehearsal", Actor: identity.AgentID(domain, n.UID, n.Incarnation).String(),
-			Tenant: all[0].Tenant, Authority: ring.Authority, Region: ring.Region, Template: fleet.TemplateNode, CSR: csr,
-			Node: n.Name, Incarnation: n.Incarnation, Store: cmp.Or(n.Store, "node")}
-		names, err := state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (nodenames.Names, error) {
-			return n.Names.WithShared(ctx, q, g.Cluster, r.Store)
+		renewal := rehearsal.Renewal{Node: n.Name, UID: n.UID, Incarnation: n.Incarnation, Authority: ring.Authority, Region: ring.Region,
+			Store: cmp.Or(n.Store, "node")}
+		renewal.Names, err = state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (nodenames.Names, error) {
+			return n.Names.WithShared(ctx, q, g.Cluster, renewal.Store)
 		})
 		if err != nil {
 			return nil, err
 		}
-		uri := identity.NodeID(domain, r.Tenant, resource.Last(g.Cluster), resource.Last(n.Name)).String()
-		if r.Names, err = certificate.ParseNames(append(slices.Clip(names.DNS), g.Host), names.IPs, []string{uri}); err != nil {
+
+		renewal.Names.DNS = append(slices.Clip(renewal.Names.DNS), g.Host)
+		r, err := renewal.Request(ctx, s.Authorities)
+		if err != nil {
 			return nil, err
 		}
 		all = append(all, r)
 	}
 	return all, nil
-}
-
-func throwawayCSR() ([]byte, error) {
-	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
-	if err != nil {
-		return nil, err
-	}
-	return certificate.NewRequest(key, certificate.Names{})
 }

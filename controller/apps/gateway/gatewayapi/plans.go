@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rehearsal"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -44,7 +45,7 @@ func (s *service) describeHost(ctx context.Context, typed string, p *plan.Plan) 
 	if err != nil {
 		return err
 	}
-	csr, err := throwawayCSR()
+	csr, err := rehearsal.CSR()
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -24,8 +25,8 @@ var permissions = rest.Permissions{
 }
 
 // Feature returns the routes, the loop, the condition and the metrics of migrations.
-func Feature(env feature.Env, readRoles migration.RoleReader, writeRoles migration.RoleWriter) feature.Feature {
-	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles}
+func Feature(env feature.Env, hostNames hostnames.Judge, readRoles migration.RoleReader, writeRoles migration.RoleWriter) feature.Feature {
+	m := migration.Migrations{Store: env.Store, Log: env.Log, Clock: env.Clock, ReadRoles: readRoles, HostNames: hostNames}
 	return feature.Feature{Permissions: permissions, Events: migration.Events, Diagnose: m.Waits,
 		Routes:     func(a *rest.API) { api{a, m, writeRoles}.routes() },
 		Conditions: func(ctx context.Context) ([]health.Condition, error) { return conditions(ctx, m) },

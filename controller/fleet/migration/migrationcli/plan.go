@@ -120,6 +120,9 @@ func planText(p api.MigrationPlan, start string) string {
 			fmt.Fprintf(&b, "  %s%s", strings.Join(nodes[text], ", "), text)
 		}
 	}
+	for _, outage := range p.Outages {
+		fmt.Fprintf(&b, "warning: %s\n", ui.OneLine(outage))
+	}
 	for _, x := range p.Blockers {
 		fmt.Fprintf(&b, "blocked: %s\n", strings.TrimSuffix(x.Message+"; "+x.Remedy, "; "))
 	}

@@ -52,7 +52,7 @@ func Secure(a *cli.App) *cobra.Command {
 		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --quiet-period 168h"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out this stage of the plan, and those that need it")
-	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan only offers: nodes-only, endpoints, jmx or post-quantum")
+	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan only offers: nodes-only, endpoints, jmx, post-quantum or local-logins")
 	flags.StringVar(&x.body.Quiet, "quiet-period", "", "how long clients are watched before a stage (default 24h; 0s for one unused node)")
 	flags.StringArrayVar(&x.body.Windows, "window", nil, "maintenance window in which nodes restart, UTC: 'Mon-Fri 01:00-05:00'")
 	x.addFlags(c)
@@ -190,10 +190,8 @@ func (x *securing) resumeOrStart() (err error) {
 }
 
 func (x *securing) start(p api.MigrationPlan) (err error) {
-	for _, n := range x.names {
-		if err := n.Set(x.Session); err != nil {
-			return err
-		}
+	if err := x.setNames(p); err != nil {
+		return err
 	}
 	x.m, x.raw, err = cli.Send(x.Session, op.SecureMigration(x.cluster, api.SecureStart{Skip: x.body.Skip, Add: x.body.Add, Quiet: x.body.Quiet,
 		Windows: x.body.Windows, PlanHash: p.PlanHash, Reason: x.Reason}))

@@ -184,6 +184,11 @@ type AddCrossCertificateRequest struct {
 	Serve     *bool  `json:"serve,omitzero"`     // Cassandra nodes send it from their next renewal on; no truststore changes
 }
 
+type AddedHostNames struct {
+	DNS  []string `json:"dns"`
+	Node string   `json:"node"`
+}
+
 type AgentView struct {
 	Arch           string    `json:"arch,omitzero"`
 	Connected      bool      `json:"connected"`           // its stream is open, and the controller that holds it answers
@@ -2323,7 +2328,8 @@ type MigrationPlan struct {
 	Blockers []Reason      `json:"blockers,omitzero"` // the migration cannot start until these are corrected
 	Cluster  string        `json:"cluster"`
 	Goal     string        `json:"goal"`
-	Passes   []PlannedPass `json:"passes"` // empty if the ring has reached the goal
+	Outages  []string      `json:"outages,omitzero"` // which clients are not served while a node restarts; secure.warnings has them too
+	Passes   []PlannedPass `json:"passes"`           // empty if the ring has reached the goal
 	PlanHash string        `json:"planHash"`
 	Secure   *SecurePlan   `json:"secure,omitzero"` // only for the goal secure
 }
@@ -3869,13 +3875,14 @@ type SecureClient struct {
 }
 
 type SecurePlan struct {
-	Clients   []SecureClient `json:"clients"`            // seen in the last 30 days
-	Quiet     string         `json:"quiet"`              // how long clients are watched before each step that could cut them off
-	Restarts  int64          `json:"restarts"`           // of single nodes, in all passes
-	Roles     []string       `json:"roles,omitzero"`     // the roles that the ring has, if CSM can read them
-	SecuredBy string         `json:"securedBy,omitzero"` // the migration that has already done all these stages
-	Stages    []SecureStage  `json:"stages"`
-	Warnings  []string       `json:"warnings"`
+	Clients   []SecureClient   `json:"clients"`            // seen in the last 30 days
+	HostNames []AddedHostNames `json:"hostNames,omitzero"` // add these to the names of the nodes before the start
+	Quiet     string           `json:"quiet"`              // how long clients are watched before each step that could cut them off
+	Restarts  int64            `json:"restarts"`           // of single nodes, in all passes
+	Roles     []string         `json:"roles,omitzero"`     // the roles that the ring has, if CSM can read them
+	SecuredBy string           `json:"securedBy,omitzero"` // the migration that has already done all these stages
+	Stages    []SecureStage    `json:"stages"`
+	Warnings  []string         `json:"warnings"`
 }
 
 type SecureProgress struct {

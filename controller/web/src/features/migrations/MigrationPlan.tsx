@@ -37,7 +37,7 @@ export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'no
   )
 }
 
-export function MigrationPlan({ plan: { blockers, passes, secure } }: { plan: Schemas['MigrationPlan'] }) {
+export function MigrationPlan({ plan: { blockers, outages, passes, secure } }: { plan: Schemas['MigrationPlan'] }) {
   if (secure?.securedBy)
     return (
       <>
@@ -62,7 +62,7 @@ export function MigrationPlan({ plan: { blockers, passes, secure } }: { plan: Sc
           .filter(({ loses }) => loses?.length)
           .map(({ node, loses }) => ({ message: `The restart of ${lastId(node)} turns off ${loses?.join(', ')}` }))}
       />
-      <Findings findings={secure?.warnings?.map((message) => ({ message }))} />
+      <Findings findings={(secure?.warnings ?? outages)?.map((message) => ({ message }))} />
       {byHand.length > 0 && (
         <Notice tone="warn" title={`You edit or restart ${someOf(byHand)} yourself`}>
           <Text>

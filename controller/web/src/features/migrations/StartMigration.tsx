@@ -78,7 +78,7 @@ export function StartMigration({
   )
 }
 
-const doors = ['nodes-only', 'endpoints', 'jmx', 'post-quantum']
+const doors = ['nodes-only', 'endpoints', 'jmx', 'post-quantum', 'local-logins']
 const optionalStages = ['replication', 'superuser', 'logins', 'permissions', 'audit', 'retire', ...doors]
 
 export function Secure({ cluster, primary }: { cluster: string; primary?: boolean }) {

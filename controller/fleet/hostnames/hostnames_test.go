@@ -1,0 +1,76 @@
+package hostnames_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/hostnames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// twoNodes returns n1 at 10.0.0.1 and n2 at 10.0.0.2, which has the name db2. n1 dials a name that leads to addresses.
+func twoNodes(name string, addresses ...string) (nodes []hostnames.Node) {
+	for i := 1; i <= 2; i++ {
+		address := fmt.Sprint("10.0.0.", i)
+		nodes = append(nodes, hostnames.Node{Name: fmt.Sprint("n", i), Names: nodenames.Names{IPs: []string{address}},
+			Instance: &agentv1.InstanceFacts{ListenAddress: address, BroadcastAddress: address, RpcAddress: fmt.Sprint("10.9.0.", i)}})
+	}
+
+	nodes[1].Names.DNS = []string{"db2"}
+	nodes[0].Instance.Migration = &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{HostNames: &agentv1.HostNameFacts{
+		Names: []*agentv1.HostName{{Name: name, Addresses: addresses, Dialled: true}}}}}
+	return nodes
+}
+
+func lookup(_ context.Context, _, name string) ([]netip.Addr, error) {
+	address, known := map[string]string{"db1": "10.0.0.1", "seed": "10.0.0.2", "bank": "10.5.0.1", "cql": "10.9.0.1", "debian": "127.0.1.1"}[name]
+	if !known {
+		return nil, errors.New("no such host")
+	}
+	return []netip.Addr{netip.MustParseAddr(address)}, nil
+}
+
+func TestANodeGetsOnlyItsOwnNames(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		addresses []string
+		want      []string
+	}{
+		{"db1", []string{"10.0.0.1"}, []string{"n1 confirmed"}},
+		{"seed", []string{"10.0.0.2"}, []string{"n2 confirmed"}},
+		{"db2", []string{"10.0.0.2"}, nil},
+		{"former-seed", []string{"10.0.0.3"}, nil},
+		{"private", []string{"10.0.0.1"}, []string{"n1 unconfirmed"}},
+		{"debian", []string{"10.0.0.1"}, []string{"n1 unconfirmed"}},
+		{"cql", []string{"10.9.0.1"}, []string{"n1 unconfirmed"}},
+		{"bank", []string{"10.0.0.1"}, []string{"n1 the controller resolves bank to 10.5.0.1, which is no address of n1"}},
+		{"db2", []string{"10.0.0.1"}, []string{"n1 db2 is a name of n2"}},
+		{"all", []string{"10.0.0.1", "10.0.0.2"}, []string{"n1 all leads to several nodes", "n2 all leads to several nodes"}},
+		{"db_1", []string{"10.0.0.1"}, []string{"n1 Java cannot verify the name db_1"}},
+		{"*.example", []string{"10.0.0.1"}, []string{"n1 Java cannot verify the name *.example"}},
+	} {
+		missing := hostnames.Find(twoNodes(c.name, c.addresses...))
+		if err := (hostnames.Judge{Lookup: lookup}).Confirm(t.Context(), missing); err != nil {
+			t.Fatal(err)
+		}
+
+		var got []string
+		for _, m := range missing {
+			verdict := "unconfirmed"
+			if m.Refusal != "" {
+				verdict = m.Refusal
+			} else if m.Confirmed {
+				verdict = "confirmed"
+			}
+			got = append(got, m.Node.Name+" "+verdict)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s at %v: got %q, want %q", c.name, c.addresses, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,157 @@
+package migration_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// inDatacenters returns a ring with one node in each of the named data centres, which reads roles at level.
+func inDatacenters(t *testing.T, origin tlschange.Settings, level string, datacenters ...string) *ring {
+	origin.AuthReads = level
+	r := toSecure(t, len(datacenters), origin)
+	for i, n := range r.nodes {
+		n.Instance.Datacenter = datacenters[i]
+	}
+	r.turn()
+	return r
+}
+
+func (r *ring) secureAll() {
+	r.t.Helper()
+	r.start()
+	r.answer()
+	r.answer()
+	r.until(migration.Done)
+}
+
+func (r *ring) readRolesAt(want ...string) {
+	r.t.Helper()
+	var got []string
+	for _, n := range r.nodes {
+		got = append(got, n.running.AuthReads)
+	}
+	if !slices.Equal(got, want) {
+		r.t.Errorf("levels: got %q, want %q", got, want)
+	}
+}
+
+func (r *ring) reportsThatLoginsNeedBoth() bool {
+	r.t.Helper()
+	c, err := state.Read(r.t.Context(), r.Store, func(ctx context.Context, q state.Querier) (protection.Cluster, error) {
+		return protection.ReadCluster(ctx, q, r.spec.Cluster, r.Clock.Now())
+	})
+	r.must(err)
+	return slices.ContainsFunc(c.Conditions(), func(c health.Condition) bool { return c.Type == "logins-need-both-nodes" })
+}
+
+func announcesLoginOutage(p migration.MigrationPlan, remedy string) bool {
+	return slices.ContainsFunc(p.Outages, func(text string) bool { return strings.HasPrefix(text, "outage: ") && strings.Contains(text, remedy) })
+}
+
+const one, quorum = authreads.OneReplica, authreads.Default
+
+func TestOnlySmallDatacentersReadOneReplica(t *testing.T) {
+	r := inDatacenters(t, stock, quorum, "dc1", "dc1", "dc1", "dc2", "dc2", "dc3")
+	if p := r.plan(); p.Secure.Restarts != 18 || announcesLoginOutage(p, "") {
+		t.Errorf("got %d restarts and %q, want 18 and no outage of logins", p.Secure.Restarts, p.Outages)
+	}
+
+	r.secureAll()
+	r.readRolesAt(quorum, quorum, quorum, one, one, one)
+	if r.reportsThatLoginsNeedBoth() {
+		t.Error("got logins-need-both-nodes, want no such condition")
+	}
+
+	for datacenter, want := range map[string]string{"dc2": "", "dc3": one} {
+		n := r.join(stock)
+		n.Instance.Datacenter, n.down = datacenter, true
+		r.turn()
+
+		target, _, err := r.w.Fleet.Target(t.Context(), n.Node)
+		r.must(err)
+		if got := target.Protection.Model.AuthReads; got != want {
+			t.Errorf("a new node of %s: got %q, want %q", datacenter, got, want)
+		}
+	}
+}
+
+func TestACloudsSnitchHidesNoSmallDatacenter(t *testing.T) {
+	r := inDatacenters(t, stock, quorum, "", "", "", "")
+	for i, members := range []uint32{3, 3, 3, 1} {
+		r.nodes[i].facts.Doors = &agentv1.DoorFacts{DatacenterMembers: members}
+	}
+	r.turn()
+
+	r.secureAll()
+	r.readRolesAt(quorum, quorum, quorum, one)
+}
+
+func TestTwoNodesWithoutLocalLoginsAreAnOutageUntilTheyAreAdded(t *testing.T) {
+	r := inDatacenters(t, stock, quorum, "dc1", "dc1")
+	r.spec.Skip = []string{migration.StageLocalLogins}
+	if p := r.plan(); !announcesLoginOutage(p, "--add local-logins") {
+		t.Errorf("outages: got %q, want that of logins", p.Outages)
+	}
+
+	r.secureAll()
+	if !r.reportsThatLoginsNeedBoth() {
+		t.Error("got no condition, want logins-need-both-nodes")
+	}
+
+	r.spec = migration.Spec{Cluster: r.spec.Cluster, Goal: migration.Restart}
+	if p := r.plan(); !announcesLoginOutage(p, "during each restart") {
+		t.Errorf("outages of a rolling restart: got %q, want that of logins", p.Outages)
+	}
+
+	r.spec.Goal, r.spec.Skip = migration.Secure, []string{"replication", "superuser"}
+	if got := r.plan().Secure.Restarts; got != 0 {
+		t.Errorf("restarts without --add: got %d, want 0", got)
+	}
+
+	r.spec.Add, r.restarts = []string{migration.StageLocalLogins}, nil
+	r.start()
+	r.until(migration.Done)
+	r.restarted("n1 n2")
+	r.readRolesAt(one, one)
+	if r.reportsThatLoginsNeedBoth() {
+		t.Error("got logins-need-both-nodes, want it gone")
+	}
+
+	r.must(r.set(migration.Back, nil, nil))
+	r.until(migration.RolledBack)
+	r.readRolesAt(quorum, quorum)
+}
+
+func TestExistingLoginsReadOneReplicaBeforeTheSecondIsAdded(t *testing.T) {
+	origin := stock
+	origin.Authenticator = tlschange.Passwords
+	r := inDatacenters(t, origin, quorum, "dc1", "dc1")
+
+	r.start()
+	r.until("needs your passwords")
+	r.readRolesAt(one, one)
+}
+
+func TestThePlanSaysWhyItCannotChangeTheLevel(t *testing.T) {
+	for level, want := range map[string]string{"": "upgrade the agent of n1", "QUORUM": "sets auth_read_consistency_level to QUORUM"} {
+		r := inDatacenters(t, stock, level, "dc1", "dc1")
+
+		p := r.plan()
+		if got := stageState(p, migration.StageLocalLogins); got != "absent" {
+			t.Errorf("level %q: got the stage %s, want it absent", level, got)
+		}
+		if !announcesLoginOutage(p, want) {
+			t.Errorf("level %q: got %q, want an outage with %q", level, p.Outages, want)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+package protection
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/authreads"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var loginsNeedBoth = health.Define(health.Kind{Type: "logins-need-both-nodes", Scope: health.Cluster, Severity: health.Warning,
+	Advice: true, Check: health.CheckCassandra,
+	Doc: "A data centre of two nodes reads roles at a quorum, so it answers no query while one node is down."})
+
+// LoginsNeedQuorum reports whether a Cassandra of this version needs more than one replica to answer a login. Releases before 4.1
+// lack the option, and read one replica.
+func LoginsNeedQuorum(level, version string) bool {
+	v, known := release.Parse(version)
+	isOld := known && v.Before(release.Release{Major: 4, Minor: 1})
+	return !isOld && level != authreads.OneReplica && level != "ONE"
+}
+
+// DatacenterSizes returns, for each node, the number of nodes in its data centre.
+func DatacenterSizes(nodes []move.Standing) map[string]int {
+	counts := map[string]int{}
+	for _, n := range nodes {
+		counts[n.Datacenter]++
+	}
+
+	sizes := map[string]int{}
+	for _, n := range nodes {
+		sizes[n.Node] = counts[n.Datacenter]
+		if n.Datacenter == "" { // only the running Cassandra knows what a cloud's snitch says
+			sizes[n.Node] = cmp.Or(int(n.Migration.GetDoors().GetDatacenterMembers()), counts[""])
+		}
+	}
+	return sizes
+}
+
+// loginConditions outlasts a rollback, because the second replica of system_auth does.
+func (c Cluster) loginConditions() []health.Condition {
+	at := slices.IndexFunc(c.Nodes, func(n Node) bool {
+		s := n.running()
+		return n.DatacenterSize == 2 && s != nil && s.HasLogins() && LoginsNeedQuorum(s.AuthReads, n.Version)
+	})
+	if at < 0 || c.Declared.Time == 0 {
+		return nil
+	}
+
+	condition := loginsNeedBoth.On(c.Name, "%s reads roles at a quorum of two replicas, so the loss of the other node is an outage at any consistency level",
+		c.Nodes[at].id())
+	if len(c.Required()) == 0 {
+		return []health.Condition{condition.Do("set " + authreads.Key + ": " + authreads.OneReplica + " on both nodes, and restart them")}
+	}
+	return []health.Condition{condition.Fix("{} ends that with one rolling restart", "csm cluster secure "+resource.Last(c.Name)+" --add local-logins")}
+}
+
+// TargetFor returns what one node's agent is told. Only a node that has yet to start in a small data centre inherits the level at
+// which the others read roles. A third node must not: it would refuse logins until its new replica is repaired.
+func TargetFor(ctx context.Context, q state.Querier, cluster, node string, now time.Time) (*agentv1.ProtectionTarget, error) {
+	declared, err := Read(ctx, q, cluster)
+	if err != nil || declared.Model.AuthReads != authreads.OneReplica {
+		return declared.Target(), err
+	}
+
+	var isRunning bool
+	if err := q.QueryRowContext(ctx, `SELECT running FROM nodes WHERE name = ?`, node).Scan(&isRunning); err != nil {
+		return nil, fmt.Errorf("read the state of %s: %w", node, err)
+	}
+
+	var c Cluster
+	if !isRunning { // so that a change in a large ring does not read all nodes for each
+		if c, err = ReadCluster(ctx, q, cluster, now); err != nil {
+			return nil, err
+		}
+	}
+
+	inherits := func(n Node) bool { return n.Name == node && n.DatacenterSize <= authreads.SmallDatacenter }
+	if !slices.ContainsFunc(c.Nodes, inherits) {
+		declared.Model.AuthReads = ""
+	}
+	return declared.Target(), nil
+}
