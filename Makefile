@@ -305,7 +305,7 @@ drill-rotation: ## replace the root of a real ring of two data centres under loa
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure
-drill-secure: ## secure a stock ring of three under load, past a fallback link and a client without a password
+drill-secure: ## secure a stock ring of three with host names under load, past a fallback link and a client without a password (root)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/securedrill
 	@exec $(BIN)/securedrill -bin $(BIN)
 

@@ -66,7 +66,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 	r := d.load.Stop()
 	d.check(r.Sent > 0 && r.Failed == 0, "%d queries sent at QUORUM, %d failed %v; the driver sent %d of them to a second node",
 		r.Sent, r.Failed, r.Errors, r.Retried)
-	return nil
+	return d.checkWork(ctx)
 }
 
 func (d *drill) firstPass(ctx context.Context) error {

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command securedrill is `make drill-secure`: a real ring of three without TLS or logins is secured under a QUORUM load.
-// A middlebox makes links fall back to plaintext, one client stays in plaintext, one has no password, and the leader is killed.
+// Its nodes have host names. A middlebox makes links fall back to plaintext, one client stays in plaintext, one has no password, and the leader is killed.
 package main
 
 import (
@@ -36,6 +36,10 @@ func main() {
 }
 
 func (d *drill) start(bin, cache string) error {
+	if err := plainring.EnterOwnHosts(); err != nil {
+		return fmt.Errorf("get a hosts file of its own: %w", err)
+	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
@@ -49,9 +53,9 @@ func (d *drill) start(bin, cache string) error {
 	if err != nil {
 		return err
 	}
-	d.say("starting three plaintext nodes, their agents and three controllers; logs stay in " + dir + " if a check fails")
+	d.say("starting three plaintext nodes with host names, their agents and three controllers; logs stay in " + dir + " if a check fails")
 	d.System, err = plainring.Start(ctx, plainring.Options{Dir: dir, Bin: bin, Cache: cache, Nodes: 3, Controllers: 3, Relayed: true,
-		Env: true, Say: d.say})
+		Env: true, HostNames: true, Say: d.say})
 	if err != nil {
 		return err
 	}

@@ -51,6 +51,8 @@ type Options struct {
 	Spares int
 	// RemoteJMX opens JMX to other hosts, with a login.
 	RemoteJMX bool
+	// HostNames puts names in place of the addresses in cassandra.yaml. The program must call EnterOwnHosts first.
+	HostNames bool
 	// Say prints progress.
 	Say func(string)
 }
@@ -138,12 +140,11 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 	}
 	s.stop = append(s.stop, s.Ring.Kill)
 	for _, n := range s.Ring.Nodes {
-		yaml, err := os.ReadFile(n.Config)
-		if err == nil && s.Env {
+		if s.Env {
 			err = n.WriteEnv()
 		}
 		if err == nil && s.Edit != nil {
-			err = os.WriteFile(n.Config, []byte(s.Edit.Replace(string(yaml))), 0o640)
+			err = editFile(n.Config, s.Edit)
 		}
 		if err != nil {
 			return err
@@ -158,6 +159,11 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 		}
 		s.stop = append(s.stop, s.Relay.close)
 		go s.Relay.openWhenListening(ctx)
+	}
+	if s.HostNames {
+		if err := s.useHostNames(); err != nil {
+			return err
+		}
 	}
 	if err := s.Ring.Start(ctx); err != nil {
 		return err
