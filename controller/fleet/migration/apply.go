@@ -83,6 +83,7 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 		OR NOT EXISTS (SELECT 1 FROM clusters WHERE name = ?1 AND created_ms <= ?3)`, r.Spec.Cluster, r.name, r.Created).Scan(&superseded); err != nil {
 		return nil, err
 	}
+	followsLaterRuns := c.Verb == Back && superseded && r.State == Done && a.InForce(schemaUndoInOrder)
 	if c.Verb == Back && r.Ended != 0 {
 		if superseded, err = r.judgeWayBack(a, superseded); err != nil {
 			return nil, err
@@ -94,7 +95,13 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 	a.Touch(state.Updated, r.name)
 	a.Record(controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).
 		With("restart", strings.Join(c.Restart, " ")))
-	return r.advanceAndStore(a, func(f facts) error { return r.applyVerb(f, c) })
+	return r.advanceAndStore(a, func(f facts) error {
+		err := r.applyVerb(f, c)
+		if err == nil && followsLaterRuns {
+			r.skipUndonePasses(f)
+		}
+		return err
+	})
 }
 
 func (r *run) errWrongState(verb, why string) error {

@@ -31,7 +31,7 @@ CREATE TABLE migration_members (
 ) STRICT, WITHOUT ROWID;
 `
 
-// keepMigrations is how many migrations of a cluster the state keeps.
+// keepMigrations is how many migrations of a cluster the state keeps, beside older ones that can still be undone.
 const keepMigrations = 10
 
 // Module returns the tables and commands of this package.
@@ -41,7 +41,8 @@ func Module() state.Module {
 		Migrations: []state.Migration{{Number: nodetarget.Since, SQL: schema + nodetarget.Schema,
 			Opens: "migrations of running rings to mutual TLS (csm migration)"}},
 		Alterations: []state.Alteration{{Number: schemaPeerGates, Opens: "migrations that go back from the settings that the nodes run"},
-			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"}},
+			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"},
+			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)
@@ -141,6 +142,9 @@ func (r *run) write(a *state.Apply) error {
 func pruneOldest(a *state.Apply, cluster string) error {
 	old, err := state.Collect(a.Context(), a.Querier(), state.Text,
 		`SELECT name FROM ring_migrations WHERE cluster = ? ORDER BY started DESC LIMIT -1 OFFSET ?`, cluster, keepMigrations-1)
+	if err == nil {
+		old, err = withoutUndoable(a, cluster, old)
+	}
 	for _, name := range old {
 		for _, rows := range []string{"migration_members WHERE migration", "ring_migrations WHERE name"} {
 			if _, err := a.Exec(`DELETE FROM `+rows+` = ?`, name); err != nil {

@@ -109,6 +109,10 @@ func (r *run) judgeWayBack(a *state.Apply, hasSuccessor bool) (superseded bool, 
 
 	runs, err := readRuns(a.Context(), a.Querier(),
 		`cluster = ?1 AND (end_ms = 0 OR end_ms >= (SELECT created_ms FROM clusters WHERE name = ?1))`, r.Spec.Cluster)
+	if err == nil && a.InForce(schemaUndoInOrder) {
+		return r.judgeUndo(runs, hasSuccessor)
+	}
+
 	last := slices.IndexFunc(runs, (*run).changesSettings)
 	switch {
 	case err != nil || last < 0:

@@ -86,6 +86,9 @@ func picture(m api.Migration) ringview.View {
 		v.Waits = append(v.Waits, ringview.Wait{Code: w.Code, Text: w.Message, Remedy: w.Remedy, Since: w.Since, Until: w.Until})
 	}
 	hand := func(does, verb string) {
+		if !m.EndTime.IsZero() { // it may not be the newest
+			verb += " " + resource.Last(m.Name)
+		}
 		v.Hands = append(v.Hands, ringview.Hand{Does: does, Command: commandFor(m, verb) + " --reason '…'"})
 	}
 	switch m.State {
