@@ -96,5 +96,5 @@ func relaunchAs(ctx context.Context, user, config, launchFile string) error {
 	if err != nil {
 		return err
 	}
-	return relaunch.Restart(ctx, inst.Process.PID, launchFile, inst.Launch.File)
+	return relaunch.Restart(ctx, inst.Process.PID, launchFile, inst.EnvFile())
 }

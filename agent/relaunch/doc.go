@@ -1,4 +1,7 @@
-// Package relaunch restarts a Cassandra that no service manager runs, with the command line and environment that it has.
+// Package relaunch restarts a Cassandra that no service manager runs, with the options that its files give it now.
+//
+// If Apache's bin/cassandra started the process, that script runs again. Otherwise the start command is unknown, so the package
+// repeats the command line with what has changed in cassandra-env.sh. Environment and working directory stay.
 //
 // It acts only on a process of the calling user, because any user can start a process that looks like Cassandra.
 package relaunch

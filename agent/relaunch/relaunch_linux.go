@@ -7,47 +7,75 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-// launch is how a process was started.
+// launch is how a process was started. It is saved as JSON.
 type launch struct {
 	Path, Dir, Output string
 	Args, Env         []string
+	// FromScript are the options that cassandra-env.sh gave at the last restart, without CSM's lines.
+	FromScript []string `json:",omitempty"`
 }
 
 // Restart ends a process and starts it again, detached. It saves the launch in a file, so that a later call with pid 0 can start
-// a Cassandra that is down. options are those that cassandra-env.sh would give it now.
-func Restart(ctx context.Context, pid int, file string, options tlschange.JVM) error {
+// a Cassandra that is down. envFile is the path of cassandra-env.sh.
+func Restart(ctx context.Context, pid int, file, envFile string) error {
+	l, err := readLaunch(file)
+	if err != nil && pid == 0 {
+		return fmt.Errorf("no Cassandra runs, and its command line is not known: %w", err)
+	}
 	if pid != 0 {
-		if err := saveLaunch(pid, file); err != nil {
+		if l, err = launchOf(pid, l.FromScript); err != nil {
 			return err
 		}
 	}
-	var l launch
-	data, err := os.ReadFile(file)
-	if err == nil {
-		err = json.Unmarshal(data, &l)
+
+	// An error in a script must show before Cassandra stops.
+	script, conf := l.startScript(), filepath.Dir(envFile)
+	if script != "" {
+		err = l.tryScript(script, conf)
+	} else {
+		err = l.followEnvFile(ctx, envFile)
 	}
 	if err != nil {
-		return fmt.Errorf("no Cassandra runs, and its command line is not known: %w", err)
+		return err
 	}
+	if err := l.save(file); err != nil {
+		return err
+	}
+
 	if pid != 0 {
 		if err := stop(ctx, pid); err != nil {
 			return err
 		}
 	}
-	l.Args = options.Args(l.Args)
+	if script != "" {
+		return l.runScript(script, conf)
+	}
 	return l.start()
 }
 
-func saveLaunch(pid int, file string) error {
+func readLaunch(file string) (l launch, err error) {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(data, &l)
+	}
+	return l, err
+}
+
+func (l launch) save(file string) error {
+	data, _ := json.Marshal(l) // cannot fail for strings
+	return atomicfile.Replace(file, data, 0o600)
+}
+
+func launchOf(pid int, fromScript []string) (launch, error) {
 	proc := fmt.Sprintf("/proc/%d/", pid)
 	var failed error
 	list := func(name string) []string {
@@ -64,17 +92,13 @@ func saveLaunch(pid int, file string) error {
 		return target
 	}
 	if !strings.Contains(list("status")[0], fmt.Sprintf("\nUid:\t%[1]d\t%[1]d\t", os.Geteuid())) {
-		return fmt.Errorf("process %d does not belong to this user", pid)
+		return launch{}, fmt.Errorf("process %d does not belong to this user", pid)
 	}
-	l := launch{Path: link("exe"), Dir: link("cwd"), Args: list("cmdline"), Env: list("environ")}
+	l := launch{Path: link("exe"), Dir: link("cwd"), Args: list("cmdline"), Env: list("environ"), FromScript: fromScript}
 	if info, err := os.Stat(proc + "fd/1"); err == nil && info.Mode().IsRegular() {
 		l.Output, _ = os.Readlink(proc + "fd/1")
 	}
-	data, err := json.Marshal(l)
-	if err = errors.Join(failed, err); err != nil {
-		return err
-	}
-	return atomicfile.Replace(file, data, 0o600)
+	return l, failed
 }
 
 // stop waits without a limit of its own: Cassandra drains on SIGTERM, and the hook has a timeout.

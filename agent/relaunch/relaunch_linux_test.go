@@ -10,8 +10,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 func must(t *testing.T, err error) {
@@ -42,19 +40,19 @@ func TestARestartedProcessKeepsItsArgumentsEnvironmentAndFolder(t *testing.T) {
 	must(t, cmd.Start())
 
 	saved := filepath.Join(dir, "launch.json")
-	must(t, Restart(t.Context(), awaitStart(), saved, tlschange.JVM{}))
+	must(t, Restart(t.Context(), awaitStart(), saved, ""))
 	second := awaitStart()
 	if written, _ := os.ReadFile(filepath.Join(dir, "pid")); string(written) != fmt.Sprint(second) {
 		t.Errorf("the pid file holds %q, want %d", written, second)
 	}
 
 	must(t, stop(t.Context(), second))
-	must(t, Restart(t.Context(), 0, saved, tlschange.JVM{}))
+	must(t, Restart(t.Context(), 0, saved, ""))
 	awaitStart()
 }
 
 func TestAProcessThatWasNeverSeenCannotBeStarted(t *testing.T) {
-	err := Restart(t.Context(), 0, filepath.Join(t.TempDir(), "launch.json"), tlschange.JVM{})
+	err := Restart(t.Context(), 0, filepath.Join(t.TempDir(), "launch.json"), "")
 	if err == nil || !strings.Contains(err.Error(), "command line is not known") {
 		t.Fatalf("got %v", err)
 	}

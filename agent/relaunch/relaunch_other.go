@@ -5,9 +5,7 @@ package relaunch
 import (
 	"context"
 	"errors"
-
-	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Restart needs the /proc of Linux.
-func Restart(context.Context, int, string, tlschange.JVM) error { return errors.ErrUnsupported }
+func Restart(context.Context, int, string, string) error { return errors.ErrUnsupported }

@@ -1,0 +1,106 @@
+package relaunch
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// isScriptMark recognises the option that each release's cassandra-env.sh adds.
+func isScriptMark(option string) bool { return strings.HasPrefix(option, "-XX:CompileCommandFile=") }
+
+// followEnvFile gives the command line what has changed in cassandra-env.sh, if it has options of that script.
+func (l *launch) followEnvFile(ctx context.Context, path string) error {
+	data, _ := os.ReadFile(path) // a node need not have the script
+	script, none := string(data), tlschange.JVM{}
+	args := none.Args(l.Args)
+
+	if script != "" && slices.ContainsFunc(args, isScriptMark) {
+		options, err := l.evaluate(ctx, none.Script(script), filepath.Dir(path))
+		if err != nil {
+			return fmt.Errorf("run %s: %w", path, err)
+		}
+
+		options = joinPairs(options)
+		args, l.FromScript = merge(joinPairs(args), l.FromScript, options), options
+	}
+
+	l.Args = tlschange.JVMOfScript(script).Args(args)
+	return nil
+}
+
+// evaluate returns the options that a cassandra-env.sh in the folder conf adds to JVM_OPTS.
+func (l launch) evaluate(ctx context.Context, script, conf string) ([]string, error) {
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-s")
+	cmd.Stdin = strings.NewReader("{ JVM_OPTS=\n" + script + "} >&2 </dev/null\nprintf %s \"$JVM_OPTS\"\n")
+	cmd.Dir, cmd.Stderr = l.Dir, os.Stderr
+
+	cmd.Env = []string{"CASSANDRA_CONF=" + conf}
+	if i := slices.IndexFunc(l.Args, jammAgent.MatchString); i >= 0 {
+		cmd.Env = append(cmd.Env, "CASSANDRA_HOME="+jammAgent.FindStringSubmatch(l.Args[i])[1])
+	}
+	cmd.Env = append(cmd.Env, l.Env...) // the last value counts
+
+	out, err := cmd.Output()
+	return strings.Fields(string(out)), err
+}
+
+// joinPairs makes one word of an option such as --add-opens and its value.
+func joinPairs(words []string) (options []string) {
+	for _, word := range words {
+		last := len(options) - 1
+		if last >= 0 && strings.HasPrefix(options[last], "--add-") && !strings.Contains(options[last], "=") {
+			options[last] += "=" + word
+		} else {
+			options = append(options, word)
+		}
+	}
+	return options
+}
+
+// merge applies to a command line the difference between two results of the script. A new option replaces another value of the
+// same setting. Without a previous result it adds only system properties: the script may size the heap differently when it runs alone.
+func merge(args, previous, now []string) []string {
+	added := without(without(now, previous), args)
+	if previous == nil {
+		added = slices.DeleteFunc(added, func(option string) bool { return !strings.HasPrefix(option, "-D") })
+	}
+
+	kept := slices.DeleteFunc(without(args[1:], without(previous, now)), func(arg string) bool {
+		isReplaced := slices.ContainsFunc(added, func(option string) bool { return settingOf(option) == settingOf(arg) })
+		return isReplaced && !slices.Contains(now, arg)
+	})
+
+	// The last value of a setting counts, so new options follow the last property.
+	at := 0
+	for i, arg := range kept {
+		if strings.HasPrefix(arg, "-D") || isScriptMark(arg) {
+			at = i + 1
+		}
+	}
+	return slices.Concat(args[:1], kept[:at], added, kept[at:])
+}
+
+// settingOf returns an option without its value. The two JMX ports are one setting, because the remote one would always win.
+func settingOf(option string) string {
+	if strings.HasPrefix(option, "-Xm") || strings.HasPrefix(option, "-Xss") {
+		return option[:min(len(option), len("-Xmx"))]
+	}
+	if !strings.HasPrefix(option, "-D") && !strings.HasPrefix(option, "-XX:") {
+		return option
+	}
+
+	name, _, _ := strings.Cut(option, "=")
+	return strings.Replace(name, "cassandra.jmx.remote.port", "cassandra.jmx.local.port", 1)
+}
+
+// without returns the options that are not among others.
+func without(options, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(options), func(option string) bool { return slices.Contains(others, option) })
+}
