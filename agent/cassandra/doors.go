@@ -18,8 +18,12 @@ func (i *Instance) EnvFile() string {
 
 // Launch describes the options of the JVM.
 type Launch struct {
-	// File and Running are CSM's lines in cassandra-env.sh now, and when Cassandra started.
+	// File and Running are CSM's lines in cassandra-env.sh now, and when Cassandra started. The JMX record counts as a line.
 	File, Running tlschange.JVM
+	// Lines are those that the script really has.
+	Lines tlschange.JVM
+	// NeedsJMXLine is true if JMX may be open without CSM's line. HasJMXRecord is true if the file of JMXRecordSuffix exists.
+	NeedsJMXLine, HasJMXRecord bool
 	// NoScript says why a line in cassandra-env.sh would have no effect, and NoHybrid why the hybrid group cannot be turned on.
 	NoScript, NoHybrid string
 }
@@ -27,6 +31,9 @@ type Launch struct {
 func (r *reader) launch() {
 	script, err := readBounded(r.inst.EnvFile())
 	l := Launch{File: tlschange.JVMOfScript(string(script)), Running: tlschange.JVMOfArgs(r.args)}
+	l.Lines = l.File
+	r.judgeOwnJMX(&l, tlschange.JVM{}.Script(string(script)))
+
 	hasOption := func(prefix string) bool {
 		return slices.ContainsFunc(r.args, func(arg string) bool { return strings.HasPrefix(arg, prefix) })
 	}
@@ -118,6 +125,9 @@ func (i *Instance) OrdinaryFiles() (keystore, truststore string) {
 	_, truststore = tlschange.SplitPeerFile(i.Internode.truststore)
 	return keystore, truststore
 }
+
+// HasOutboundKeystore reports whether the internode section names a keystore for outgoing links.
+func (i *Instance) HasOutboundKeystore() bool { return i.Internode.namesOutbound }
 
 // PeerTrust returns NoPeerCA for an ordinary store.
 func (s *Store) PeerTrust() tlschange.PeerTrust { return tlschange.PeerTrustOfStore(s.Name) }

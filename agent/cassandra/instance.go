@@ -141,9 +141,11 @@ type Section struct {
 	truststoreSet              bool
 	// inline and inlineTrust are true if the key or the anchors are inline in cassandra.yaml.
 	inline, inlineTrust bool
-	format              keystore.Format
-	blocks              []Finding
-	rsaOnly             bool
+	// namesOutbound is true if the section has the key outbound_keystore.
+	namesOutbound bool
+	format        keystore.Format
+	blocks        []Finding
+	rsaOnly       bool
 }
 
 // Active reports whether the section's port may use TLS: it is enabled, optional or unknown.

@@ -194,6 +194,7 @@ func (x *sectionReader) enabled() {
 				"close it once no 3.x node is left")
 		}
 	}
+	s.namesOutbound = x.m.Has("outbound_keystore")
 	for _, k := range []string{"outbound_keystore", "outbound_keystore_password", "outbound_keystore_password_file"} {
 		// The same value as for incoming links names the same file, as rings with MutualTlsInternodeAuthenticator often do.
 		if x.m.Has(k) && x.m.Text(k, "") != x.m.Text(strings.TrimPrefix(k, "outbound_"), "") {

@@ -135,6 +135,7 @@ func setUp(cmd *cobra.Command, r setup.Request, start, dryRun bool) error {
 		return err
 	}
 	changed := h.Changed() || h.Identity == nil || units.Any() || start && !state.InUse(h.StateFolder())
+	changed = changed || h.HasOutdatedHook()
 	if dryRun {
 		return printJoinState(g, h, changed)
 	}

@@ -75,5 +75,6 @@ func prepareChanges(g *cli.Global, h *setup.Host) {
 	if allowed {
 		_, err := restart.Trusted(h.Path())
 		warn(err)
+		warn(h.RefreshHook())
 	}
 }

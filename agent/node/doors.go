@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -18,6 +19,8 @@ const (
 	jmxClientsEvery = 5 * time.Second
 	jmxClientsFor   = 24 * time.Hour
 	maxJMXClients   = 16
+	// maxObstacle, in bytes, is within the protocol's bound.
+	maxObstacle = 290
 )
 
 // doorFacts says which of the protections that not every node can have are on, and why CSM cannot turn one on.
@@ -27,7 +30,8 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 		return nil
 	}
 
-	f := &agentv1.DoorFacts{}
+	runner := n.migration.runner
+	f := &agentv1.DoorFacts{JmxNeedsNoLine: runner.NeedsNoJMXLine(), HasOutboundKeystore: inst.HasOutboundKeystore()}
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
 	n.mu.Lock()
 	f.InternodeGroup, f.CqlGroup = n.observed.Groups()
@@ -35,21 +39,45 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	n.mu.Unlock()
 
 	noEdit := inst.Launch.NoScript
-	if !n.migration.runner.Site.ManageYAML {
+	if !runner.Site.ManageYAML {
 		noEdit = "the agent may not edit cassandra-env.sh"
 	}
 	if noEdit != "" {
 		noEdit += "; docs/guides/doors.md has the option"
 	}
 
+	noJMX := noEdit
+	if !f.JmxNeedsNoLine {
+		noJMX = cmp.Or(noEdit, runner.WhyNoEnvEdit())
+	}
+
 	f.Doors = []*agentv1.Door{
-		{Name: tlschange.NodesOnly, Obstacle: whyNoPeerCA(inst),
+		{Name: tlschange.NodesOnly, Obstacle: cmp.Or(whyNoPeerCA(inst), runner.WhyNoPeerStores()),
 			Closed: inst.ChecksPeerIdentity() || inst.Loaded != nil && slices.Contains(inst.Loaded.Protections(), tlschange.NodesOnly)},
-		{Name: tlschange.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), n.whyNeedsRemoteJMX(), noEdit)},
-		{Name: tlschange.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, noEdit),
+		{Name: tlschange.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), n.whyNeedsRemoteJMX(), noJMX)},
+		{Name: tlschange.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, n.whyNoBoringSSL(), noEdit, runner.WhyNoEnvEdit()),
 			Closed: tlschange.ResistsQuantum(f.InternodeGroup) && tlschange.ResistsQuantum(f.CqlGroup)},
 	}
+	for _, d := range f.Doors {
+		d.Obstacle = clip.Bytes(d.Obstacle, maxObstacle)
+	}
 	return f
+}
+
+// libraryCheck is what the memory map of a Cassandra process showed.
+type libraryCheck struct {
+	inst    *cassandra.Instance
+	problem string
+}
+
+// whyNoBoringSSL reads the map rarely, because it has a line for each mapped SSTable. A starting process may still load the library.
+func (n *Node) whyNoBoringSSL() string {
+	last, process := &n.migration.library, n.inst.Process
+	wasLoaded := last.inst != nil && last.inst.Process.ID == process.ID && last.problem == ""
+	if !wasLoaded && last.inst != n.inst {
+		*last = libraryCheck{n.inst, n.migration.runner.Site.Read.WhyNoBoringSSL(process.PID)}
+	}
+	return last.problem
 }
 
 func whyNoPeerCA(inst *cassandra.Instance) string {

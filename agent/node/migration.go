@@ -20,6 +20,8 @@ import (
 type migration struct {
 	runner *restart.Runner
 	log    *linklog.Follower
+	// library belongs to the main loop.
+	library libraryCheck
 }
 
 func (n *Node) openMigration() {

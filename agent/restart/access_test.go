@@ -47,3 +47,21 @@ func TestOnlyANewAuditLogWithoutARetentionGetsDailyFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWayBackOutlastsLaterRunsAndTheirRollbacks(t *testing.T) {
+	n := newNode(t, "listen_address: 127.0.0.1\nauthenticator: AllowAllAuthenticator\n", "")
+	n.writeBeside(tlschange.EnvFile, "")
+	open := *n.look().Settings()
+	logins := open
+	logins.Authenticator = tlschange.Passwords
+	audited := logins
+	audited.Access.AuditLog = true
+	hybrid := audited
+	hybrid.JVM.PostQuantum = true
+
+	for i, want := range []tlschange.Settings{logins, audited, hybrid, audited, logins, open} {
+		if err := n.EditFrom(t.Context(), restart.Recall{}, want, password); err != nil {
+			t.Fatalf("edit %d: got %v, want no error", i, err)
+		}
+	}
+}

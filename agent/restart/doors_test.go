@@ -5,6 +5,7 @@ package restart_test
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/restart"
@@ -35,5 +36,43 @@ func TestTheCQLPortKeepsItsStoreOnTheWayToThePeerCAAndBack(t *testing.T) {
 
 	if got, err := os.ReadFile(n.look().EnvFile()); string(got) != script {
 		t.Errorf("cassandra-env.sh: got %q, %v; want %q", got, err, script)
+	}
+}
+
+// nodeWithTLS has more keys in its internode section. KEYS is the path of its keystore.
+func nodeWithTLS(t *testing.T, more string) *node {
+	n := newNode(t, head, "")
+	yaml := head + "server_encryption_options:\n  internode_encryption: all\n  optional: false\n  keystore_password: secret1\n" +
+		"  truststore: TRUST\n  truststore_password: secret1\n" + more
+	paths := strings.NewReplacer("KEYS", tlschange.Quote(n.StoreFolder+"/k"), "TRUST", tlschange.Quote(n.StoreFolder+"/t"))
+	n.must(os.WriteFile(n.Config, []byte(paths.Replace(yaml)), 0o640))
+	return n
+}
+
+func TestTheOutboundKeystoreFollowsTheKeystore(t *testing.T) {
+	n := nodeWithTLS(t, "  keystore: KEYS\n  outbound_keystore: KEYS\n  outbound_keystore_password: secret1\n")
+	before, want := n.yaml(), *n.look().Settings()
+	if got := n.runner.WhyNoPeerStores(); got != "" {
+		t.Errorf("got the obstacle %q, want none", got)
+	}
+
+	for _, step := range []tlschange.PeerTrust{1, 2, 3, 0, 3, 2, 1, 0} {
+		want.Internode.Peers = step
+		n.must(n.EditFrom(t.Context(), restart.Recall{}, want, password))
+		if got := strings.Count(n.yaml(), step.File(n.StoreFolder + "/k")[len(n.StoreFolder):]+`"`); got != 2 {
+			t.Errorf("step %d: got %d keys with its keystore, want 2 in\n%s", step, got, n.yaml())
+		}
+	}
+	if got := n.yaml(); got != before {
+		t.Errorf("the way back: got %q, want %q", got, before)
+	}
+}
+
+func TestAnEditThatCannotMoveTheStoresIsKnownBeforehand(t *testing.T) {
+	n := nodeWithTLS(t, "  keystore: &keys KEYS\nclient_encryption_options:\n  keystore: *keys\n  keystore_password: secret1\n")
+	n.look()
+
+	if got := n.runner.WhyNoPeerStores(); !strings.Contains(got, "anchors") {
+		t.Errorf("got %q, want an obstacle that names anchors", got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/yamledit"
+	"github.com/cassandra-security-manager/csm/internal/peerca"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -37,7 +38,11 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	}
 	want.JVM = have.JVM // those are in another file
 	out := data
-	for _, c := range tlschange.Changes(*have, want, s.paths(inst)) {
+	changes := tlschange.Changes(*have, want, s.paths(inst))
+	if inst.HasOutboundKeystore() && have.Internode.AcceptsTLS() {
+		changes = peerca.WithOutboundKeystore(changes)
+	}
+	for _, c := range changes {
 		if c.Password {
 			if c.To = passwordFor(inst, data, out, c, password); c.To == "" {
 				continue

@@ -41,6 +41,8 @@ type Host interface {
 	Remember(ctx context.Context, digest string) error
 	// CheckWrite returns an error if an edit could not replace cassandra.yaml.
 	CheckWrite(ctx context.Context) error
+	// CheckEnv does the same for cassandra-env.sh.
+	CheckEnv(ctx context.Context) error
 	// Restore puts the copy back, if the copy has the settings.
 	Restore(ctx context.Context, want tlschange.Settings) error
 	// Restart runs the hook to its end.
@@ -49,7 +51,7 @@ type Host interface {
 
 // request deliberately has no field for a path, a program or free text.
 type request struct {
-	// Do is "edit", "remember", "check", "restore" or "restart". Instance selects a Site by its Config.
+	// Do is "edit", "remember", "check", "check-env", "restore" or "restart". Instance selects a Site by its Config.
 	Do       string             `json:"do"`
 	Instance string             `json:"instance"`
 	Settings tlschange.Settings `json:"settings"`
@@ -75,6 +77,8 @@ func Serve(ctx context.Context, rw io.ReadWriter, sites []Site, held func() erro
 				return none, s.Remember(ctx, q.Recall.Digest)
 			case q.Do == "check" && s.ManageYAML:
 				return none, s.CheckWrite(ctx)
+			case q.Do == "check-env" && s.ManageYAML:
+				return none, s.CheckEnv(ctx)
 			case q.Do == "restore" && s.ManageYAML:
 				return none, s.Restore(ctx, q.Settings)
 			case q.Do == "restart" && s.Hook != "":
@@ -112,7 +116,8 @@ func (s Site) EditFrom(_ context.Context, from Recall, want tlschange.Settings, 
 		return err
 	}
 	out, err := s.edited(recalled, want, password)
-	if err != nil || bytes.Equal(out, data) && want.JVM.IsIn(s.envScript()) {
+	env := s.envFor(want.JVM, from.OwnJMX)
+	if err != nil || bytes.Equal(out, data) && s.hasEnv(env) {
 		return err
 	}
 	// Logins that only come back were not turned on by this helper, so they open no way back.
@@ -125,7 +130,7 @@ func (s Site) EditFrom(_ context.Context, from Recall, want tlschange.Settings, 
 	if err := rewrite(path, out); err != nil {
 		return unwritable(err, path)
 	}
-	return cmp.Or(s.editEnv(want.JVM), endWayBack(path, want))
+	return cmp.Or(s.writeEnv(env), endWayBack(path, want))
 }
 
 // Restore implements Host.
@@ -134,7 +139,7 @@ func (s Site) Restore(_ context.Context, want tlschange.Settings) error {
 	if err != nil {
 		return err
 	}
-	if err := s.editEnv(want.JVM); err != nil {
+	if err := s.writeEnv(s.envFor(want.JVM, s.hasJMXRecord())); err != nil {
 		return err
 	}
 	data, err := readFile(path + BackupSuffix)
@@ -210,6 +215,11 @@ func (c Client) Remember(ctx context.Context, digest string) error {
 // CheckWrite implements Host.
 func (c Client) CheckWrite(ctx context.Context) error {
 	return c.helper.Call(ctx, request{Do: "check", Instance: c.instance}, &struct{}{})
+}
+
+// CheckEnv implements Host.
+func (c Client) CheckEnv(ctx context.Context) error {
+	return c.helper.Call(ctx, request{Do: "check-env", Instance: c.instance}, &struct{}{})
 }
 
 // Restore implements Host.

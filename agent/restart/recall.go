@@ -16,11 +16,14 @@ import (
 // paths or classes from the agent's copy.
 const keysSuffix = ".csm-protected"
 
-// Recall selects the saved keys that an edit starts from. The zero value selects none.
+// Recall is what the agent knows of the node beyond its files. The zero value selects no saved keys.
 type Recall struct {
+	// Digest selects the saved keys that an edit starts from.
 	Digest string `json:"digest,omitempty"`
 	// Needed is true if an edit without the keys would give the node other stores than its own.
 	Needed bool `json:"needed,omitempty"`
+	// OwnJMX is true if JMX is closed without CSM's line in cassandra-env.sh.
+	OwnJMX bool `json:"ownJmx,omitempty"`
 }
 
 // Remember implements Host.
@@ -47,7 +50,10 @@ func (s Site) Remember(_ context.Context, digest string) error {
 	if keys.Digest() != digest {
 		return fault.New(fault.Stale, "helper-refused", "%s has changed since the agent read it", path)
 	}
-	return unwritable(atomicfile.Replace(path+keysSuffix, keys.encode(), 0o600), path+keysSuffix)
+	if err := atomicfile.Replace(path+keysSuffix, keys.encode(), 0o600); err != nil {
+		return unwritable(err, path+keysSuffix)
+	}
+	return s.recordOwnJMX(data)
 }
 
 // readKeys returns nil if the file is missing or damaged.

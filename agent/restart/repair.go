@@ -152,7 +152,9 @@ func (r *Runner) writeSettings(ctx context.Context, want tlschange.Settings) err
 	if err != nil {
 		return fmt.Errorf("read the store password: %w", err)
 	}
-	return r.Host.EditFrom(ctx, Recall{Digest: r.keys.Digest(), Needed: r.needsKeys(want, password)}, want, password)
+
+	from := Recall{Digest: r.keys.Digest(), Needed: r.needsKeys(want, password), OwnJMX: r.hasOwnJMX()}
+	return r.Host.EditFrom(ctx, from, want, password)
 }
 
 // needsKeys reports whether an edit gives the node its own stores only if it starts from the saved keys.

@@ -62,7 +62,9 @@ type Runner struct {
 	inst       *cassandra.Instance
 	problem    string
 	trial      trial
+	peerTrial  peerTrial
 	writeCheck writeCheck
+	hookCheck  hookCheck
 	keys       SecurityKeys
 	// hook delivers the result of the running hook. It is nil while none runs.
 	hook chan error
@@ -136,7 +138,7 @@ func (r *Runner) check() string {
 		return "a TLS section of cassandra.yaml is not understood; `csm-agent inspect` shows the line"
 	}
 	if r.Site.Hook != "" {
-		if _, err := Trusted(r.Site.Hook); err != nil {
+		if err := r.checkHook(); err != nil {
 			return describe(err)
 		}
 	}

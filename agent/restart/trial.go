@@ -71,10 +71,10 @@ func (r *Runner) Findings() []*agentv1.Finding {
 	return []*agentv1.Finding{cassandra.Finding{Code: blockerCode, Severity: cassandra.Info, Message: f.Message, Remedy: f.Remedy}.Proto()}
 }
 
-// Watched returns the paths beside cassandra.yaml whose change may let a failed trial pass.
+// Watched returns the paths beside cassandra.yaml whose change may let a failed trial or check of the hook pass.
 func (r *Runner) Watched() []string {
 	if r.trial.err == nil {
-		return nil
+		return r.hookCheck.files
 	}
-	return []string{r.Site.StoreFolder}
+	return append([]string{r.Site.StoreFolder}, r.hookCheck.files...)
 }

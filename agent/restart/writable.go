@@ -3,6 +3,8 @@ package restart
 import (
 	"context"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // Each check starts the helper, so a good result is kept longer than a bad one.
@@ -17,6 +19,8 @@ type writeCheck struct {
 	// access describes the file and its folder at that time.
 	access  string
 	problem string
+	// envProblem is the answer to CheckEnv.
+	envProblem string
 }
 
 // CheckWrite implements Host.
@@ -34,7 +38,7 @@ func (r *Runner) CheckWrite(ctx context.Context, now time.Time) (changed bool) {
 		return false
 	}
 
-	last, access, keep := r.writeCheck, describeAccess(r.Site.Config), recheckWritable
+	last, access, keep := r.writeCheck, describeAccess(r.Site.Config)+describeAccess(r.Site.envFile()), recheckWritable
 	if last.problem != "" {
 		keep = recheckUnwritable
 	}
@@ -44,8 +48,19 @@ func (r *Runner) CheckWrite(ctx context.Context, now time.Time) (changed bool) {
 
 	ctx, cancel := context.WithTimeout(ctx, helperFor)
 	defer cancel()
-	r.writeCheck = writeCheck{now, access, describe(r.Host.CheckWrite(ctx))}
-	return r.writeCheck.problem != last.problem
+	r.writeCheck = writeCheck{now, access, describe(r.Host.CheckWrite(ctx)), ""}
+	if err := r.Host.CheckEnv(ctx); err != nil {
+		r.writeCheck.envProblem = "the agent " + fault.From(err).Message
+	}
+	return r.writeCheck.problem != last.problem || r.writeCheck.envProblem != last.envProblem
+}
+
+// WhyNoEnvEdit says why the helper could not replace cassandra-env.sh, or returns "".
+func (r *Runner) WhyNoEnvEdit() string {
+	if r.writeCheck.problem != "" { // it stops every plan, and may have the same cause
+		return ""
+	}
+	return r.writeCheck.envProblem
 }
 
 // HookRuns reports whether the helper is busy with a restart.

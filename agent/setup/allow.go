@@ -29,8 +29,8 @@ type Hook struct {
 	// Does completes "CSM restarts Cassandra …".
 	Does    string
 	command string
-	// program is where the hook needs a copy of csm-agent, or "".
-	program string
+	// program is where the hook needs a copy of csm-agent, or "". runs is the csm-agent that it calls.
+	program, runs string
 }
 
 // ProposeHook returns a hook, or why join cannot write one.
@@ -53,7 +53,7 @@ func (h *Host) ProposeHook() (Hook, error) {
 
 // relaunchHook returns a hook that runs csm-agent. Root may run the hook, so it gets a copy if another user can replace the program.
 func (h *Host) relaunchHook(program string) Hook {
-	hook := Hook{Does: "by ending its process and running the same command line in the background"}
+	hook := Hook{Does: "by ending its process and starting it again in the background"}
 	if h.Located.PID == 0 {
 		hook.Does = "through its systemd unit, or else " + hook.Does
 	}
@@ -62,6 +62,7 @@ func (h *Host) relaunchHook(program string) Hook {
 		program = filepath.Join(filepath.Dir(h.Path()), "hooks", "csm-agent")
 		hook.program = program
 	}
+	hook.runs = program
 	hook.command = fmt.Sprintf("%s helper relaunch %s %s", quote(program), quote(h.Account.Name),
 		quote(filepath.Join(h.StateFolder(), "launch.json")))
 	return hook
@@ -69,7 +70,7 @@ func (h *Host) relaunchHook(program string) Hook {
 
 // copyProgram copies the program that runs, whatever its path names by now.
 func copyProgram(to string) error {
-	data, err := os.ReadFile("/proc/self/exe")
+	data, err := os.ReadFile(restart.RunningProgram)
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -94,5 +95,27 @@ func TestAUnitIsRecognisedByItsMainProcess(t *testing.T) {
 		if got != want {
 			t.Errorf("%q: got %q, want %q", shown, got, want)
 		}
+	}
+}
+
+func TestAJoinGivesAnOutdatedHookThisAgent(t *testing.T) {
+	r, top := newRequest(t)
+	r.Allow = []string{"restart"}
+	hook, previous := apply(t, r).Cassandra[0].RestartSite(r.Path).Hook, top+"/csm/hooks/csm-agent"
+	write(t, previous, "an earlier release")
+	write(t, hook, "#!/bin/sh\nnodetool drain\nexec "+quote(previous)+" helper relaunch 'cassandra' 'launch.json'\n")
+
+	h, err := Prepare(r)
+	must(t, err)
+	if !h.HasOutdatedHook() {
+		t.Error("got a current hook, want an outdated one")
+	}
+
+	must(t, h.RefreshHook())
+	if program := restart.HookProgram(hook); read(t, program) != read(t, restart.RunningProgram) {
+		t.Errorf("got a hook that runs %s, want this program", program)
+	}
+	if got := read(t, hook); !strings.Contains(got, "nodetool drain") {
+		t.Errorf("got %q, want the operator's line in it", got)
 	}
 }

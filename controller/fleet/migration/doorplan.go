@@ -85,8 +85,12 @@ func (c doorChoice) choose() (chosen []string, _ error) {
 			obstacle = "it needs the stage encryption"
 		}
 
-		// A ring that has only begun to use the peer CA must finish, or its nodes could not link.
 		has := r.allShow(x, func(m *member) tlschange.Settings { return m.Origin })
+		if x.name == tlschange.PostQuantum && obstacle != "" && c.cluster.HasLost(x.name) { // the line is there, but has no effect
+			has = false
+		}
+
+		// A ring that has only begun to use the peer CA must finish, or its nodes could not link.
 		begun := x.name == tlschange.NodesOnly && !has &&
 			slices.ContainsFunc(r.members, func(m *member) bool { return m.Origin.Internode.Peers != tlschange.NoPeerCA })
 

@@ -81,7 +81,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 			if err != nil {
 				return out, err
 			}
-			keys := allKeys(want, pathsOf(n).StoreFolder, stores, ownAuditLog)
+			keys := changesOn(n, allKeys(want, pathsOf(n).StoreFolder, stores, ownAuditLog))
 			out.Nodes = append(out.Nodes, NodeSettings{n.Node, retentions.withDailyFiles(n.Node, keys)})
 		}
 		return out, nil

@@ -110,7 +110,7 @@ func (r *run) missingChanges(m *member, n *move.Standing) []tlschange.KeyChange 
 	if have == nil || want == nil {
 		return nil
 	}
-	return tlschange.Changes(*have, *want, pathsOf(n))
+	return changesOn(n, tlschange.Changes(*have, *want, pathsOf(n)))
 }
 
 func pathsOf(n *move.Standing) tlschange.Paths {

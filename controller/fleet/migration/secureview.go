@@ -123,7 +123,9 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 	if err != nil {
 		return nil, err
 	}
+	p.fitToNodes(f)
 	v.Warnings = append(v.Warnings, r.doorWarnings(cluster)...)
+	v.Warnings = append(v.Warnings, p.scriptWarnings()...)
 	impact := r.impactOnClients(tlschange.Encrypt, tlschange.Require)
 	for _, c := range f.clients.Clients {
 		if c.Driver != ring.ControllerDriver {

@@ -148,6 +148,9 @@ func (n Node) has(name string) (has, known bool) {
 	if n.Running && n.door(name).GetClosed() { // perhaps by the operator's own settings
 		return true, true
 	}
+	if name == tlschange.PostQuantum && n.cannotBeHybrid() {
+		return false, true
+	}
 	if n.door(name) == nil && slices.Contains(Doors, name) {
 		return false, false
 	}

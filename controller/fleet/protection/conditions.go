@@ -82,6 +82,10 @@ func (n Node) losses(required []string) []health.Condition {
 	if s := n.running(); len(lost) == 1 && lost[0] == tlschange.AuditLogOn && (s == nil || s.Access.AuditLog) {
 		return []health.Condition{c.Fix("run {} on the node", "nodetool enableauditlog")}
 	}
+	if why := n.whyLineFails(); why != "" && slices.Equal(lost, []string{tlschange.PostQuantum}) {
+		lower := "csm protection lower " + n.clusterID() + " --protection post-quantum --reason ..."
+		return []health.Condition{c.Fix(why+". To do without this protection, run {}", lower)}
+	}
 	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID())}
 }
 

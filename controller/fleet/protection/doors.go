@@ -38,6 +38,22 @@ func (n Node) door(name string) *agentv1.Door {
 	return nil
 }
 
+// cannotBeHybrid reports whether the node chose a classical key exchange, and CSM's line in cassandra-env.sh cannot change that.
+func (n Node) cannotBeHybrid() bool {
+	group := n.Facts.GetDoors().GetCqlGroup()
+	isClassical := n.Running && group != "" && !tlschange.ResistsQuantum(group)
+	return isClassical && n.door(tlschange.PostQuantum).GetObstacle() != ""
+}
+
+// whyLineFails says why CSM's line cannot bring back a lost post-quantum key exchange, or returns "".
+func (n Node) whyLineFails() string {
+	why := n.door(tlschange.PostQuantum).GetObstacle()
+	if s := n.running(); s != nil && s.JVM.PostQuantum {
+		return cmp.Or(why, "it runs with CSM's option, so check that it has loaded BoringSSL (docs/guides/doors.md#key-exchange)")
+	}
+	return why
+}
+
 // Obstacle says why CSM cannot close a door on all nodes, or returns "".
 func (c Cluster) Obstacle(name string) string {
 	for _, n := range c.Nodes {

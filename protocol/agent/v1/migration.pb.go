@@ -566,8 +566,12 @@ type DoorFacts struct {
 	// The groups that the two ports chose in the agent's handshakes, such as X25519MLKEM768.
 	InternodeGroup string `protobuf:"bytes,5,opt,name=internode_group,json=internodeGroup,proto3" json:"internode_group,omitempty"`
 	CqlGroup       string `protobuf:"bytes,6,opt,name=cql_group,json=cqlGroup,proto3" json:"cql_group,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// JMX is closed without CSM's line in cassandra-env.sh, so the agent does not write that line.
+	JmxNeedsNoLine bool `protobuf:"varint,12,opt,name=jmx_needs_no_line,json=jmxNeedsNoLine,proto3" json:"jmx_needs_no_line,omitempty"`
+	// server_encryption_options has the key outbound_keystore, which must follow keystore.
+	HasOutboundKeystore bool `protobuf:"varint,13,opt,name=has_outbound_keystore,json=hasOutboundKeystore,proto3" json:"has_outbound_keystore,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -640,6 +644,20 @@ func (x *DoorFacts) GetCqlGroup() string {
 		return x.CqlGroup
 	}
 	return ""
+}
+
+func (x *DoorFacts) GetJmxNeedsNoLine() bool {
+	if x != nil {
+		return x.JmxNeedsNoLine
+	}
+	return false
+}
+
+func (x *DoorFacts) GetHasOutboundKeystore() bool {
+	if x != nil {
+		return x.HasOutboundKeystore
+	}
+	return false
 }
 
 // Door is one such protection on one node.
@@ -1267,7 +1285,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\x8c\x02\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xeb\x02\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1277,7 +1295,9 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\vjmx_clients\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\n" +
 	"jmxClients\x12/\n" +
 	"\x0finternode_group\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b R\x0einternodeGroup\x12#\n" +
-	"\tcql_group\x18\x06 \x01(\tB\x06\xea\xe0\x18\x02\b R\bcqlGroup\"_\n" +
+	"\tcql_group\x18\x06 \x01(\tB\x06\xea\xe0\x18\x02\b R\bcqlGroup\x12)\n" +
+	"\x11jmx_needs_no_line\x18\f \x01(\bR\x0ejmxNeedsNoLine\x122\n" +
+	"\x15has_outbound_keystore\x18\r \x01(\bR\x13hasOutboundKeystore\"_\n" +
 	"\x04Door\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x12#\n" +

@@ -1,0 +1,59 @@
+package cassandra
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// JMXRecordSuffix ends the name of a file beside cassandra-env.sh. It stands in for CSM's line where JMX is closed without that
+// line, so that the script can stay as its package wrote it.
+const JMXRecordSuffix = ".csm-jmx"
+
+const remoteJMXOption = "-Dcassandra.jmx.remote.port="
+
+var (
+	comment   = regexp.MustCompile(`(?m)(^|\s)#.*`)
+	jmxSwitch = regexp.MustCompile(`-Dcassandra\.jmx\.remote\.port=|-Dcom\.sun\.management\.jmxremote\.authenticate=\w*`)
+)
+
+// judgeOwnJMX counts JMX as guarded if the record exists and the node's own options keep it closed. script lacks CSM's lines.
+func (r *reader) judgeOwnJMX(l *Launch, script string) {
+	jmx := r.inst.JMX
+	isMoved := slices.ContainsFunc(r.args, func(arg string) bool { return strings.HasPrefix(arg, "-Dcsm.jmx.moved=") })
+	runsOpen := jmx.seen && !jmx.IsClosed()
+	l.NeedsJMXLine = runsOpen || isMoved || mayOpenJMX(script) || r.optionFilesOpenJMX()
+
+	if _, err := os.Stat(r.inst.EnvFile() + JMXRecordSuffix); err != nil {
+		return
+	}
+	l.HasJMXRecord = true
+	l.File.GuardJMX = l.File.GuardJMX || !l.NeedsJMXLine
+	l.Running.GuardJMX = l.Running.GuardJMX || jmx.IsClosed()
+}
+
+// mayOpenJMX reports whether a script names the remote port without turning on the login afterwards. The agent cannot run the
+// script, so it reads all branches. In Apache's, the remote port and its login come last.
+func mayOpenJMX(script string) bool {
+	var isRemote, hasLogin bool
+	for _, option := range jmxSwitch.FindAllString(comment.ReplaceAllString(script, ""), -1) {
+		isRemote = isRemote || option == remoteJMXOption
+		hasLogin = strings.HasSuffix(strings.ToLower(option), "=true")
+	}
+	return isRemote && !hasLogin
+}
+
+// optionFilesOpenJMX ignores a login in those files, because Apache's script comes later and turns it off.
+func (r *reader) optionFilesOpenJMX() bool {
+	files, _ := os.ReadDir(r.dir) // an unreadable folder shows no option
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
+		if !strings.HasPrefix(f.Name(), "jvm") || !strings.HasSuffix(f.Name(), "-server.options") {
+			return false
+		}
+
+		options, _ := readBounded(filepath.Join(r.dir, f.Name()))
+		return strings.Contains(comment.ReplaceAllString(string(options), ""), remoteJMXOption)
+	})
+}

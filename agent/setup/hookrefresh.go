@@ -1,0 +1,56 @@
+package setup
+
+import (
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/agent/restart"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+)
+
+// HasOutdatedHook reports whether the restart hook runs another build of csm-agent than this one.
+func (h *Host) HasOutdatedHook() bool {
+	program := restart.HookProgram(h.Instance().RestartSite(h.Path()).Hook)
+	return program != "" && restart.IsOtherAgent(program)
+}
+
+// RefreshHook makes an outdated hook run this csm-agent. The operator's own lines in the hook stay.
+func (h *Host) RefreshHook() error {
+	if !h.HasOutdatedHook() {
+		return nil
+	}
+	path, err := restart.Trusted(h.Instance().RestartSite(h.Path()).Hook)
+	if err != nil {
+		return err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return fmt.Errorf("find this program: %w", err)
+	}
+
+	hook := h.relaunchHook(self)
+	if hook.program != "" {
+		if err := copyProgram(hook.program); err != nil {
+			return err
+		}
+	}
+	return unwritable(replaceProgram(path, hook.runs), path)
+}
+
+func replaceProgram(hook, program string) error {
+	previous := restart.HookProgram(hook)
+	if previous == program {
+		return nil
+	}
+
+	info, err := os.Stat(hook)
+	if err != nil {
+		return err
+	}
+	script, err := os.ReadFile(hook)
+	if err != nil {
+		return err
+	}
+	return atomicfile.Replace(hook, []byte(strings.ReplaceAll(string(script), quote(previous), quote(program))), info.Mode().Perm())
+}
