@@ -21,7 +21,9 @@ func (o Options) WhyNoBoringSSL(pid int) string {
 
 	lines := bufio.NewScanner(maps)
 	for lines.Scan() {
-		if bytes.Contains(lines.Bytes(), []byte("libnetty_tcnative")) {
+		// A load that fails on a noexec mount leaves the library's read-only part in the map.
+		isCode := bytes.Contains(lines.Bytes(), []byte(" r-xp "))
+		if isCode && bytes.Contains(lines.Bytes(), []byte("libnetty_tcnative")) {
 			return ""
 		}
 	}
