@@ -1,6 +1,7 @@
 package cassandra
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -47,13 +48,18 @@ func mayOpenJMX(script string) bool {
 
 // optionFilesOpenJMX ignores a login in those files, because Apache's script comes later and turns it off.
 func (r *reader) optionFilesOpenJMX() bool {
-	files, _ := os.ReadDir(r.dir) // an unreadable folder shows no option
-	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
-		if !strings.HasPrefix(f.Name(), "jvm") || !strings.HasSuffix(f.Name(), "-server.options") {
-			return false
-		}
-
-		options, _ := readBounded(filepath.Join(r.dir, f.Name()))
+	return slices.ContainsFunc(r.inst.OptionFiles(), func(path string) bool {
+		options, _ := readBounded(path) // an unreadable file shows no option
 		return strings.Contains(comment.ReplaceAllString(string(options), ""), remoteJMXOption)
 	})
+}
+
+// OptionFiles returns the paths of the files jvm*-server.options, from which bin/cassandra takes options of the JVM.
+func (i *Instance) OptionFiles() (paths []string) {
+	folder := filepath.Dir(i.ConfigPath)
+	names, _ := fs.Glob(os.DirFS(folder), "jvm*-server.options") // the pattern is valid
+	for _, name := range names {
+		paths = append(paths, filepath.Join(folder, name))
+	}
+	return paths
 }

@@ -435,7 +435,8 @@ func (n *Node) look(ctx context.Context, full bool) {
 	}
 	if full {
 		n.stores = n.stores[:0]
-		watched := []string{n.o.Instance.Config, n.o.Config.HoldFile, n.inst.EnvFile()}
+		watched := []string{n.o.Instance.Config, n.o.Config.HoldFile, n.inst.EnvFile(), n.inst.EnvFile() + cassandra.JMXRecordSuffix}
+		watched = append(watched, n.inst.OptionFiles()...)
 		if real, err := filepath.EvalSymlinks(n.o.Instance.Config); err == nil {
 			watched = append(watched, real)
 		}
