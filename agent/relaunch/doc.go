@@ -5,3 +5,7 @@
 //
 // It acts only on a process of the calling user, because any user can start a process that looks like Cassandra.
 package relaunch
+
+// StartedEnvFile, beside the saved launch, is a copy of the cassandra-env.sh that Cassandra was started with. It tells which options
+// of the command line came from the script.
+const StartedEnvFile = "started-env.sh"

@@ -9,36 +9,40 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // isScriptMark recognises the option that each release's cassandra-env.sh adds.
 func isScriptMark(option string) bool { return strings.HasPrefix(option, "-XX:CompileCommandFile=") }
 
-// followEnvFile gives the command line what has changed in cassandra-env.sh, if it has options of that script.
-func (l *launch) followEnvFile(ctx context.Context, path string) error {
-	data, _ := os.ReadFile(path) // a node need not have the script
-	script, none := string(data), tlschange.JVM{}
-	args := none.Args(l.Args)
-
-	if script != "" && slices.ContainsFunc(args, isScriptMark) {
-		options, err := l.evaluate(ctx, none.Script(script), filepath.Dir(path))
-		if err != nil {
-			return fmt.Errorf("run %s: %w", path, err)
-		}
-
-		options = joinPairs(options)
-		args, l.FromScript = merge(joinPairs(args), l.FromScript, options), options
+// followEnvFile gives the command line what has changed in cassandra-env.sh, if it has options of that script. startedFile is the
+// path of StartedEnvFile, which it updates.
+func (l *launch) followEnvFile(ctx context.Context, path, startedFile string) error {
+	script, _ := os.ReadFile(path) // a node need not have one
+	lines, args := tlschange.JVMOfScript(string(script)), tlschange.JVM{}.Args(l.Args)
+	if len(script) == 0 || !slices.ContainsFunc(args, isScriptMark) {
+		l.Args = lines.Args(args)
+		return nil
 	}
 
-	l.Args = tlschange.JVMOfScript(script).Args(args)
-	return nil
+	now, err := l.evaluate(ctx, script, filepath.Dir(path))
+	if err != nil {
+		return fmt.Errorf("run %s: %w", path, err)
+	}
+	var previous []string
+	if started, err := os.ReadFile(startedFile); err == nil {
+		previous, _ = l.evaluate(ctx, started, filepath.Dir(path)) // then it is unknown
+	}
+
+	l.Args = lines.Args(merge(joinPairs(args), previous, now))
+	return atomicfile.Replace(startedFile, script, 0o600)
 }
 
-// evaluate returns the options that a cassandra-env.sh in the folder conf adds to JVM_OPTS.
-func (l launch) evaluate(ctx context.Context, script, conf string) ([]string, error) {
+// evaluate returns the options that a cassandra-env.sh in the folder conf adds to JVM_OPTS, without CSM's lines.
+func (l launch) evaluate(ctx context.Context, script []byte, conf string) ([]string, error) {
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-s")
-	cmd.Stdin = strings.NewReader("{ JVM_OPTS=\n" + script + "} >&2 </dev/null\nprintf %s \"$JVM_OPTS\"\n")
+	cmd.Stdin = strings.NewReader("{ JVM_OPTS=\n" + tlschange.JVM{}.Script(string(script)) + "} >&2 </dev/null\nprintf %s \"$JVM_OPTS\"\n")
 	cmd.Dir, cmd.Stderr = l.Dir, os.Stderr
 
 	cmd.Env = []string{"CASSANDRA_CONF=" + conf}
@@ -48,7 +52,10 @@ func (l launch) evaluate(ctx context.Context, script, conf string) ([]string, er
 	cmd.Env = append(cmd.Env, l.Env...) // the last value counts
 
 	out, err := cmd.Output()
-	return strings.Fields(string(out)), err
+	if err != nil {
+		return nil, err
+	}
+	return joinPairs(strings.Fields(string(out))), nil
 }
 
 // joinPairs makes one word of an option such as --add-opens and its value.
@@ -65,12 +72,12 @@ func joinPairs(words []string) (options []string) {
 }
 
 // merge applies to a command line the difference between two results of the script. A new option replaces another value of the
-// same setting. Without a previous result it adds only system properties: the script may size the heap differently when it runs alone.
+// same setting. Only a system property is added without being new: the script may size the heap differently when it runs alone.
 func merge(args, previous, now []string) []string {
-	added := without(without(now, previous), args)
-	if previous == nil {
-		added = slices.DeleteFunc(added, func(option string) bool { return !strings.HasPrefix(option, "-D") })
-	}
+	added := slices.DeleteFunc(without(now, args), func(option string) bool {
+		isNew := previous != nil && !slices.Contains(previous, option)
+		return !isNew && !strings.HasPrefix(option, "-D")
+	})
 
 	kept := slices.DeleteFunc(without(args[1:], without(previous, now)), func(arg string) bool {
 		isReplaced := slices.ContainsFunc(added, func(option string) bool { return settingOf(option) == settingOf(arg) })

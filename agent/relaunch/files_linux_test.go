@@ -43,7 +43,7 @@ func TestACommandLineFollowsItsScript(t *testing.T) {
 			path := filepath.Join(l.Dir, tlschange.EnvFile)
 			for _, script := range c.scripts {
 				must(t, os.WriteFile(path, []byte(script), 0o644))
-				must(t, l.followEnvFile(t.Context(), path))
+				must(t, l.followEnvFile(t.Context(), path, filepath.Join(l.Dir, StartedEnvFile)))
 			}
 
 			if got, want := strings.Join(l.Args, " "), "java "+c.want+" -cp jars Daemon"; got != want {

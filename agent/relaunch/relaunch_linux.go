@@ -20,21 +20,14 @@ import (
 type launch struct {
 	Path, Dir, Output string
 	Args, Env         []string
-	// FromScript are the options that cassandra-env.sh gave at the last restart, without CSM's lines.
-	FromScript []string `json:",omitempty"`
 }
 
 // Restart ends a process and starts it again, detached. It saves the launch in a file, so that a later call with pid 0 can start
 // a Cassandra that is down. envFile is the path of cassandra-env.sh.
 func Restart(ctx context.Context, pid int, file, envFile string) error {
-	l, err := readLaunch(file)
-	if err != nil && pid == 0 {
-		return fmt.Errorf("no Cassandra runs, and its command line is not known: %w", err)
-	}
-	if pid != 0 {
-		if l, err = launchOf(pid, l.FromScript); err != nil {
-			return err
-		}
+	l, err := launchOf(pid, file)
+	if err != nil {
+		return err
 	}
 
 	// An error in a script must show before Cassandra stops.
@@ -42,7 +35,7 @@ func Restart(ctx context.Context, pid int, file, envFile string) error {
 	if script != "" {
 		err = l.tryScript(script, conf)
 	} else {
-		err = l.followEnvFile(ctx, envFile)
+		err = l.followEnvFile(ctx, envFile, filepath.Join(filepath.Dir(file), StartedEnvFile))
 	}
 	if err != nil {
 		return err
@@ -62,12 +55,19 @@ func Restart(ctx context.Context, pid int, file, envFile string) error {
 	return l.start()
 }
 
-func readLaunch(file string) (l launch, err error) {
+func launchOf(pid int, file string) (l launch, err error) {
+	if pid != 0 {
+		return readProcess(pid)
+	}
+
 	data, err := os.ReadFile(file)
 	if err == nil {
 		err = json.Unmarshal(data, &l)
 	}
-	return l, err
+	if err != nil {
+		return l, fmt.Errorf("no Cassandra runs, and its command line is not known: %w", err)
+	}
+	return l, nil
 }
 
 func (l launch) save(file string) error {
@@ -75,7 +75,7 @@ func (l launch) save(file string) error {
 	return atomicfile.Replace(file, data, 0o600)
 }
 
-func launchOf(pid int, fromScript []string) (launch, error) {
+func readProcess(pid int) (launch, error) {
 	proc := fmt.Sprintf("/proc/%d/", pid)
 	var failed error
 	list := func(name string) []string {
@@ -94,7 +94,7 @@ func launchOf(pid int, fromScript []string) (launch, error) {
 	if !strings.Contains(list("status")[0], fmt.Sprintf("\nUid:\t%[1]d\t%[1]d\t", os.Geteuid())) {
 		return launch{}, fmt.Errorf("process %d does not belong to this user", pid)
 	}
-	l := launch{Path: link("exe"), Dir: link("cwd"), Args: list("cmdline"), Env: list("environ"), FromScript: fromScript}
+	l := launch{Path: link("exe"), Dir: link("cwd"), Args: list("cmdline"), Env: list("environ")}
 	if info, err := os.Stat(proc + "fd/1"); err == nil && info.Mode().IsRegular() {
 		l.Output, _ = os.Readlink(proc + "fd/1")
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/relaunch"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -126,4 +127,20 @@ func (r *Runner) hasOwnJMX() bool {
 // NeedsNoJMXLine reports whether cassandra-env.sh lacks CSM's line for JMX, and an edit would not add it.
 func (r *Runner) NeedsNoJMXLine() bool {
 	return r.inst != nil && !r.inst.Launch.Lines.GuardJMX && r.hasOwnJMX()
+}
+
+// keepStartedScript copies cassandra-env.sh while it is older than the running Cassandra. The hook compares it with the later script.
+func (r *Runner) keepStartedScript() {
+	info, err := os.Stat(r.Site.envFile())
+	if err != nil || r.Site.Hook == "" || !info.ModTime().Before(r.inst.Process.Started.Add(startSlack)) {
+		return
+	}
+
+	path, script := filepath.Join(r.Dir, relaunch.StartedEnvFile), r.Site.envScript()
+	if kept, _ := readFile(path); string(kept) == script { // a missing copy is empty
+		return
+	}
+	if err := atomicfile.Replace(path, []byte(script), 0o600); err != nil {
+		r.Logger.Warn("failed to keep a copy of cassandra-env.sh", "error", err)
+	}
 }

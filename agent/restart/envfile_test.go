@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/relaunch"
 	"github.com/cassandra-security-manager/csm/agent/restart"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -151,5 +153,19 @@ func TestAScriptThatCannotBeReplacedIsKnownBeforehand(t *testing.T) {
 	n.runner.CheckWrite(t.Context(), n.view.Now)
 	if got := n.runner.WhyNoEnvEdit(); !strings.Contains(got, tlschange.EnvFile) {
 		t.Errorf("got %q, want a problem with the script", got)
+	}
+}
+
+func TestTheScriptOfTheRunningCassandraIsKeptForTheHook(t *testing.T) {
+	n := nodeWithScript(t, packagedScript, localJMX)
+	n.startCassandra("2")
+
+	later := n.process.Started.Add(time.Hour)
+	n.writeBeside(tlschange.EnvFile, "edited")
+	n.must(os.Chtimes(filepath.Join(n.dir, tlschange.EnvFile), later, later))
+	n.look()
+
+	if got, err := os.ReadFile(filepath.Join(n.dir, relaunch.StartedEnvFile)); string(got) != packagedScript {
+		t.Errorf("got %q, %v; want the script from before the edit", got, err)
 	}
 }

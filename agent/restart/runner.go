@@ -117,6 +117,7 @@ func (r *Runner) Observe(inst *cassandra.Instance) {
 	if running := r.running(); running != nil {
 		inst.MarkDormant(*running)
 	}
+	r.keepStartedScript()
 	r.problem = r.check()
 }
 
