@@ -32,7 +32,7 @@ func (l *launch) followEnvFile(ctx context.Context, path, startedFile string) er
 	}
 	var previous []string
 	if started, err := os.ReadFile(startedFile); err == nil {
-		previous, _ = l.evaluate(ctx, started, filepath.Dir(path)) // then it is unknown
+		previous, _ = l.evaluate(ctx, started, filepath.Dir(path)) // after an error it stays unknown
 	}
 
 	l.Args = lines.Args(merge(joinPairs(args), previous, now))

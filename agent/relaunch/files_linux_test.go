@@ -24,14 +24,15 @@ func TestACommandLineFollowsItsScript(t *testing.T) {
 		scripts []string
 		want    string
 	}{
-		"a bare command":       {"-Da=1", []string{adding("-Da=2")}, "-Da=1"},
-		"no script":            {mark + " -Da=1", []string{""}, mark + " -Da=1"},
-		"the command's value":  {mark + " -Da=1 -Da=2", []string{adding("-Da=1")}, mark + " -Da=1 -Da=2"},
-		"a new value":          {mark + " -Da=1 -Db=1", []string{adding("-Da=2")}, mark + " -Db=1 -Da=2"},
-		"a heap of its own":    {"-Xmx1g " + mark, []string{adding("-Xmx9g"), adding("-Xmx9g")}, "-Xmx1g " + mark},
-		"a new heap":           {"-Xmx1g " + mark, []string{adding(""), adding("-Xmx2g")}, mark + " -Xmx2g"},
-		"a removed option":     {mark + " -Da=1", []string{adding("-Da=1"), adding("")}, mark},
-		"options of two words": {"--add-opens a " + mark, []string{adding("--add-opens b"), adding("--add-opens c")}, "--add-opens=a " + mark + " --add-opens=c"},
+		"a bare command":      {"-Da=1", []string{adding("-Da=2")}, "-Da=1"},
+		"no script":           {mark + " -Da=1", []string{""}, mark + " -Da=1"},
+		"the command's value": {mark + " -Da=1 -Da=2", []string{adding("-Da=1")}, mark + " -Da=1 -Da=2"},
+		"a new value":         {mark + " -Da=1 -Db=1", []string{adding("-Da=2")}, mark + " -Db=1 -Da=2"},
+		"a heap of its own":   {"-Xmx1g " + mark, []string{adding("-Xmx9g"), adding("-Xmx9g")}, "-Xmx1g " + mark},
+		"a new heap":          {"-Xmx1g " + mark, []string{adding(""), adding("-Xmx2g")}, mark + " -Xmx2g"},
+		"a removed option":    {mark + " -Da=1", []string{adding("-Da=1"), adding("")}, mark},
+		"options of two words": {"--add-opens a " + mark, []string{adding("--add-opens b"), adding("--add-opens c")},
+			"--add-opens=a " + mark + " --add-opens=c"},
 		"JMX, made local below CSM's line": {mark + " " + remote, []string{guard.Script(adding(remote)), adding(local)},
 			mark + " " + local},
 		"JMX, made local since another start": {mark + " " + local + " -Dcsm.jmx.moved=7199 -Dcsm.jmx=on", []string{adding(local)},
