@@ -579,8 +579,12 @@ type DoorFacts struct {
 	HostNames *HostNameFacts `protobuf:"bytes,7,opt,name=host_names,json=hostNames,proto3" json:"host_names,omitempty"`
 	// The members of the ring in this node's data centre, itself included; 0 if that is not known.
 	DatacenterMembers uint32 `protobuf:"varint,8,opt,name=datacenter_members,json=datacenterMembers,proto3" json:"datacenter_members,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// JMX is closed without CSM's line in cassandra-env.sh, so the agent does not write that line.
+	JmxNeedsNoLine bool `protobuf:"varint,9,opt,name=jmx_needs_no_line,json=jmxNeedsNoLine,proto3" json:"jmx_needs_no_line,omitempty"`
+	// server_encryption_options has the key outbound_keystore, which must follow keystore.
+	HasOutboundKeystore bool `protobuf:"varint,10,opt,name=has_outbound_keystore,json=hasOutboundKeystore,proto3" json:"has_outbound_keystore,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -667,6 +671,20 @@ func (x *DoorFacts) GetDatacenterMembers() uint32 {
 		return x.DatacenterMembers
 	}
 	return 0
+}
+
+func (x *DoorFacts) GetJmxNeedsNoLine() bool {
+	if x != nil {
+		return x.JmxNeedsNoLine
+	}
+	return false
+}
+
+func (x *DoorFacts) GetHasOutboundKeystore() bool {
+	if x != nil {
+		return x.HasOutboundKeystore
+	}
+	return false
 }
 
 // HostNameFacts are the host names that cassandra.yaml has in place of addresses. They take at most 2,000 bytes, because
@@ -1415,7 +1433,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xf7\x02\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xd6\x03\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1428,7 +1446,10 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\tcql_group\x18\x06 \x01(\tB\x06\xea\xe0\x18\x02\b R\bcqlGroup\x12:\n" +
 	"\n" +
 	"host_names\x18\a \x01(\v2\x1b.csm.agent.v1.HostNameFactsR\thostNames\x12-\n" +
-	"\x12datacenter_members\x18\b \x01(\rR\x11datacenterMembers\"c\n" +
+	"\x12datacenter_members\x18\b \x01(\rR\x11datacenterMembers\x12)\n" +
+	"\x11jmx_needs_no_line\x18\t \x01(\bR\x0ejmxNeedsNoLine\x122\n" +
+	"\x15has_outbound_keystore\x18\n" +
+	" \x01(\bR\x13hasOutboundKeystore\"c\n" +
 	"\rHostNameFacts\x124\n" +
 	"\x05names\x18\x01 \x03(\v2\x16.csm.agent.v1.HostNameB\x06\xea\xe0\x18\x02\x10@R\x05names\x12\x1c\n" +
 	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"i\n" +
