@@ -3,8 +3,11 @@
 
 # Folder on the control node with the deb or rpm files of one version. Empty: install from the hosts' repositories.
 csm_packages_dir: ""
-# Folder on the control node that receives the first login, the recovery share and Cassandra's new passwords.
-csm_secrets_dir: "{{ lookup('ansible.builtin.env', 'HOME') }}/csm-secrets"
+# Version to install from the repositories, such as 1.2.0, or latest. Empty: keep the version that a host has.
+csm_version: ""
+# Lasting folder on the control node that receives the first login, the recovery share and Cassandra's new passwords.
+# If you do not set it, ~/csm-secrets receives copies, and the originals stay on the controller.
+csm_secrets_dir: "{{ csm_unchosen_secrets_dir }}"
 csm_controllers: "{{ groups['csm_controllers'] }}"
 # Name of the controller or the node: the inventory name without its domain.
 csm_name: "{{ inventory_hostname | lower | regex_replace('^([a-z][^.]*)[.].*', '\\1') }}"

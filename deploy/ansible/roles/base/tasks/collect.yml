@@ -1,5 +1,6 @@
 ---
 # Moves the files that match csm_secret_names from csm_home to the control node. It also completes an interrupted move.
+# The default folder may end with the job, as under AWX, so that one only gets copies.
 - name: Look for secrets to carry away
   ansible.builtin.find:
     paths: "{{ csm_home }}"
@@ -43,3 +44,12 @@
         path: "{{ item }}"
         state: absent
       loop: "{{ csm_secrets.files | map(attribute='path') | list }}"
+      when: csm_secrets_dir != csm_unchosen_secrets_dir
+
+    - name: Say that the originals stay on the controller
+      ansible.builtin.debug:
+        msg: >-
+          WARNING: {{ csm_secrets.files | map(attribute='path') | join(', ') }} stay on {{ csm_admin_host }}, because csm_secrets_dir
+          is not set. {{ csm_secrets_dir | realpath }} has copies. To move them off the controller, set csm_secrets_dir to a
+          folder that outlasts this run, and run the playbook again.
+      when: csm_secrets_dir == csm_unchosen_secrets_dir

@@ -2,7 +2,16 @@
 - name: Install the packages from the repositories
   ansible.builtin.package:
     name: "{{ csm_packages }}"
-  when: not csm_packages_dir
+  when: not csm_packages_dir and csm_version | string | length == 0
+
+- name: Install the chosen version from the repositories
+  vars:
+    csm_pin: "{{ '' if csm_version == 'latest' else ('=' if ansible_facts.os_family == 'Debian' else '-') ~ csm_version }}"
+  ansible.builtin.package:
+    name: "{{ csm_packages | product([csm_pin]) | map('join') | list }}"
+    state: "{{ 'latest' if csm_version == 'latest' else 'present' }}"
+    update_cache: true
+  when: not csm_packages_dir and csm_version | string | length > 0
 
 - name: Install the package files
   when: csm_packages_dir | length > 0

@@ -3,7 +3,7 @@
   ansible.builtin.assert:
     that: (csm_secrets_dir ~ '/admin.pem') is not exists and (csm_secrets_dir ~ '/recovery.key') is not exists
     fail_msg: >-
-      No host holds a controller, but {{ csm_secrets_dir }} has the secrets of a system.
+      No host holds a controller, but {{ csm_secrets_dir | realpath }} has the secrets of a system.
       Restore a backup, or set another csm_secrets_dir for a new system.
     quiet: true
 
@@ -39,4 +39,4 @@
   ansible.builtin.debug:
     msg: >-
       csm context set prod --server https://{{ csm_result.apiAddress }} --ca-pin {{ csm_result.pin }}
-      --cert {{ csm_secrets_dir }}/admin.pem --key {{ csm_secrets_dir }}/admin.pem
+      --cert {{ csm_secrets_dir | realpath }}/admin.pem --key {{ csm_secrets_dir | realpath }}/admin.pem
