@@ -95,7 +95,6 @@ func TestExistingRolesKeepTheirPasswordsAndAccess(t *testing.T) {
 	s.secureFails("--superuser ROLE", "--quiet-period", "0s")
 	s.must(os.WriteFile(filepath.Join(s.Dir, "current"), []byte("changed\n"), 0o600))
 	s.secureFails(`the name "admin" is taken`, "--password-file", "current")
-	s.must(os.Remove(s.PasswordFile()))
 	s.secured("--password-file", "current", "--new-superuser", "dba")
 	s.must(plainring.Exec(s.Login(s.clientTLS(), "admin", "theirs"), writeOrder))
 }
