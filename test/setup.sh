@@ -50,6 +50,7 @@ full)
   need ansible-playbook ansible-core
   need ansible-lint ansible-lint
   need dpkg-scanpackages dpkg-dev
+  [ -d /usr/lib/python3/dist-packages/apt ] || missing+=(python3-apt)
   [ -x /usr/lib/podman/aardvark-dns ] || missing+=(netavark aardvark-dns iptables)
   need samba-tool "samba samba-ad-provision samba-dsdb-modules samba-vfs-modules"
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
