@@ -52,7 +52,7 @@ func (s *Service) LostIssuer(ctx context.Context, tenant string, leaf *x509.Cert
 // so that the holder gets a recorded one. relative is empty if the backup has no certificate of its lineage.
 func (s *Service) rebuildRecord(ctx context.Context, name string, leaf *x509.Certificate) (c *ledger.Certificate, relative string, err error) {
 	c = &ledger.Certificate{Name: name, Tenant: events.TenantOf(name), DER: leaf.Raw, State: ledger.Active,
-		KeySHA256: certificate.Hex(sha256.Sum256(leaf.RawSubjectPublicKeyInfo)),
+		KeySHA256: certificate.Hex(sha256.Sum256(leaf.RawSubjectPublicKeyInfo)), Names: certificate.OfCertificate(leaf),
 		NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, RenewAt: leaf.NotBefore, CreateTime: s.Clock.Now()}
 	if c.Issuer, err = s.LostIssuer(ctx, c.Tenant, leaf); err != nil {
 		return nil, "", err

@@ -214,6 +214,27 @@ func TestHoldersSurviveARestore(t *testing.T) {
 	u.prints(0, "certificate get "+u.sumIn("a.pem"), "active")
 }
 
+func TestABundleThatRenewedAfterTheBackupRenewsAfterARestore(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(0, "app create orders --self-renewal")
+	u.prints(0, "bundle create orders --role shop_reader --ttl 1d --out ~/b.zip")
+	u.refreshes(0, "~/b.zip", "true")
+	restore := u.saveState()
+	u.refreshes(0, "~/b.zip --force", "true")
+	lost := unzip(t, u.path("b.zip"))["cert"]
+
+	restore()
+	u.refreshes(0, "~/b.zip", "false", "the files are current")
+	u.confirms("backup resume")
+	u.refreshes(0, "~/b.zip", "true", "ran the hook")
+
+	if unzip(t, u.path("b.zip"))["cert"] == lost {
+		t.Error("got the certificate that the restore lost, want a new one")
+	}
+	u.refreshes(0, "~/b.zip --force", "true", "ran the hook")
+}
+
 func TestTheExpiryListHasEachApplicationAndConnection(t *testing.T) {
 	t.Parallel()
 	u := withSelfRenewal(t)
