@@ -1,16 +1,20 @@
 package cli
 
 import (
+	"crypto/x509"
+	"encoding/hex"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/internal/peerca"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // advise reports the problems of one store. None of them blocks Cassandra's start.
@@ -54,17 +58,30 @@ func advise(i *cassandra.Instance, s *cassandra.Store, f *agentv1.StoreFacts, la
 	if f.Generation == 0 { // a foreign store need not hold CSM's anchors
 		return out
 	}
-	have := map[string]bool{}
-	for _, a := range anchors {
-		have[certificate.Hex(certificate.Fingerprint(a.Raw))] = true
-	}
-	for _, want := range last.Wanted {
-		if !have[want] {
-			add(true, "trust-behind",
-				fmt.Sprintf("the truststore lacks the anchor %s, which the cluster already uses: peers with new certificates would be refused",
-					want[:min(16, len(want))]),
-				"start csm-agent within reach of a controller and wait until `csm-agent status` is green")
-		}
+	for _, missing := range missingAnchors(s.PeerTrust(), anchors, last.Wanted) {
+		add(true, "trust-behind",
+			fmt.Sprintf("the truststore lacks %s, which the cluster already uses: peers with new certificates would be refused", missing),
+			"start csm-agent within reach of a controller and wait until `csm-agent status` is green")
 	}
 	return out
+}
+
+// missingAnchors names what a truststore lacks for the wanted roots, which are SHA-256 sums in hex. A peer store needs the
+// peer CA of each root. Once the port trusts only peer CAs, it must not have the roots themselves.
+func missingAnchors(trust tlschange.PeerTrust, anchors []*x509.Certificate, wanted []string) (missing []string) {
+	hasRoot, hasPeerCA := map[string]bool{}, map[string]bool{}
+	for _, a := range anchors {
+		hasRoot[certificate.Hex(certificate.Fingerprint(a.Raw))] = true
+		hasPeerCA[hex.EncodeToString(peerca.RootOf(a))] = true
+	}
+
+	for _, root := range wanted {
+		switch {
+		case trust != tlschange.OnlyPeerCA && !hasRoot[root]:
+			missing = append(missing, "the anchor "+short(root))
+		case trust != tlschange.NoPeerCA && !hasPeerCA[root]:
+			missing = append(missing, "the peer CA of the anchor "+short(root))
+		}
+	}
+	return missing
 }

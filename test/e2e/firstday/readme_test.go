@@ -87,6 +87,7 @@ func TestThreeCommandsSecureAStockCassandra(t *testing.T) {
 	first := m.proved(n)
 	_, _, _, renew := readmeCommands(t)
 	m.open(renew).exits(0)
+	m.agentFindsNothingWrong()
 	m.issueClientCertificate()
 	c, err := m.logIn("admin", m.savedPassword("admin"))
 	must(t, err)
@@ -98,4 +99,12 @@ func TestThreeCommandsSecureAStockCassandra(t *testing.T) {
 	}
 	m.eventually("csm audit search --action cassandra.login -o json", "cql:cassandra")
 	m.open("csm backup create --wait").exits(0) // what the doctor recommends
+}
+
+// agentFindsNothingWrong runs the commands whose exit codes the scripts on a node rely on.
+func (m *machine) agentFindsNothingWrong() {
+	m.t.Helper()
+	for _, command := range []string{"ensure", "ensure --fatal-only", "ensure --before-start", "status", "plan", "inspect", "probe"} {
+		m.open("csm-agent " + command).exits(0)
+	}
 }
