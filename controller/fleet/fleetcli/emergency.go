@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -30,8 +31,9 @@ func Reissue(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "reissue", Short: "In an emergency, renew the certificates of all nodes now, one node at a time",
 		Args: cobra.NoArgs,
 		Long: "Each node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. Then the next node starts, without a pause.\n" +
-			"Nodes whose certificate expires first go first. Verification, freezes, HOLD files and rollback work as always. The command stops at the first node that\n" +
-			"fails; the other nodes keep their certificates. Run it again to continue with the remaining nodes. It restarts no node.\n" +
+			"Nodes whose certificate expires first go first. Verification, freezes, HOLD files and rollback work as always. A node that is blocked is left out, and\n" +
+			"stops no other. The command stops at the first install that fails; the other nodes keep their certificates. If you run it again, that node\n" +
+			"goes last. It restarts no node.\n" +
 			"Exit code 0 when all nodes are done, 8 when nodes were skipped or one failed.",
 		Example: "  csm cluster reissue -c prod-eu --reason 'INC-4711' --dry-run\n  csm cluster reissue -c prod-eu --reason 'INC-4711' --plan HASH"}
 	c.Flags().Var(duration.Flag(&each, 10*time.Minute), "each", "time limit for one node")
@@ -61,39 +63,49 @@ func Reissue(a *cli.App) *cobra.Command {
 	})
 }
 
-// ReissuePlan puts those whose certificate ends first at the front and leaves out who cannot move. Pure.
+// ReissuePlan leaves out the nodes that cannot renew, and orders the others by expiry. Nodes whose last install failed go
+// last, because another failure stops the run. Pure.
 func ReissuePlan(nodes []api.Node) (able []api.Node, left []reissued) {
+	var retried []api.Node
 	for _, n := range nodes {
-		if why := cannotMove(n); why != "" {
+		judged, obstacle := healthFacts(n)
+		switch why := judged.WhyNoRenewal(obstacle); {
+		case why != "":
 			left = append(left, reissued{Node: cli.Short(n.Name), Result: "left-out", Detail: why})
-			continue
+		case judged.LastInstallFailed(obstacle):
+			retried = append(retried, n)
+		default:
+			able = append(able, n)
 		}
-		able = append(able, n)
 	}
-	slices.SortStableFunc(able, func(a, b api.Node) int {
-		_, x := a.WorstStore()
-		_, y := b.WorstStore()
-		return x.Compare(y)
-	})
-	return able, left
+
+	slices.SortStableFunc(able, byExpiry)
+	slices.SortStableFunc(retried, byExpiry)
+	return append(able, retried...), left
 }
 
-func cannotMove(n api.Node) string {
-	switch {
-	case n.State != "active":
-		return "its agent is " + n.State
-	case !n.Agent.Connected:
-		return "its agent is not connected: run `csm-agent doctor` on the node"
-	case n.Agent.Mode != "manage":
-		return "its agent is in mode " + n.Agent.Mode
-	case n.Agent.Hold != "":
-		return "held: " + n.Agent.Hold
-	case n.Frozen != nil:
-		return n.Frozen.Scope + " is frozen: " + n.Frozen.Reason
-	case len(n.Stores) == 0:
-		return "no TLS store is known of it"
+func byExpiry(a, b api.Node) int {
+	_, x := a.WorstStore()
+	_, y := b.WorstStore()
+	return x.Compare(y)
+}
+
+// healthFacts returns what the API shows of a node, and the first obstacle that the controller has found.
+func healthFacts(n api.Node) (facts nodehealth.Node, obstacle nodehealth.Obstacle) {
+	a := n.Agent
+	facts = nodehealth.Node{Name: n.Name, State: n.State, StateReason: n.StateReason,
+		Agent: nodehealth.Agent{Mode: a.Mode, Hold: a.Hold, Connected: a.Connected, Pushed: a.Pushed, Transition: a.TransitionTime}}
+	for _, s := range n.Stores {
+		facts.Stores = append(facts.Stores, nodehealth.Store{State: s.State})
 	}
-	return ""
+
+	if z := n.Frozen; z != nil {
+		facts.Frozen = &nodehealth.ActiveFreeze{Scope: z.Scope, Actor: z.Actor, Reason: z.Reason, Until: z.Until}
+	}
+	if o := n.Obstacle; o != nil {
+		obstacle = nodehealth.Obstacle{Code: o.Code, Store: o.Store, Message: o.Message, Remedy: o.Remedy}
+	}
+	return facts, obstacle
 }
 
 // PlanOf is what a plan's hash stands for: these nodes in this order, with the certificates that they have now.
@@ -119,23 +131,36 @@ func reissue(s *cli.Session, nodes []api.Node) (out []reissued) {
 		}
 		s.Say("%d of %d: %s", i+1, len(nodes), name)
 		began := s.Now()
-		err := reissueOne(s, n.Name)
+		blocked, err := reissueOne(s, n.Name)
 		r := reissued{Node: name, Result: "proved", Seconds: int(s.Now().Sub(began).Seconds())}
 		if err != nil {
-			r.Result, r.Detail, failed = "failed", fault.From(err).Message, name
+			r.Result, r.Detail = "failed", fault.From(err).Message
+		}
+		if err != nil && !blocked {
+			failed = name
 		}
 		out = append(out, r)
 	}
 	return out
 }
 
-func reissueOne(s *cli.Session, name string) error {
+// reissueOne renews a node. blocked means that the node failed without installing anything, so the others may go on.
+func reissueOne(s *cli.Session, name string) (blocked bool, err error) {
 	r, _, err := cli.Send(s, op.RenewNode(name, api.RenewBody{Reason: "emergency: " + s.Reason}))
 	if err != nil {
-		return err
+		return false, err
 	}
-	_, _, err = waitForNode(s, name, "", r)
-	return err
+
+	n, _, err := waitForNode(s, name, "", r)
+	if !fault.HasReason(err, "still-running") {
+		return fault.HasReason(err, "move-refused"), err
+	}
+
+	// The plan shows only a node's first obstacle, and none that came later.
+	judged, obstacle := healthFacts(n)
+	installed := slices.ContainsFunc(n.Stores, func(st api.Store) bool { return st.Installed >= r.Generation })
+	began := n.Claim != nil || installed
+	return !began && judged.WhyNoRenewal(obstacle) != "", err
 }
 
 func reportReissue(s *cli.Session, all []reissued) error {

@@ -1,6 +1,7 @@
 package fleetcli
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -31,5 +32,46 @@ func TestAReissueStartsWithTheFirstExpiryAndSkipsBlockedNodes(t *testing.T) {
 	able[0].Stores[0].LeafSHA256 = "other"
 	if PlanOf(able) == before {
 		t.Error("a plan outlives the certificates that it was made for")
+	}
+}
+
+func TestOneNodeHoldsUpNoOtherInAReissue(t *testing.T) {
+	obstacle := func(code string) func(*api.Node) {
+		return func(n *api.Node) { n.Obstacle = &api.Obstacle{Code: code, Message: "cause", Remedy: "remedy"} }
+	}
+
+	for name, c := range map[string]struct {
+		change func(*api.Node)
+		want   string
+	}{
+		"healthy":          {func(*api.Node) {}, "prod/first prod/second"},
+		"blocked store":    {obstacle("store-blocked"), "prod/second"},
+		"contested store":  {obstacle("store-contested"), "prod/second"},
+		"another CA":       {obstacle("not-taken-over"), "prod/second"},
+		"missing names":    {obstacle("names-required"), "prod/second"},
+		"unknown obstacle": {obstacle("of-a-later-release"), "prod/second"},
+		"gave up":          {obstacle("gave-up"), "prod/second prod/first"},
+		"refused":          {obstacle("move-refused"), "prod/second prod/first"},
+		"rolled back":      {func(n *api.Node) { n.Stores[0].State = "rolled-back" }, "prod/second prod/first"},
+		"gave up and held": {func(n *api.Node) { obstacle("gave-up")(n); n.Agent.Hold = "disk" }, "prod/second"},
+		"frozen until":     {func(n *api.Node) { n.Frozen = &api.Freeze{Until: time.Unix(9, 0)} }, "prod/second"},
+		"between pushes":   {func(n *api.Node) { n.Agent.Pushed, n.Agent.Connected = true, false }, "prod/second"},
+	} {
+		var nodes []api.Node
+		for i, id := range []string{"first", "second"} {
+			nodes = append(nodes, api.Node{Name: "tenants/default/clusters/prod/nodes/" + id, State: "active",
+				Agent: api.AgentView{Connected: true, Mode: "manage"}, Stores: []api.Store{{NotAfter: time.Unix(int64(i), 0)}}})
+		}
+		c.change(&nodes[0])
+
+		able, _ := ReissuePlan(nodes)
+
+		var order []string
+		for _, n := range able {
+			order = append(order, cli.Short(n.Name))
+		}
+		if got := strings.Join(order, " "); got != c.want {
+			t.Errorf("%s: got the order %q, want %q", name, got, c.want)
+		}
 	}
 }

@@ -150,12 +150,19 @@ func (n Node) explainStop() string {
 	return firstSentence(n.stopProblems(), isObstacle)
 }
 
+func (n Node) explainPush() string {
+	if !n.Agent.Pushed || n.Agent.Connected {
+		return ""
+	}
+	return health.Qualify(n.Name, "waits for a push over SSH; see `csm node push list`")
+}
+
 // explainWait describes a node that nothing blocks.
 func (n Node) explainWait(conditions []health.Condition, turn Turn, now time.Time) string {
 	refused := slices.IndexFunc(n.Stores, func(s Store) bool { return s.Failure.Outcome == "refused" })
 	switch {
-	case n.Agent.Pushed && !n.Agent.Connected:
-		return health.Qualify(n.Name, "waits for a push over SSH; see `csm node push list`")
+	case n.explainPush() != "":
+		return n.explainPush()
 	case turn.Unproved:
 		return "waits for " + resource.Short(turn.Node) + ", which has moved and is not proved"
 	case turn.Node != "":
