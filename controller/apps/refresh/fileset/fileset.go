@@ -1,7 +1,7 @@
 // Package fileset reads and rewrites the files that hold one certificate: a bundle, packed or not, or a set of stores.
 //
 // Each file keeps its format, password, owner, mode and ACL. A write goes through a journal beside the files, so a crash
-// never loses a key or its certificate. All paths must be absolute.
+// never loses a key or its certificate. A writer holds Lock. All paths must be absolute.
 package fileset
 
 import (
@@ -49,7 +49,7 @@ func Open(paths []string, password []byte) (s *Set, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.Marker, s.paths = notePath(first, ".csm-reload"), paths
+	s.Marker, s.paths = findNote(paths, ".csm-reload"), paths
 	return s, nil
 }
 

@@ -25,6 +25,9 @@ type change struct {
 // maxJournal allows for several files of the largest size.
 const maxJournal = 16 * keystore.MaxSize
 
+// probeSuffix names a file that exists only during a test of writing.
+const probeSuffix = ".csm-probe"
+
 // notePath returns the path of a hidden file that belongs to the set with this first path.
 func notePath(first, suffix string) string {
 	if isFolder(first) {
@@ -33,7 +36,19 @@ func notePath(first, suffix string) string {
 	return filepath.Join(filepath.Dir(first), "."+filepath.Base(first)+suffix)
 }
 
-func journalOf(paths []string) string { return notePath(paths[0], ".csm-journal") }
+// findNote returns the path of a note of the set. It prefers one that exists, because the run that left it may have named
+// the files in another order.
+func findNote(paths []string, suffix string) string {
+	for _, path := range paths {
+		note := notePath(path, suffix)
+		if _, err := os.Lstat(note); err == nil {
+			return note
+		}
+	}
+	return notePath(paths[0], suffix)
+}
+
+func journalOf(paths []string) string { return findNote(paths, ".csm-journal") }
 
 // Write replaces the key and the chain, and makes the files trust the anchors. It stores all new contents first, because a
 // key and a certificate in two files cannot change at once.
@@ -109,7 +124,7 @@ func apply(changes []change) error {
 
 // CheckWritable fails if Write could not store its journal, so that no certificate is requested for a key that would be lost.
 func (s *Set) CheckWritable() error {
-	probe := notePath(s.paths[0], ".csm-probe")
+	probe := notePath(s.paths[0], probeSuffix)
 	if err := atomicfile.Replace(probe, make([]byte, 64<<10), 0o600); err != nil {
 		return notWritten(s.paths[0], err)
 	}

@@ -6,7 +6,11 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -23,11 +27,31 @@ func (s *Set) CheckNewKey() error {
 		}
 
 		// A separate key may be on a read-only mount, or belong to another user.
-		if err := update(f.path, f.data); err != nil {
+		if err := checkReplaceable(f.path); err != nil {
 			return notWritten(f.path, err)
 		}
 	}
 	return nil
+}
+
+// checkReplaceable replaces a second name of the file, so the file itself never changes. The link fails for a file that is
+// immutable or mounted by itself, and the update fails if the owner or ACL cannot be kept.
+func checkReplaceable(path string) error {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+
+	probe := notePath(target, probeSuffix)
+	if err := os.Remove(probe); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by a crash
+		return err
+	}
+	if err := os.Link(target, probe); err != nil {
+		return err
+	}
+
+	err = update(probe, nil)
+	return errors.Join(err, os.Remove(probe))
 }
 
 func isKeyBlock(b *pem.Block) bool { return strings.HasSuffix(b.Type, "PRIVATE KEY") }

@@ -68,6 +68,12 @@ func (r *refresher) check() error {
 func (r *refresher) refresh() error {
 	var unfinished error
 	if !r.session.DryRun {
+		unlock, err := r.lock()
+		if err != nil {
+			return err
+		}
+		defer unlock()
+
 		unfinished = fileset.Finish(r.paths)
 	}
 	now, err := r.status() // also logs in, which a report needs
@@ -95,6 +101,14 @@ func (r *refresher) refresh() error {
 		}
 	}
 	return r.confirm(now)
+}
+
+// lock waits for another renewal of the same files, at most for --timeout.
+func (r *refresher) lock() (unlock func(), err error) {
+	ctx, cancel := r.session.Context(r.session.Cmd.Context())
+	defer cancel()
+
+	return fileset.Lock(ctx, r.paths)
 }
 
 // status reads the files each time, because a person may have replaced them.

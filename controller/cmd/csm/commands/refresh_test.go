@@ -2,11 +2,15 @@ package commands_test
 
 import (
 	"bytes"
+	"crypto/tls"
+	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/apps/refresh/fileset"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
 
@@ -86,4 +90,26 @@ func TestStoresRenewThemselvesUntilAnyOfTheirCertificatesIsRevoked(t *testing.T)
 	}
 	u.prints(0, "certificate revoke "+id+" --yes")
 	u.refreshes(3, files, "true", "is revoked")
+}
+
+func TestOverlappingRenewalsTakeTurns(t *testing.T) {
+	t.Parallel()
+	u := withSelfRenewal(t)
+	u.prints(0, "certificate issue --app orders --server-key P-384 --out ~/cert.pem --key-out ~/key.pem")
+
+	unlock, err := fileset.Lock(t.Context(), []string{u.path("key.pem")})
+	u.must(err)
+	u.refreshes(5, "~/cert.pem ~/key.pem --force --timeout 1ms", "true", "another program is renewing")
+	unlock()
+
+	// The hook fails if another hook runs at the same time.
+	hook := fmt.Sprintf("mkdir %[1]s && rmdir %[1]s", u.path("running"))
+	var runs sync.WaitGroup
+	for _, files := range []string{"~/cert.pem ~/key.pem", "~/key.pem ~/cert.pem", "~/cert.pem ~/key.pem"} {
+		runs.Go(func() { u.refreshes(0, files+" --force", hook, "ran the hook") })
+	}
+	runs.Wait()
+
+	_, err = tls.LoadX509KeyPair(u.path("cert.pem"), u.path("key.pem"))
+	u.must(err)
 }
