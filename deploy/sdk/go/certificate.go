@@ -35,6 +35,7 @@ type CertificateFile struct {
 
 // EnsureCertificate writes a new key and certificate if the file is missing, the request has changed, or the
 // certificate is revoked or due for renewal. It reports whether it did. After an error, the file is unchanged.
+// It waits up to 30 seconds for another program that is renewing the same file.
 func (c *Client) EnsureCertificate(ctx context.Context, f CertificateFile) (renewed bool, err error) {
 	f.Tenant = cmp.Or(f.Tenant, "default")
 	request, err := json.Marshal([]any{f.Tenant, f.Request})
@@ -43,25 +44,51 @@ func (c *Client) EnsureCertificate(ctx context.Context, f CertificateFile) (rene
 	}
 	// The request's hash is kept in the file, because a template may change the names that were requested.
 	header := fmt.Appendf(nil, "# CSM request %x\n", sha256.Sum256(request))
-	content, err := os.ReadFile(f.Path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+
+	due, _, err := c.checkCertificate(ctx, f, header)
+	if err != nil || !due {
 		return false, err
 	}
-	if pair, err := tls.X509KeyPair(content, content); err == nil && bytes.HasPrefix(content, header) {
-		current, err := c.GetCertificate(ctx, f.Tenant, fmt.Sprintf("%x", sha256.Sum256(pair.Certificate[0])), option.Linearizable())
-		switch {
-		case IsNotFound(err):
-		case err != nil:
-			return false, err
-		case current.State == "revoked" || current.State == "expired":
-		case time.Now().Before(current.RenewTime):
-			return false, nil
-		default:
-			f.Request.Renews = &current.Name
-		}
+
+	lock, err := lockRenewal(ctx, f.Path)
+	if err != nil {
+		return false, err
 	}
+	defer lock.Close()
+
+	// Another program may have renewed the file meanwhile.
+	due, renews, err := c.checkCertificate(ctx, f, header)
+	if err != nil || !due {
+		return false, err
+	}
+
+	f.Request.Renews = cmp.Or(renews, f.Request.Renews)
 	err = c.replaceCertificate(ctx, f, header)
 	return err == nil, err
+}
+
+// checkCertificate reports whether the file needs a new certificate. renews names its present one, if that is still valid.
+func (c *Client) checkCertificate(ctx context.Context, f CertificateFile, header []byte) (due bool, renews *string, err error) {
+	content, err := os.ReadFile(f.Path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, nil, err
+	}
+
+	pair, err := tls.X509KeyPair(content, content)
+	if err != nil || !bytes.HasPrefix(content, header) {
+		return true, nil, nil
+	}
+
+	current, err := c.GetCertificate(ctx, f.Tenant, fmt.Sprintf("%x", sha256.Sum256(pair.Certificate[0])), option.Linearizable())
+	switch {
+	case IsNotFound(err):
+		return true, nil, nil
+	case err != nil:
+		return false, nil, err
+	case current.State == "revoked" || current.State == "expired":
+		return true, nil, nil
+	}
+	return !time.Now().Before(current.RenewTime), &current.Name, nil
 }
 
 // KeepFresh calls EnsureCertificate at once and then after each interval, until ctx ends. It calls notify with nil after

@@ -73,6 +73,7 @@ func TestSDKExamples(t *testing.T) {
 			u.getsAndKeepsACertificate()
 			u.survivesARudeProxy()
 			u.renewsWhenTheIssuerRetires()
+			u.takesTurnsWithOtherRenewals()
 			u.keepsItsFileWhenRefused()
 			u.sendsNothingToAnImpostor()
 		})
@@ -163,8 +164,8 @@ func (u *sdkUser) certificate() string {
 	sdkMust(u.t, pair.Leaf.VerifyHostname(u.host))
 	info, err := os.Stat(u.file)
 	sdkMust(u.t, err)
-	files, _ := os.ReadDir(filepath.Dir(u.file))
-	if info.Mode().Perm() != 0o600 || len(files) != 1 || len(pair.Certificate) < 2 {
+	files, _ := os.ReadDir(filepath.Dir(u.file)) // the file and its lock
+	if info.Mode().Perm() != 0o600 || len(files) != 2 || len(pair.Certificate) < 2 {
 		u.t.Fatalf("mode %v, files %v, a chain of %d", info.Mode(), files, len(pair.Certificate))
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(pair.Leaf.Raw))

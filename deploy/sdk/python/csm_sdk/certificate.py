@@ -20,6 +20,7 @@ from .errors import CsmError
 from .generated.api.certificates import get_certificate, issue_certificate
 from .generated.models.certificate import Certificate
 from .generated.models.issue_body import IssueBody
+from .lock import renewal_lock
 
 
 @dataclass(frozen=True)
@@ -39,17 +40,19 @@ class CertificateFile:
 
     def ensure(self) -> bool:
         """Writes a new key and certificate if the file is missing, the request has changed, or the certificate is revoked
-        or due for renewal. Returns whether it did. After an error, the file is unchanged."""
+        or due for renewal. Returns whether it did. After an error, the file is unchanged.
+        It waits up to 30 seconds for another program that is renewing the same file."""
         # The request's hash is kept in the file, because a template may change the names that were requested.
         digest = hashlib.sha256(json.dumps([self.tenant, self.request.to_dict()], sort_keys=True).encode()).hexdigest()
         header = f"# CSM request {digest}\n".encode()
-        request = self.request
-        current = self._current(header)
-        if current and current.state not in ("revoked", "expired"):
-            if current.renew_time and datetime.now(UTC) < current.renew_time:
+        if self._due_request(header) is None:
+            return False
+
+        with renewal_lock(self.path):
+            request = self._due_request(header)  # another program may have renewed the file meanwhile
+            if request is None:
                 return False
-            request = attrs.evolve(request, renews=current.name)
-        self._replace(header, request)
+            self._replace(header, request)
         return True
 
     def keep_fresh(self, interval: float, notify: Callable[[Exception | None], None], stop: threading.Event) -> None:
@@ -62,6 +65,15 @@ class CertificateFile:
             except Exception as error:
                 notify(error)
             stop.wait(max(interval, 1))
+
+    def _due_request(self, header: bytes) -> IssueBody | None:
+        """Returns the request for the next certificate, or None if the file needs none."""
+        current = self._current(header)
+        if not current or current.state in ("revoked", "expired"):
+            return self.request
+        if current.renew_time and datetime.now(UTC) < current.renew_time:
+            return None
+        return attrs.evolve(self.request, renews=current.name)
 
     def _current(self, header: bytes) -> Certificate | None:
         """Returns the controller's record of the certificate in the file, or None if the file is of no use."""

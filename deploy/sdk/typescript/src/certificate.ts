@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, Schemas } from './client.js'
 import { newKey } from './csr.js'
 import { CsmError } from './errors.js'
+import { withRenewalLock } from './lock.js'
 
 const sha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex')
 
@@ -23,15 +24,27 @@ export class CertificateFile {
   /**
    * Writes a new key and certificate if the file is missing, the request has changed, or the certificate is revoked or
    * due for renewal. Returns whether it did. After an error, the file is unchanged.
+   * It waits up to 30 seconds for another program that is renewing the same file.
    */
   async ensure(): Promise<boolean> {
     // The request's hash is kept in the file, because a template may change the names that were requested.
     const header = `# CSM request ${sha256(JSON.stringify([this.tenant, this.request]))}\n`
+    if (!(await this.#due(header))) return false
+
+    return withRenewalLock(this.path, async () => {
+      const due = await this.#due(header) // another program may have renewed the file meanwhile
+      if (!due) return false
+      await this.#replace(header, due.renews)
+      return true
+    })
+  }
+
+  /** Returns nothing if the file needs no new certificate. `renews` names its present one, if that is still valid. */
+  async #due(header: string): Promise<{ renews?: string } | undefined> {
     const current = await this.#current(header)
-    const valid = current && !['revoked', 'expired'].includes(current.state) ? current : undefined
-    if (valid?.renewTime && Date.now() < Date.parse(valid.renewTime)) return false
-    await this.#replace(header, valid?.name)
-    return true
+    if (!current || ['revoked', 'expired'].includes(current.state)) return {}
+    if (current.renewTime && Date.now() < Date.parse(current.renewTime)) return undefined
+    return { renews: current.name }
   }
 
   /**

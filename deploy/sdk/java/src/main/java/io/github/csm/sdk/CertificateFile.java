@@ -29,20 +29,37 @@ public record CertificateFile(Csm csm, Path path, String tenant, IssueBody reque
   /**
    * Writes a new key and certificate if the file is missing, the request has changed, or the certificate is revoked or due
    * for renewal. Returns whether it did. After an error, the file is unchanged.
+   * It waits up to 30 seconds for another program that is renewing the same file.
    */
   public boolean ensure() throws ApiException, IOException, GeneralSecurityException {
     // The request's hash is kept in the file, because a template may change the names that were requested.
     var header = "# CSM request " + Trust.sha256(Csm.JSON.writeValueAsBytes(List.of(tenant, request))) + "\n";
-    var body = Csm.JSON.readValue(Csm.JSON.writeValueAsBytes(request), IssueBody.class);
-    var current = current(header);
-    if (current != null && !List.of("revoked", "expired").contains(current.getState())) {
-      if (current.getRenewTime() != null && OffsetDateTime.now().isBefore(current.getRenewTime())) {
+    if (dueRequest(header) == null) {
+      return false;
+    }
+
+    var lock = RenewalLock.acquire(path);
+    try (lock) {
+      var body = dueRequest(header); // another program may have renewed the file meanwhile
+      if (body == null) {
         return false;
       }
-      body.renews(current.getName());
+      replace(header, body);
+      return true;
     }
-    replace(header, body);
-    return true;
+  }
+
+  /** Returns the request for the next certificate, or null if the file needs none. */
+  private IssueBody dueRequest(String header) throws ApiException, IOException {
+    var body = Csm.JSON.readValue(Csm.JSON.writeValueAsBytes(request), IssueBody.class);
+    var current = current(header);
+    if (current == null || List.of("revoked", "expired").contains(current.getState())) {
+      return body;
+    }
+    if (current.getRenewTime() != null && OffsetDateTime.now().isBefore(current.getRenewTime())) {
+      return null;
+    }
+    return body.renews(current.getName());
   }
 
   /** Calls {@link #ensure} at once and then after each interval, until the thread is interrupted. */
