@@ -4,6 +4,8 @@
 // A script in testdata/RELEASE uses only what that release had. Each line runs in its own shell, in one folder, on a new system
 // with one controller. The test itself performs the lines @stop and @start of that controller, and @join of a simulated ring.
 //
+// With CSM_TEST_FULL, the scripts named day.txt also run against a real Cassandra that today's `csm cluster secure` has secured.
+//
 // The file beside a script holds the results of the release's own programs. To build those and record it, run:
 //
 //	go test -timeout 1h ./test/e2e/everyday -v -run Scripts/RELEASE -record

@@ -39,10 +39,7 @@ func TestScriptsOfEachReleaseKeepWorking(t *testing.T) {
 }
 
 func checkScript(t *testing.T, script, recording string) {
-	text, err := os.ReadFile(recording)
-	must(t, err)
-	var recorded []result
-	must(t, json.Unmarshal(text, &recorded))
+	recorded := readRecording(t, recording)
 
 	results := runScript(t, programs.Dir(t), script)
 	if !slices.EqualFunc(results, recorded, func(a, b result) bool { return a.Command == b.Command }) {
@@ -50,11 +47,23 @@ func checkScript(t *testing.T, script, recording string) {
 	}
 
 	for i, got := range results {
-		if want := recorded[i]; got.Exit != want.Exit {
-			t.Errorf("%s: got exit code %d, want %d\n%s", got.Command, got.Exit, want.Exit, got.output)
-		} else if _, lost := compareFields(got.Fields, want.Fields); len(lost) > 0 {
-			t.Errorf("%s: lacks the fields %v\n%s", got.Command, lost, got.output)
-		}
+		checkResult(t, got, recorded[i])
+	}
+}
+
+func readRecording(t *testing.T, path string) (recorded []result) {
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, json.Unmarshal(text, &recorded))
+	return recorded
+}
+
+func checkResult(t *testing.T, got, want result) {
+	t.Helper()
+	if got.Exit != want.Exit {
+		t.Errorf("%s: got exit code %d, want %d\n%s", got.Command, got.Exit, want.Exit, got.output)
+	} else if _, lost := compareFields(got.Fields, want.Fields); len(lost) > 0 {
+		t.Errorf("%s: lacks the fields %v\n%s", got.Command, lost, got.output)
 	}
 }
 

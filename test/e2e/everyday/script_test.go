@@ -68,7 +68,7 @@ func startSystem(ctx context.Context, t *testing.T, bin string) *released.System
 	must(t, err)
 	t.Cleanup(p.Stop)
 	must(t, p.Found(ctx))
-	return &released.System{Plane: p, CSM: bin}
+	return &released.System{Plane: p, CSM: bin, Hosts: hosts}
 }
 
 // joinRing returns when the certificate of every node is proved.

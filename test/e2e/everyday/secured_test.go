@@ -1,0 +1,68 @@
+//go:build linux
+
+package everyday
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
+	"github.com/cassandra-security-manager/csm/test/harness/plainring"
+	"github.com/cassandra-security-manager/csm/test/harness/programs"
+)
+
+// firstAfterJoin is the line that follows @join in each day.txt. Recordings hold no line with @.
+const firstAfterJoin = "csm cluster list -o json"
+
+// scriptCluster is the name of the simulated ring. The real one is called shop.
+var scriptCluster = regexp.MustCompile(`\b` + ring.Cluster + `\b`)
+
+// The scripts share one node, because securing takes minutes. A line that several releases have runs once, and its result
+// must satisfy each of them.
+func TestScriptsOfEachReleaseWorkOnASecuredNode(t *testing.T) {
+	if os.Getenv("CSM_TEST_FULL") == "" {
+		t.Skip("secures a real Cassandra; runs with make test-full")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
+	defer cancel()
+	s := startSystem(ctx, t, programs.Dir(t))
+
+	results := map[string]result{}
+	for _, release := range released.All {
+		for _, want := range readRecording(t, filepath.Join("testdata", release.Name(), "day.json")) {
+			got, ran := results[want.Command]
+			if !ran && want.Command == firstAfterJoin {
+				secureNode(ctx, t, s)
+			}
+			if !ran {
+				got = runLine(ctx, t, s, scriptCluster.ReplaceAllString(want.Command, "shop"))
+				results[want.Command] = got
+			}
+
+			checkResult(t, got, want)
+		}
+	}
+
+	if _, secured := results[firstAfterJoin]; !secured {
+		t.Errorf("got no line %q, want it after @join", firstAfterJoin)
+	}
+}
+
+// secureNode starts a stock Cassandra with its agent, and secures it with the default stages.
+func secureNode(ctx context.Context, t *testing.T, s *released.System) {
+	cluster, err := plainring.Join(ctx, s.Plane, s.Hosts,
+		plainring.Options{Dir: s.Dir, Bin: s.Bin, Cache: "../../../build/cassandra", Nodes: 1, Env: true, Say: func(s string) { t.Log(s) }})
+	must(t, err)
+	t.Cleanup(cluster.Close)
+
+	// The scripts' cluster has a region.
+	for _, line := range []string{"csm cluster update shop --region eu-west --yes", "csm cluster secure shop --quiet-period 0s --yes"} {
+		r := runLine(ctx, t, s, line)
+		if r.Exit != 0 {
+			t.Fatalf("%s: got exit code %d, want 0\n%s", line, r.Exit, r.output)
+		}
+	}
+}
