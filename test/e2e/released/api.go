@@ -35,7 +35,13 @@ type Node struct {
 
 // Proved reports whether a neighbour has seen the certificate that the node installed last.
 func (n Node) Proved() bool {
-	return len(n.Store) == 1 && n.Store[0].State == "proven" && n.Store[0].LeafSha256 != "" && n.Store[0].Installed == n.Store[0].Generation
+	for _, s := range n.Store {
+		current := s.LeafSha256 != "" && s.Installed == s.Generation
+		if s.State != "proven" || !current {
+			return false
+		}
+	}
+	return len(n.Store) > 0
 }
 
 // List returns the nodes of a ring.

@@ -23,11 +23,12 @@ const (
 	Second Release = "0e8e2e3043163fb191a2e62b586cdf70f14133b8"
 	Third  Release = "18a3b2831fa4f9a0f3f9290b44d3a5e134c2d9fe"
 	Fourth Release = "4038dbab054626ee09be9b105fdb7f2f98615279"
-	Latest         = Fourth
+	Fifth  Release = "0548a253ab9459103ccf44b6a30b4f3258fa3075"
+	Latest         = Fifth
 )
 
 // All lists the releases, oldest first.
-var All = []Release{First, Second, Third, Fourth}
+var All = []Release{First, Second, Third, Fourth, Fifth}
 
 // Whole returns the newest release up to r whose fixture is a whole system. Later fixtures hold only what their release added.
 func (r Release) Whole() Release {

@@ -54,8 +54,8 @@ func run(ctx context.Context, release released.Release, out string, age time.Dur
 		return err
 	}
 
-	if release == released.Fourth {
-		err = makeSecured(ctx, system)
+	if release != release.Whole() {
+		err = makeSecured(ctx, release, system)
 	} else {
 		err = makeWhole(ctx, release, system, age)
 	}

@@ -17,24 +17,42 @@ import (
 //go:embed secured.sh
 var securedScript string
 
-// securedHistory lists what the fourth release's system must still show years later.
-var securedHistory = []string{
-	"/v1/system/users",
-	"/v1/tenants/acme/approvalRules",
-	"/v1/tenants/default/applications",
-	"/v1/tenants/default/certificates?pageSize=500",
-	"/v1/tenants/default/channels",
-	"/v1/tenants/default/clusters",
-	"/v1/tenants/default/clusters/shop/migrations",
-	"/v1/tenants/default/clusters/shop/podRules",
+//go:embed protected.sh
+var protectedScript string
+
+// An addition is the fixture of a release that holds only the kinds of data that are new in it.
+type addition struct {
+	script string
+	// history lists what the system must still show years later.
+	history []string
+	// env gives Cassandra a cassandra-env.sh.
+	env bool
 }
 
-// makeSecured stores the kinds of data that came with the fourth release in dir. It runs on today's clock, as its Cassandra does.
-func makeSecured(ctx context.Context, dir string) error {
+var additions = map[released.Release]addition{
+	released.Fourth: {script: securedScript, history: []string{
+		"/v1/system/users",
+		"/v1/tenants/acme/approvalRules",
+		"/v1/tenants/default/applications",
+		"/v1/tenants/default/certificates?pageSize=500",
+		"/v1/tenants/default/channels",
+		"/v1/tenants/default/clusters",
+		"/v1/tenants/default/clusters/shop/migrations",
+		"/v1/tenants/default/clusters/shop/podRules",
+	}},
+	released.Fifth: {script: protectedScript, env: true, history: []string{
+		"/v1/tenants/default/applications",
+		"/v1/tenants/default/certificates?pageSize=500",
+		"/v1/tenants/default/clusters/shop/migrations",
+	}},
+}
+
+// makeSecured stores the addition of a release in dir. It runs on today's clock, as its Cassandra does.
+func makeSecured(ctx context.Context, release released.Release, dir string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*patience)
 	defer cancel()
 
-	bin, err := released.Fourth.Programs(ctx, ".")
+	bin, err := release.Programs(ctx, ".")
 	if err != nil {
 		return err
 	}
@@ -46,11 +64,11 @@ func makeSecured(ctx context.Context, dir string) error {
 	defer s.Close()
 
 	m := &maker{System: s, ctx: ctx}
-	if err := m.secure(); err != nil {
+	if err := m.secure(additions[release]); err != nil {
 		return fmt.Errorf("%w\n%s", err, m.tails())
 	}
 
-	answers, err := m.Answers(ctx, securedHistory)
+	answers, err := m.Answers(ctx, additions[release].history)
 	if err != nil {
 		return err
 	}
@@ -63,7 +81,7 @@ func makeSecured(ctx context.Context, dir string) error {
 }
 
 // secure starts the controller and one stock Cassandra, and runs the script on them.
-func (m *maker) secure() error {
+func (m *maker) secure(a addition) error {
 	if err := m.Found(m.ctx); err != nil {
 		return err
 	}
@@ -74,13 +92,14 @@ func (m *maker) secure() error {
 	}
 
 	cluster, err := plainring.Join(m.ctx, m.Plane, m.Hosts,
-		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: 1, Say: func(s string) { fmt.Println(s) }})
+		plainring.Options{Dir: m.Dir, Bin: m.Bin, Cache: "build/cassandra", Nodes: 1, Env: a.env,
+			Say: func(s string) { fmt.Println(s) }})
 	if err != nil {
 		return fmt.Errorf("start Cassandra and its agent: %w", err)
 	}
 	defer cluster.Close()
 
-	return m.runScript(m.ctx, securedScript)
+	return m.runScript(m.ctx, a.script)
 }
 
 // remove deletes the files and folders of the system that match a pattern.
