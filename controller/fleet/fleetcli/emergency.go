@@ -144,7 +144,7 @@ func reissue(s *cli.Session, nodes []api.Node) (out []reissued) {
 	return out
 }
 
-// reissueOne renews a node. blocked means that the node failed without installing anything, so the others may go on.
+// reissueOne renews a node. blocked means that the node failed before an install, so the others may go on.
 func reissueOne(s *cli.Session, name string) (blocked bool, err error) {
 	r, _, err := cli.Send(s, op.RenewNode(name, api.RenewBody{Reason: "emergency: " + s.Reason}))
 	if err != nil {
@@ -152,15 +152,23 @@ func reissueOne(s *cli.Session, name string) (blocked bool, err error) {
 	}
 
 	n, _, err := waitForNode(s, name, "", r)
+	return failedBeforeInstall(n, r.Generation, err), err
+}
+
+// failedBeforeInstall reports whether err is a refusal, or the end of a wait for a blocked node. The plan shows only a
+// node's first obstacle, and none that came later.
+func failedBeforeInstall(n api.Node, generation int, err error) bool {
 	if !fault.HasReason(err, "still-running") {
-		return fault.HasReason(err, "move-refused"), err
+		return fault.HasReason(err, "move-refused")
 	}
 
-	// The plan shows only a node's first obstacle, and none that came later.
+	installed := slices.ContainsFunc(n.Stores, func(st api.Store) bool { return st.Installed >= generation })
+	if installed || n.Claim != nil {
+		return false
+	}
+
 	judged, obstacle := healthFacts(n)
-	installed := slices.ContainsFunc(n.Stores, func(st api.Store) bool { return st.Installed >= r.Generation })
-	began := n.Claim != nil || installed
-	return !began && judged.WhyNoRenewal(obstacle) != "", err
+	return judged.WhyNoRenewal(obstacle) != ""
 }
 
 func reportReissue(s *cli.Session, all []reissued) error {

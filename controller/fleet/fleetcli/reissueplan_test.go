@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 func TestAReissueStartsWithTheFirstExpiryAndSkipsBlockedNodes(t *testing.T) {
@@ -72,6 +73,28 @@ func TestOneNodeHoldsUpNoOtherInAReissue(t *testing.T) {
 		}
 		if got := strings.Join(order, " "); got != c.want {
 			t.Errorf("%s: got the order %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAReissueGoesOnOnlyAfterAFailureBeforeTheInstall(t *testing.T) {
+	const generation = 7
+	blocked := &api.Obstacle{Code: "store-blocked"}
+
+	for name, c := range map[string]struct {
+		reason string
+		node   api.Node
+		want   bool
+	}{
+		"refused":              {"move-refused", api.Node{}, true},
+		"rolled back":          {"move-rolled-back", api.Node{Obstacle: blocked}, false},
+		"blocked":              {"still-running", api.Node{Obstacle: blocked}, true},
+		"blocked while moving": {"still-running", api.Node{Obstacle: blocked, Claim: &api.Move{}}, false},
+		"blocked after it":     {"still-running", api.Node{Obstacle: blocked, Stores: []api.Store{{Installed: generation}}}, false},
+		"slow":                 {"still-running", api.Node{Agent: api.AgentView{Connected: true}, Stores: []api.Store{{}}}, false},
+	} {
+		if got := failedBeforeInstall(c.node, generation, fault.New(fault.Running, c.reason, "failed")); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }
