@@ -23,7 +23,7 @@ func sound() Cluster {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
 				Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: timestamppb.New(c.Now.Add(-time.Duration(i+1) * time.Minute))})
 		}
-		c.Nodes = append(c.Nodes, Node{fmt.Sprint(c.Name, "/nodes/n", i+1), true, true, f})
+		c.Nodes = append(c.Nodes, Node{Name: fmt.Sprint(c.Name, "/nodes/n", i+1), Connected: true, Running: true, Facts: f})
 	}
 	return c
 }
