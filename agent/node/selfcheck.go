@@ -200,10 +200,11 @@ func (n *Node) failedLogin(err error) []selfcheck.Result {
 	}
 
 	result := selfcheck.Result{Name: selfcheck.Login, Failure: "Cassandra fails a login: " + fault.From(err).Error()}
-	switch {
-	case fault.HasReason(err, "cql-login-refused"):
+	switch fault.From(err).Reason {
+	case "cql-login-refused":
 		result.Refused = !cql.RolesUnreadable(err)
-	case !strings.HasPrefix(fault.From(err).Reason, "cql-"):
+	case "cql-unreachable", "cql-tls", "cql-protocol", "cql-failed", "cql-not-granted":
+	default:
 		result.Failure, result.Untried = "the agent cannot get its login: "+fault.From(err).Error(), true
 	}
 	return []selfcheck.Result{result}

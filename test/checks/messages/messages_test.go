@@ -27,6 +27,7 @@ var exceptions = map[string]string{
 	"controller/ledger/keyspace/errors.go":    "crypto/tls has no type for a received alert",
 	"controller/platform/consensus/probes.go": "crypto/tls has no type for a received alert",
 	"controller/ops/notify/sender/smtp.go":    "a mail server's extended status is part of its text",
+	"internal/cql/frame.go":                   "Cassandra has one code for a wrong password and for roles that it cannot read",
 	"shared/certificate/oldrequest.go":        "crypto/x509 has no types for parse errors",
 	"shared/keystore/seen.go":                 "an error of crypto/x509",
 	"shared/config/encoding.go":               "the YAML parser has no types for syntax errors",
