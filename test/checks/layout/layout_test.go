@@ -51,6 +51,36 @@ func TestImportsPointDown(t *testing.T) {
 	}
 }
 
+// belowShared are the packages of internal/ on which shared/ builds. The others build on shared/.
+var belowShared = strings.Fields("authreads backoff clip duration probe spelling")
+
+// libraryDepth orders what the programs share, from the top. It is 0 for a package of a program.
+func libraryDepth(path string) int {
+	folders := strings.Split(path, "/")
+	switch {
+	case path == "shared/fault":
+		return 5
+	case folders[0] == "internal" && slices.Contains(belowShared, folders[1]):
+		return 3
+	}
+	return map[string]int{"internal": 1, "shared": 2, "protocol": 4}[folders[0]]
+}
+
+func TestImportsOfLibrariesPointDown(t *testing.T) {
+	for path, all := range imports(t, "Imports", "./internal/...", "./shared/...", "./protocol/...") {
+		if strings.HasSuffix(path, "test") { // helpers of tests use the harness
+			continue
+		}
+
+		for _, i := range all {
+			name, isOurs := strings.CutPrefix(i, module)
+			if isOurs && libraryDepth(name) < libraryDepth(path) {
+				t.Errorf("%s imports %s from a higher layer: move the shared piece down", path, name)
+			}
+		}
+	}
+}
+
 func TestOnlyServerAndCsmListFeatures(t *testing.T) {
 	lists := map[string]string{"api": "controller/server", "cli": "controller/cmd/csm/commands"}
 	for path, all := range imports(t, "Imports", "./controller/...") {

@@ -1,11 +1,10 @@
 import { Button, Modal } from '@mantine/core'
-import type { LucideIcon } from 'lucide-react'
-import { type ReactNode, useState } from 'react'
-import type { BodyOf, IfBodyRequired, Operation, OperationId, ResultOf } from '@/api'
+import { useState } from 'react'
+import type { IfBodyRequired, OperationId, ResultOf } from '@/api'
 import { useCan } from '@/session/permissions'
-import type { Word } from '@/text/command'
-import type { Field, Values } from './Fields'
+import type { Field } from './Fields'
 import { ActionForm } from './form/ActionForm'
+import type { ActionProps } from './form/actionProps'
 import { useDialogRequest } from './remedy/request'
 
 /** The value of a field with the key "reason" also goes into the audit log. */
@@ -16,54 +15,6 @@ export const reasonField: Field = {
   required: true,
 }
 export const optionalReasonField: Field = { ...reasonField, required: false }
-
-export interface ActionProps<Id extends OperationId, Plan, Result = ResultOf<Id>> {
-  operation: Operation<Id>
-  /** The resource, or the parent of the collection. */
-  name: string
-  /** Replaces name in the request, if the user types a part of it. */
-  nameOf?: (values: Values) => string
-  /** The resource whose permission counts, if that is not name. */
-  guard?: string
-  /** What people call the resource, if its ID is a hash. */
-  knownAs?: string
-
-  label: string
-  icon?: LucideIcon
-  primary?: boolean
-  small?: boolean
-  danger?: boolean
-  /** Hides the button, but leaves an open dialog in place. */
-  hidden?: boolean
-
-  title?: string
-  description?: string
-  confirmLabel?: string
-  fields?: Field[]
-
-  /** For operations with a plan of their own. The plans of planned operations need no code. */
-  plan?: (values: Values) => Promise<Plan>
-  showPlan?: (plan: Plan, values: Values) => ReactNode
-  body?: (values: Values, plan: Plan) => BodyOf<Id>
-  /** The resource that the fields' initial values come from. A change of them is a conflict, which the user resolves. */
-  edits?: { etag?: string }
-  /** The ETag of the version that the action's own plan has shown. */
-  etagOf?: (plan: Plan) => string | undefined
-  /** The text that confirms the plan. By default, a grave plan asks for the name of what it endangers. */
-  typeToConfirm?: (plan: Plan) => string | undefined
-  /** Replaces the message after a success. '' shows none. */
-  doneText?: string
-  /** Whether the action's own plan forbids going on. */
-  blocked?: (plan: Plan) => boolean
-  /** Replaces the call of the operation. Name its result in the third type argument, to show it. */
-  run?: (values: Values, plan: Plan) => Promise<unknown>
-  /** The csm command that does the same. Only bulk actions and those on the user's own login have none. */
-  command?: (values: Values, plan?: Plan) => Word[]
-  /** Keeps the dialog open to show the response. */
-  showResult?: (result: NoInfer<Result>, values: Values) => ReactNode
-  /** Runs after the request. The dialog waits for it, and shows its error. */
-  onDone?: (result: ResultOf<Id>) => unknown
-}
 
 /** A button with a dialog that asks, shows the plan, and confirms. Users without the permission do not see it. */
 export function Action<Id extends OperationId, Plan = undefined, Result = ResultOf<Id>>(

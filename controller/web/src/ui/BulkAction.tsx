@@ -13,9 +13,10 @@ import {
 import { can } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { count, groupBy, someOf } from '@/text/format'
-import { Action, type ActionProps } from './Action'
+import { Action } from './Action'
 import { announce } from './Announcements'
 import type { Values } from './Fields'
+import type { ActionProps } from './form/actionProps'
 import { type Failure, forEach } from './form/each'
 import { Findings } from './Notice'
 

@@ -9,7 +9,7 @@ import { BulkAction } from '@/ui/BulkAction'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { saveFile } from '@/ui/download'
 import { Time } from '@/ui/Time'
-import type { Bundle } from './BundleTable'
+import type { Bundle } from './bundle'
 
 /**
  * Whether the user holds a permission on a bundle. These routes name none, because the holder of a temporary bundle

@@ -12,7 +12,8 @@ import { Note, Page, Section } from '@/ui/Page'
 import { Detail } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
 import { DownloadBundle, RenewBundle, RevokeBundle } from './BundleActions'
-import { type Bundle, BundleStatus, LastUse } from './BundleTable'
+import { BundleStatus, LastUse } from './BundleTable'
+import type { Bundle } from './bundle'
 import { snippetsOf } from './snippets'
 
 const logins = { certificate: 'With its certificate', password: 'With a generated password', none: 'None' }

@@ -1,5 +1,5 @@
 import { Package } from 'lucide-react'
-import { api, type Schemas, useList } from '@/api'
+import { api, useList } from '@/api'
 import { useTenant } from '@/app/location'
 import { useHolds } from '@/session/permissions'
 import { actorName, lastId } from '@/text/names'
@@ -10,8 +10,6 @@ import { Note } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
 import { RenewAll } from './BundleActions'
-
-export type Bundle = Schemas['Bundle']
 
 /** The state of a bundle, or of one of its versions. */
 export function BundleStatus({ state, renewalDue }: { state: string; renewalDue?: boolean }) {

@@ -1,14 +1,13 @@
 import { Button, Divider, Loader, Text } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import { api, call, type ResultOf, useRead } from '@/api'
+import { api, call, useRead } from '@/api'
 import { Loaded } from '@/ui/Loaded'
 import { Notice, ProblemNotice } from '@/ui/Notice'
 import { LoginCard } from './LoginCard'
 import { PasswordForm } from './PasswordForm'
+import type { LoginResult } from './result'
 import { type Challenge, SecondFactor } from './SecondFactor'
-
-export type LoginResult = ResultOf<'login'>
 
 // A one-time link, and an identity provider that asks for a second factor, both arrive in the fragment. The fragment
 // reaches no server log. It is read once, and leaves the address bar and the history at once.

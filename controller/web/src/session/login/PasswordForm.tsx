@@ -1,6 +1,6 @@
 import { api, call } from '@/api'
 import { Form } from '@/ui/Form'
-import type { LoginResult } from './Login'
+import type { LoginResult } from './result'
 
 interface Props {
   sources: { name: string; title?: string }[]

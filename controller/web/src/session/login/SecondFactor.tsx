@@ -5,8 +5,8 @@ import { api, call } from '@/api'
 import { Form } from '@/ui/Form'
 import { ProblemNotice } from '@/ui/Notice'
 import { signChallenge } from '../webauthn'
-import type { LoginResult } from './Login'
 import { LoginCard } from './LoginCard'
+import type { LoginResult } from './result'
 
 export interface Challenge {
   token: string

@@ -1,6 +1,6 @@
 import { TextInput } from '@mantine/core'
-import type { Field } from '../Fields'
 import classes from '../ui.module.css'
+import type { Field } from './field'
 
 const maxBytes = 1 << 20
 

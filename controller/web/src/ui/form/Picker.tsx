@@ -1,7 +1,7 @@
 import { Autocomplete, ComboboxChevron, TagsInput } from '@mantine/core'
 import { useState } from 'react'
 import { splitLines } from '@/text/format'
-import type { Field, Values } from '../Fields'
+import type { Field, Values } from './field'
 
 interface Props {
   field: Field

@@ -10,9 +10,9 @@ import {
   refreshAll,
 } from '@/api'
 import { outcomeOf } from '@/text/outcome'
-import type { ActionProps } from '../Action'
 import { announce } from '../Announcements'
 import type { Values } from '../Fields'
+import type { ActionProps } from './actionProps'
 
 /** The two requests of an action: the one for its plan, and the one that confirms exactly that plan. */
 export function useActionSteps<Id extends OperationId, Plan>(

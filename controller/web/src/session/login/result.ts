@@ -1,0 +1,3 @@
+import type { ResultOf } from '@/api'
+
+export type LoginResult = ResultOf<'login'>
