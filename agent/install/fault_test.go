@@ -2,8 +2,6 @@ package install_test
 
 import (
 	"context"
-	"crypto"
-	"crypto/ecdsa"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -24,10 +22,6 @@ import (
 )
 
 var errKilled = errors.New("killed")
-
-func keyEqual(a, b crypto.Signer) bool {
-	return a.Public().(*ecdsa.PublicKey).Equal(b.Public())
-}
 
 // fastProbe lets probes of silent ports give up soon.
 func fastProbe(o *install.Options) {

@@ -19,7 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
-	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 )
@@ -431,12 +430,9 @@ func TestReloadsAreLimitedAndRefusedBeforeAnythingIsWritten(t *testing.T) {
 	w.clean()
 }
 
-func TestOldGenerationsAreKeptAndTheirKeysGoLast(t *testing.T) {
+func TestOldGenerationsAreKept(t *testing.T) {
 	w := running(t, keystore.PEM)
 	for g := uint64(2); g <= 6; g++ {
-		if _, err := w.installer().PendingKey(w.site(), g, algorithm.P384); err != nil {
-			t.Fatal(err)
-		}
 		if _, err := w.installer().Run(context.Background(), w.plan(g)); err != nil {
 			t.Fatal(err)
 		}
@@ -444,21 +440,5 @@ func TestOldGenerationsAreKeptAndTheirKeysGoLast(t *testing.T) {
 	kept, _ := os.ReadDir(filepath.Join(w.state, w.store.Name, "generations"))
 	if len(kept) != install.KeepGenerations+1 {
 		t.Errorf("%d generations kept", len(kept))
-	}
-	if pending, _ := filepath.Glob(filepath.Join(w.state, w.store.Name, "pending-*")); len(pending) != 0 {
-		t.Errorf("keys left: %v", pending)
-	}
-}
-
-func TestAPendingKeyIsTheSameUntilItsStoreIsProved(t *testing.T) {
-	w := running(t, keystore.PEM)
-	a, err1 := w.installer().PendingKey(w.site(), 7, algorithm.P384)
-	b, err2 := w.installer().PendingKey(w.site(), 7, algorithm.P384)
-	c, err3 := w.installer().PendingKey(w.site(), 8, algorithm.P384)
-	if err := errors.Join(err1, err2, err3); err != nil {
-		t.Fatal(err)
-	}
-	if !keyEqual(a, b) || keyEqual(a, c) {
-		t.Error("the key of a generation must be the same each time, and its own")
 	}
 }

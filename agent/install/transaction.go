@@ -441,7 +441,6 @@ func (t *transaction) commit(context.Context) (Outcome, error) {
 	if t.at(StepClean, true) == nil {
 		t.sweep()
 		t.f.prune(r)
-		t.f.dropPending(r, proved)
 	}
 	t.i.o.Logger.Info("store installed", "store", o.Store, "state", state.String(), "generation", r.Generation, "after",
 		hex.EncodeToString(o.After[:6]))

@@ -24,22 +24,6 @@ func (f *Fleet) CycleLinks(ctx context.Context, node, reason, actor string) (uin
 	return r.Generation, nil
 }
 
-// MayCycleLinks returns the error with which CycleLinks would be refused now, or nil.
-func (f *Fleet) MayCycleLinks(ctx context.Context, node string) error {
-	_, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (struct{}, error) {
-		n, ok, err := record.ScanNode(q.QueryRowContext(ctx, record.NodeColumns+` WHERE n.name = ?`, node))
-		if err == nil && !ok {
-			err = record.NoNode(node)
-		}
-		if err != nil {
-			return struct{}{}, err
-		}
-		_, err = mayCycle(ctx, q, n, f.clock.Now())
-		return struct{}{}, err
-	})
-	return err
-}
-
 func applyCycleLinks(a *state.Apply, c *clusterv1.CycleLinks) (*clusterv1.CycleLinksReply, error) {
 	w, err := RequestLinkCycle(a, c.Node, c.Reason)
 	if err != nil {

@@ -77,9 +77,6 @@ func TestAWishThatCouldComeToNoGoodEndIsRefused(t *testing.T) {
 		m := w.joined("n1")
 		change(w, m)
 		_, err := m.cycle()
-		if dry := w.MayCycleLinks(ctx, m.name); !fault.HasReason(dry, reason) {
-			t.Errorf("%s: asked only: %v", reason, dry)
-		}
 		if !fault.HasReason(err, reason) || fault.From(err).Remedy == "" {
 			t.Errorf("%s: %v", reason, err)
 		}
