@@ -148,7 +148,7 @@ slowest: ## the ten packages that took longest in the last make test and make te
 	@awk '$$3 ~ /^[0-9.]+s$$/ { printf "%6.0f s  %s\n", $$3, $$2 }' $(TIMES) | sort -rn | sed -n '1,10s#github.com/[^/]*/csm/##p'
 
 test-packages: setup ## install, upgrade, downgrade, remove and purge under a real systemd (root, systemd-nspawn, debootstrap), with a real Cassandra
-	CSM_TEST_PACKAGES=1 $(TEST) -timeout 75m -count=1 -run 'UnderSystemd|TheCollection' ./test/e2e/packages
+	CSM_TEST_FULL=1 $(TEST) -timeout 75m -count=1 -run 'UnderSystemd|TheCollection' ./test/e2e/packages
 
 .PHONY: operator-image test-kubernetes
 operator-image: ## the container image of the Kubernetes operator (PACKAGE_ARCH=amd64|arm64); needs docker or podman
@@ -200,10 +200,19 @@ test-pipelines: ## the GitHub Action, the GitLab component and the Jenkins step 
 mutants: ## take each gate of the code out in turn: the tests of its package must notice
 	CSM_TEST_MUTANTS=all $(GO) test -timeout 4h -count=1 -v ./test/model/mutants
 
-test-full: setup test-packages test-integrations ## every test: fault seeds, long random walks, models, other vendors' software, mutants (hours; root)
-	CSM_TEST_FULL=1 $(TEST) -timeout 90m -p 1 -count=1 ./...
-	@$(MAKE) mutants
+test-full: $(if $(LIST),,setup) ## every test and drill, continuing the last run (hours; root). MINUTES=60, ONLY=rings,drill or SHARD=2/6 choose a part; LIST=1 only lists
+	@$(GO) build -o build/test-full/full ./test/cmd/full
+	@exec build/test-full/full -minutes '$(or $(MINUTES),0)' -only '$(value ONLY)' -shard '$(SHARD)' $(if $(LIST),-list)
+
+# The jobs of test-full that no other target covers
+.PHONY: fuzz-full test-deploy
+fuzz-full:
 	@test/fuzz.sh 30s all
+
+test-deploy:
+	cd deploy/sdk/go && $(TEST) ./...
+	cd deploy/terraform && $(TEST) ./...
+	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...
 
 # SQLite is ten times slower under the detector, so `make race` takes the features that do concurrent work. `make race-full`
 # runs all packages, also those that depend on raft's timers; give it a quiet machine.

@@ -9,6 +9,10 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6]
     # The tests install Debian's packages, and create mounts and network namespaces.
     container:
       image: golang:1.26-bookworm
@@ -19,4 +23,4 @@ jobs:
           fetch-depth: 0 # upgrade tests build the earlier releases
           persist-credentials: false
       - uses: ./.github/actions/tools
-      - run: make test-full
+      - run: make test-full SHARD=${{ matrix.shard }}/6

@@ -37,6 +37,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	cassandraring "github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // corporate is a CA run by hand with `openssl ca`.
@@ -163,9 +164,7 @@ func (r *real) anchors() []*x509.Certificate {
 }
 
 func TestARealRingOfOpensslIsJoinedTrustedAndLetGo(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("a real Cassandra ring beside all the others of this package takes more than a minute: `make test-full` runs it")
-	}
+	tier.Full(t) // a real Cassandra ring beside all the others of this package takes more than a minute
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
 	dist, err := cassandraring.Prepare(ctx, "../../build/cassandra/"+cassandraring.Version, false, func(s string) { t.Log(s) })

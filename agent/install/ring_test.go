@@ -30,6 +30,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // realNode is one real Cassandra, started with a pair that the installer wrote before its first start.
@@ -124,9 +125,7 @@ func TestOnARealCassandra(t *testing.T) {
 
 // Releases differ in when and how they read stores again (shared/release); what an install promises is the same on each.
 func TestOnEachRelease(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	for _, which := range ring.Releases {
 		if which.Version != ring.Version {
 			t.Run(which.Version, func(t *testing.T) { onReal(t, which) })
@@ -276,9 +275,7 @@ func onReal(t *testing.T, which ring.Release) {
 	})
 
 	t.Run("a CA of each kind of key of the catalogue is trusted and signs", func(t *testing.T) {
-		if os.Getenv("CSM_TEST_FULL") == "" {
-			t.Skip("RSA-4096 keys take seconds; runs with make test-full")
-		}
+		tier.Full(t) // RSA-4096 keys take seconds
 		generation := uint64(8)
 		anchors := []*x509.Certificate{r.ca.Root}
 		for _, kind := range []algorithm.Key{algorithm.P521, algorithm.RSA4096} {
@@ -382,9 +379,7 @@ func onReal(t *testing.T, which ring.Release) {
 // TestCassandrasOwnPoll changes both files of a real Cassandra without a reload. Its first poll is ten minutes after
 // its start.
 func TestCassandrasOwnPoll(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("waits for ten minutes; runs with make test-full")
-	}
+	tier.Full(t) // waits for ten minutes
 	r := startReal(t, ring.Release{Version: ring.Version})
 	mark := r.node.Mark()
 	p := r.plan(2)

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -24,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const patience = 3 * time.Minute
@@ -277,9 +277,7 @@ func (r *realRing) told(conn *cql.Conn, table string, want ...string) (f *agentv
 }
 
 func TestARealCassandraThatAsksForNoLogin(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("a Cassandra of its own for one question: `make test-full` runs it")
-	}
+	tier.Full(t) // a Cassandra of its own for one question
 	r := startRing(t, false, "dc1")
 	app := r.application(0, false, "", "")
 	if err := app.Query(`SELECT key FROM system.local`).ExecContext(r.ctx); err != nil {

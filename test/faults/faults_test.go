@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -31,7 +32,7 @@ func TestWhatWasAcknowledgedOutlivesEverySchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.close()
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		seeds = append(seeds, 7) // long pauses of disks
 	}
 	var running errgroup.Group

@@ -13,6 +13,7 @@ import (
 	fleetring "github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	fleetphases "github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // phaseNames are the phases of the model in the words of the code.
@@ -201,7 +202,7 @@ func compare(g rotation.Gates, worlds iter.Seq[world]) map[string]world {
 func TestCodeIsNoLooserThanTheModel(t *testing.T) {
 	t.Parallel()
 	worlds := reachable(begin(true, false))
-	if full() {
+	if tier.IsFull() {
 		worlds = reachable(begin(false, true))
 		maps.Copy(worlds, reachable(begin(true, false)))
 	}

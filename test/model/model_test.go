@@ -7,12 +7,12 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // limit bounds one search; the largest takes a minute on two slow cores.
 const limit = 20 * time.Minute
-
-func full() bool { return os.Getenv("CSM_TEST_FULL") != "" }
 
 var built sync.Map // of what build has made: the compiler is the slowest part
 
@@ -151,7 +151,7 @@ func TestRotationNeverCutsTheRing(t *testing.T) {
 			holds(t, build(t, "rotation.pml", x.nodes), x.run, x.least)
 		})
 	}
-	if full() {
+	if tier.IsFull() {
 		t.Run("three nodes, one that joins, application", func(t *testing.T) {
 			t.Parallel()
 			holds(t, build(t, "rotation.pml", "NODES=4"), Run{Joiner: true, Application: true}, 5_000_000)

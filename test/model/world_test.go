@@ -3,6 +3,8 @@ package model
 import (
 	"fmt"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // world is rotation.pml in Go, for three members and an application: what happens to nodes, without the gates of phases. The test
@@ -360,7 +362,7 @@ func TestMirrorIsTheModel(t *testing.T) {
 		"members and application": {Run{Application: true}, false},
 		"members and one joining": {Run{Joiner: true}, true},
 	} {
-		if x.full && !full() {
+		if x.full && !tier.IsFull() {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {

@@ -3,19 +3,17 @@
 package ldap
 
 import (
-	"os"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/directory"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	harness "github.com/cassandra-security-manager/csm/test/harness/directory"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestActiveDirectory(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("provisioning a domain is slow; set CSM_TEST_FULL=1")
-	}
+	tier.Full(t) // provisioning a domain is slow
 	s, err := harness.StartSamba(t.Context(), t.TempDir())
 	must(t, err)
 	t.Cleanup(s.Stop)

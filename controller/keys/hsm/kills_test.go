@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestKilledHelpersLoseNoSignature kills csm-pkcs11 at random moments, also while it opens its token, but always one
@@ -30,7 +31,7 @@ import (
 // for meanwhile is made, and is right. The tokens stand behind servers, which own their files and live on.
 func TestKilledHelpersLoseNoSignature(t *testing.T) {
 	kills := 30
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		kills = 1000
 	}
 	a, b := &victim{name: "a", Network: network(t)}, &victim{name: "b", Network: network(t)}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto"
 	"errors"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/test/harness/kryoptic"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var (
@@ -113,9 +113,7 @@ func TestEachControllerSignsByASealedKey(t *testing.T) {
 // modern is the configuration of a token that knows PKCS#11 3.2.
 func modern(t *testing.T) hsm.TokenConfig {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("builds a token of PKCS#11 3.2, which takes minutes; runs with make test-full")
-	}
+	tier.Full(t) // builds a token of PKCS#11 3.2, which takes minutes
 	token := kryoptic.NewToken(t, "ca", "123456")
 	pin := filepath.Join(t.TempDir(), "pin")
 	write(t, pin, token.PIN)

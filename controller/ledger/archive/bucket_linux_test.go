@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var compliance = s3.Lock{Mode: s3.Compliance, Period: time.Hour}
@@ -26,7 +27,8 @@ func openBucket(t *testing.T, proxy *seaweedfs.Proxy, bucket, system string, loc
 }
 
 func TestABucketKeepsTheContract(t *testing.T) {
-	server := seaweedfs.StartInFullTier(t)
+	tier.Full(t)
+	server := seaweedfs.Start(t)
 	proxy := server.Proxy(t)
 	for name, lock := range map[string]s3.Lock{"plain": {}, "locked": compliance} {
 		bucket := server.NewBucket(t, lock != s3.Lock{})
@@ -89,7 +91,8 @@ func (f copiedFixture) removeOrphans() {
 }
 
 func TestAnArchiveWithABucket(t *testing.T) {
-	server := seaweedfs.StartInFullTier(t)
+	tier.Full(t)
+	server := seaweedfs.Start(t)
 	proxy, bucket := server.Proxy(t), server.NewBucket(t, true)
 
 	t.Run("records stay in the state while the bucket fails, and searches go on", func(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var compliance = s3.Lock{Mode: s3.Compliance, Period: time.Hour}
@@ -84,7 +85,8 @@ func (f bucketFixture) restore(location string) (backup.Report, error) {
 }
 
 func TestBackupsInABucket(t *testing.T) {
-	server := seaweedfs.StartInFullTier(t)
+	tier.Full(t)
+	server := seaweedfs.Start(t)
 	for name, c := range map[string]struct {
 		test   func(bucketFixture)
 		config backup.Config

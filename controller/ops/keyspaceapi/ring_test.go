@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var notes = keyspace.Table{Name: "notes", Partition: []string{"id int"}, Clustering: []string{"at bigint"}, Descending: true,
@@ -42,9 +43,7 @@ type fixture struct {
 }
 
 func TestOnARealRing(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts a real ring; runs with make test-full")
-	}
+	tier.Full(t) // starts a real ring
 	node, err := ledgerring.New(t.Context(), ring.Options{Dir: t.TempDir(), Passwords: true})
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestAPlanThatCannotBeCarriedOutSaysWhy(t *testing.T) {
@@ -59,9 +60,7 @@ func TestAPlanWhoseChainsWouldBreakARingIsRefused(t *testing.T) {
 
 // A hash-based root signs the root that nodes trust, which they never send.
 func TestAHashBasedRootCertifiesAnMLDSARoot(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("SLH-DSA signs for 10 s: with CSM_TEST_FULL=1")
-	}
+	tier.Full(t) // SLH-DSA signs for 10 s
 	online := made(t)
 	m := newMeeting(t, keepFile)
 	rules := m.plan[strings.Index(m.plan, "  cas:"):]

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/kryoptic"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestAPowerCutAtAnyStepLeavesOneKeyInTheToken(t *testing.T) {
@@ -26,9 +27,7 @@ func keepIn(module, environment string) string {
 }
 
 func TestATokenThatKnowsMLDSAHoldsBothKeys(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("building such a token takes minutes: with CSM_TEST_FULL=1")
-	}
+	tier.Full(t) // building such a token takes minutes
 	rudehsm.UseHelper(t)
 	token := kryoptic.NewToken(t, "root", "123456")
 	m := newMeeting(t, keepIn(token.Module, token.Env[0]))

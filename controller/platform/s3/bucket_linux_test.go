@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -31,7 +32,8 @@ type fixture struct {
 }
 
 func TestOnSeaweedFS(t *testing.T) {
-	server := seaweedfs.StartInFullTier(t)
+	tier.Full(t)
+	server := seaweedfs.Start(t)
 	for name, test := range map[string]func(fixture){
 		"a lock keeps a file in both modes":          lockKeeps,
 		"a file is removed after its lock":           lockEnds,

@@ -2,12 +2,12 @@ package guarantees
 
 import (
 	"database/sql"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // limits holds how many resources a collection takes at most, by the operation that creates one.
@@ -57,7 +57,7 @@ func TestEveryCreatableCollectionHasALimit(t *testing.T) {
 		}
 		limit, limited := limits[op.ID]
 		f.demand(op, limited, limitNotReached, "has no limit")
-		if !limited || limit > 100 && os.Getenv("CSM_TEST_FULL") == "" {
+		if !limited || limit > 100 && !tier.IsFull() {
 			continue
 		}
 		var r response

@@ -8,23 +8,20 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheWholePath runs the demonstration with the programs as they are built: controllers, agents, a real ring under
 // load, every node renewed and proved by a neighbour, and every scenario of what must not happen.
 func TestTheWholePath(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("`make test-e2e` ends with `make run`, which is the same; `make test-full` runs it here")
-	}
+	tier.Full(t) // `make test-e2e` ends with `make run`, which is the same
 	demonstrate(t, "renewal", "")
 }
 
 // TestARootIsChangedUnderLoad replaces the root of a real ring of two data centres while things break, with a load that
 // must not lose a query.
 func TestARootIsChangedUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("it takes minutes: `make test-full` runs it")
-	}
+	tier.Full(t)
 	demonstrate(t, "rotation", "")
 }
 

@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const patience = time.Minute
@@ -44,9 +45,7 @@ func wantText(t *testing.T, got string, want ...string) {
 }
 
 func needFullRun(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("slow; set CSM_TEST_FULL=1")
-	}
+	tier.Full(t)
 }
 
 // system is two controllers whose API ports have certificates from the authority root.

@@ -13,16 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/appring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-func fullTier(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts a ring of its own; runs with make test-full")
-	}
-}
-
 func TestEveryDriverLogsInWithTheCertificate(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, true)
 	r.must(r.Node.Stop(t.Context()))
 	r.must(r.EditYAML("MutualTlsWithPasswordFallbackAuthenticator", "MutualTlsAuthenticator"))
@@ -37,7 +32,7 @@ func TestEveryDriverLogsInWithTheCertificate(t *testing.T) {
 }
 
 func TestEveryDriverLogsInToCassandra4WithThePassword(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Releases[slices.IndexFunc(ring.Releases, func(r ring.Release) bool { return r.Version == "4.1.10" })], false)
 
 	// The file comes by a link here, so its key is the controller's.
@@ -56,7 +51,7 @@ func TestEveryDriverLogsInToCassandra4WithThePassword(t *testing.T) {
 }
 
 func TestARevocationWaitsForANodeThatIsDown(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, true)
 	r.follow(r.alice, "Create a bundle")
 	r.must(r.Node.Stop(t.Context()))

@@ -14,10 +14,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/appring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestNoQueryFailsWhileRolesChangeBundlesRenewAndTheRootRotates(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, true)
 	r.prints(r.admin, "csm app update orders --self-renewal && csm bundle create orders -c prod --out orders.zip", 0)
 	session := r.connect("orders.zip")

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var planHash = regexp.MustCompile(`plan:? +([0-9a-f]{16,})`)
 
 func TestARootRotationWaitsForALiveBundle(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, true)
 	r.follow(r.alice, "Create a bundle")
 	old := r.connect("orders.zip")

@@ -15,10 +15,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/appring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTheCodeOfTheWebInterfaceConnects(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, false)
 	r.prints(r.alice, "csm bundle create orders -c prod --out orders.zip", 0)
 	r.runSnippets("gateway")
@@ -72,7 +73,7 @@ func (r *reader) runSnippets(route string) {
 }
 
 func TestEndedAccessIncludesCreatedTablesAndRenewedFiles(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	r := prepare(t, ring.Release{Version: ring.Version}, false)
 	r.must(r.AsSuperuser(t.Context(), "GRANT ALL ON KEYSPACE shop TO csm"))
 	r.await("csm db grant -c prod --app events --keyspace shop --permission CREATE,SELECT", "active")

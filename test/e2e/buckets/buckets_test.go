@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func must(t *testing.T, err error) {
@@ -140,9 +141,7 @@ func TestASystemComesBackFromALockedBucket(t *testing.T) {
 }
 
 func TestTheDoctorNamesWhatIsWrongWithABucket(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("set CSM_TEST_FULL")
-	}
+	tier.Full(t)
 	s := start(t, false)
 	c := s.Controllers[0]
 	s.await("csm doctor", "has no object lock")

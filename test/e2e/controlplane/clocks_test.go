@@ -5,7 +5,6 @@ package controlplane_test
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const leapYear = 400 * 24 * time.Hour
@@ -28,9 +28,7 @@ type clocked struct {
 
 func startClocked(t *testing.T) *clocked {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
-	}
+	tier.Full(t) // programs with another clock are compiled again, with all that they import
 	bin, dir := t.TempDir(), t.TempDir()
 	t.Chdir("../../..")
 	if err := clock.Build(bin, "./controller/cmd/csm-controller", "./agent/cmd/csm-agent"); err != nil {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // inTheMiddle are the tests of what happens in the middle of a rotation of the system CA to real programs. Each phase
@@ -22,9 +23,7 @@ import (
 // commands of a host.
 func inTheMiddle(t *testing.T) {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	t.Parallel()
 }
 

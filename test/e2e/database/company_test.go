@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // company is a cluster whose application trusts only an RSA-2048 root from OpenSSL.
@@ -117,9 +118,7 @@ func startCompany(ctx context.Context, t *testing.T) company {
 }
 
 func TestClientsOfAnOrdinaryCompanyRootConnect(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-full")
-	}
+	tier.Full(t)
 	c := startCompany(t.Context(), t)
 	c.shell("openssl req -x509 -newkey rsa:2048 -nodes -subj '/CN=Company Root' -days 3650 -keyout company.key -out company.pem 2>/dev/null")
 	c.shell("csm ca create next --region eu; for ca in root next; do csm ca chain $ca --anchors > $ca.pem; done")

@@ -29,6 +29,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // Exit codes of csm.
@@ -45,9 +46,7 @@ type harness struct {
 }
 
 func needsFullTier(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts real rings; runs with make test-full")
-	}
+	tier.Full(t) // starts real rings
 }
 
 // start returns a connected ring with the table shop.orders, on which CSM may grant SELECT and MODIFY.

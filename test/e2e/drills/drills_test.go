@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -210,7 +211,7 @@ func TestDrills(t *testing.T) {
 		{"the controller that runs a drill is killed", (*world).killed, false},
 		{"a rotation comes first", (*world).rotating, false},
 	} {
-		if c.long && os.Getenv("CSM_TEST_FULL") == "" {
+		if c.long && !tier.IsFull() {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {

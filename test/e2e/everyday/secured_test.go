@@ -4,7 +4,6 @@ package everyday
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"regexp"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // firstAfterJoin is the line that follows @join in each day.txt. Recordings hold no line with @.
@@ -23,9 +23,7 @@ var scriptCluster = regexp.MustCompile(`\b` + ring.Cluster + `\b`)
 // The scripts share one node, because securing takes minutes. A line that several releases have runs once, and its result
 // must satisfy each of them.
 func TestScriptsOfEachReleaseWorkOnASecuredNode(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("secures a real Cassandra; runs with make test-full")
-	}
+	tier.Full(t) // secures a real Cassandra
 	ctx, cancel := context.WithTimeout(t.Context(), 4*patience)
 	defer cancel()
 	s := startSystem(ctx, t, programs.Dir(t))

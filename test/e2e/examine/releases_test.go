@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) {
 // eachRelease runs test on 5.0, and with CSM_TEST_FULL on every supported line.
 func eachRelease(t *testing.T, test func(*testing.T, ring.Release)) {
 	for _, r := range ring.Examined {
-		if r.Version == ring.Version || os.Getenv("CSM_TEST_FULL") != "" {
+		if r.Version == ring.Version || tier.IsFull() {
 			t.Run(r.Version, func(t *testing.T) { test(t, r) })
 		}
 	}
@@ -100,9 +101,7 @@ func expect(t *testing.T, n *ring.Node, flags string, exit int, wanted ...string
 }
 
 func TestAStockNodeIsNotSafe(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("needs CSM_TEST_FULL")
-	}
+	tier.Full(t)
 
 	eachRelease(t, func(t *testing.T, r ring.Release) {
 		n := startNode(t, r, ring.Options{Plaintext: true}, handmade.New(t))

@@ -12,13 +12,12 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func fullOnly(t *testing.T) {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts a real Cassandra: set CSM_TEST_FULL=1")
-	}
+	tier.Full(t) // starts a real Cassandra
 }
 
 func TestThreeCommandsAdoptACassandraWithKeytoolStores(t *testing.T) {

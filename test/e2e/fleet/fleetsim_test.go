@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // patience bounds a wait that fails.
@@ -241,9 +242,7 @@ func TestASimulatedRingIsRenewedByAPlan(t *testing.T) {
 
 // The estimate's error is only logged: all 600 agents share this machine, so its load decides their pace.
 func TestALargeRingIsRenewedByAPlan(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	r := fleetsim.Ring{Cluster: "sim", First: 1, Nodes: 600, Datacenters: 3, Racks: 1}
 	e := begin(t, r, fleetsim.Pace{Reload: 3 * time.Second, Ask: 500 * time.Millisecond, Handshake: 20 * time.Millisecond,
 		Boot: time.Second})

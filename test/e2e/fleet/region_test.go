@@ -4,13 +4,13 @@ package fleet_test
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // away says how many agents are open at a controller that is not of their data centre, or not open at all.
@@ -37,9 +37,7 @@ func (e *deployment) home(a fleetsim.Agent) string {
 }
 
 func TestAgentsLeaveALostRegionAtOnceAndComeBackOneAtATime(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	r := fleetsim.Ring{Cluster: "sim", First: 1, Nodes: 150, Datacenters: 3, Racks: 1}
 	names := []string{"dc1", "dc2", "dc3"}
 	e := found(t, r, names)

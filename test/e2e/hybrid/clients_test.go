@@ -4,7 +4,6 @@ package hybrid
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const password = "changeit"
@@ -24,7 +24,7 @@ func connect(t *testing.T, s manual.Shell) {
 	tables(t, s, section.Blocks("ini")[0].Text)
 	for name, d := range drivers {
 		t.Run(name, func(t *testing.T) {
-			if strings.HasPrefix(name, "Java") && os.Getenv("CSM_TEST_FULL") == "" {
+			if strings.HasPrefix(name, "Java") && !tier.IsFull() {
 				t.Skip("starts four JVMs; runs with make test-full")
 			}
 			t.Parallel()

@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // host is a node with its installer, as an agent has it.
@@ -221,7 +222,7 @@ func (e *deployment) proveFirst(t *testing.T) {
 
 // spoiled is how many stores are cut off: each takes long, so all of them only where there is time.
 func spoiled(all int) int {
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		return all
 	}
 	return 1
@@ -323,9 +324,7 @@ func (e *deployment) refuseWhileHeld(t *testing.T) {
 }
 
 func (e *deployment) provesNothingWhileStalled(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes a minute; runs with make test-full")
-	}
+	tier.Full(t)
 	h := e.hosts[1]
 	h.t = t
 	before := h.installer.Facts(h.site)

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // nonce acts as a load balancer that sends the requests for one host name to both controllers.
@@ -73,9 +74,7 @@ www.apps.test {
 `
 
 func (s *acmeSystem) caddy(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("set CSM_TEST_FULL")
-	}
+	tier.Full(t)
 	program, home := filepath.Join(thirdparty.Conda(t, "caddy=2.11.2"), "bin", "caddy"), t.TempDir()
 	d, log := s.directory(t, "caddy", "", ""), filepath.Join(home, "log")
 	config := fmt.Appendf(nil, acmeCaddyfile, d.Port, d.TLSPort, d.URL, d.KeyID, d.HMACKey, s.rootFile)

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const sdkPassword = "tulip gravel moon tax"
@@ -65,7 +66,7 @@ func TestSDKExamples(t *testing.T) {
 	plane := sdkController(t)
 	for _, language := range []string{"go", "python", "java", "typescript"} {
 		t.Run(language, func(t *testing.T) {
-			if (language == "java" || language == "typescript") && os.Getenv("CSM_TEST_FULL") == "" {
+			if (language == "java" || language == "typescript") && !tier.IsFull() {
 				t.Skip("runs in make test-sdks")
 			}
 			u := sdkNewUser(t, plane, language)

@@ -13,10 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTheLedgerWorksUnderGuardrails(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	n, err := ledgerring.New(t.Context(), ring.Options{Dir: t.TempDir(), Plaintext: true, Passwords: true})
 	must(t, err)
 	t.Cleanup(n.Stop)

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rolering"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const managedLimit = 200
@@ -78,7 +79,7 @@ func (s managedSite) planned(plan, command string) {
 }
 
 func TestTheLedgerOnARingThatCSMManages(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	s := newManagedSite(t)
 	s.await("ledger-login-refused")
 	cql, err := s.system.CSM(t.Context(), "ledger", "schema")

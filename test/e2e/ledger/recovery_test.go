@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/seaweedfs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func (s *site) backUp() (location string) {
@@ -43,7 +44,8 @@ func (s *site) restore(backup string) {
 }
 
 func TestANewSystemIsRestoredFromABucket(t *testing.T) {
-	store := seaweedfs.StartInFullTier(t)
+	tier.Full(t)
+	store := seaweedfs.Start(t)
 	node, access, bucket := startNode(t), store.Proxy(t).Config, store.NewBucket(t, true)
 	s := newSite(t, connectionTo(node)+fmt.Sprintf("s3: {endpoint: %q, path_style: true, ca: %q, credentials_file: %q}\n"+
 		"backup: {to: \"s3://%[4]s\", lock: {mode: governance, period: 1d}}\n"+
@@ -63,7 +65,7 @@ func TestANewSystemIsRestoredFromABucket(t *testing.T) {
 }
 
 func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	node := startNode(t)
 	s := newSite(t, node.YAML("csm"), "eu-west")
 	s.issueMany(20)
@@ -98,7 +100,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 }
 
 func TestABackupFromTheMiddleOfAMigrationIsRestoredAfterItsEnd(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	s := newSite(t, connectionTo(startNode(t)), "eu-west")
 	s.issueMany(600)
 	s.awaitConnected()
@@ -113,7 +115,7 @@ func TestABackupFromTheMiddleOfAMigrationIsRestoredAfterItsEnd(t *testing.T) {
 }
 
 func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	node := startNode(t)
 	s := newSite(t, connectionTo(node)+"limits: {requests_per_second: 5000}\n", "eu-west") // findAll reads without a pause
 	s.issueMany(600)
@@ -143,7 +145,7 @@ func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 }
 
 func TestALostRingIsGivenUp(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	node := startNode(t)
 	s := newSite(t, connectionTo(node), "eu-west")
 	s.issueMany(5)

@@ -3,17 +3,15 @@
 package ledger_test
 
 import (
-	"os"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTodayReadsTheTablesThatAReleaseWrote(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts another Cassandra; runs with make test-full")
-	}
+	tier.Full(t) // starts another Cassandra
 	old, err := released.Third.Programs(t.Context(), "../../..")
 	must(t, err)
 	s := newSiteOf(t, old, connectionTo(startNode(t)), "eu-west")

@@ -43,13 +43,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "ledger")) }
-
-func fullTier(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("set CSM_TEST_FULL=1 to run it")
-	}
-}
+func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "TestTheLedgerGuide")) }
 
 func startNode(t *testing.T) *ledgerring.Node {
 	if testing.Short() {

@@ -31,11 +31,12 @@ import (
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheStore runs the real state machine in process, with a fake clock, on a real node. The cases share one table.
 func TestTheStore(t *testing.T) {
-	fullTier(t)
+	tier.Full(t)
 	k := ledgerring.Open(t, startNode(t), cassandra.Table)
 	t.Run("contract", func(t *testing.T) {
 		ledgertest.Run(t, func(t *testing.T) *ledgertest.Fixture {

@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // patience bounds a wait that fails.
@@ -143,9 +144,7 @@ func (e *deployment) plain(a *controllers.Agent) {
 
 // TestTheCommandEndsOldLinksOfARealRing: what `csm node cycle-links` says before, and what the kernel says after it.
 func TestTheCommandEndsOldLinksOfARealRing(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("three real Cassandras in network namespaces; runs with make test-full")
-	}
+	tier.Full(t) // three real Cassandras in network namespaces
 	e := &deployment{t: t, bin: t.TempDir(), dir: t.TempDir()}
 	e.controllers()
 	r := e.enrolled()

@@ -11,13 +11,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const inNamespace = "CSM_LINKS_NAMESPACE"
 
 // The tests run in a private network namespace, where they may create interfaces and close connections.
 func TestMain(m *testing.M) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
+	if !tier.IsFull() {
 		os.Exit(m.Run())
 	}
 	if os.Getenv(inNamespace) != "" {

@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // member is a node with the parts of its agent that are under test.
@@ -176,9 +177,7 @@ func startRing(t *testing.T, ca *handmade.CA) (*ring.Ring, []*member) {
 }
 
 func TestOldLinksOfARealRingAreCycledAndNoQueryFails(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("three real Cassandras in network namespaces; runs with make test-full")
-	}
+	tier.Full(t) // three real Cassandras in network namespaces
 	ca := handmade.New(t)
 	r, members := startRing(t, ca)
 	cert, roots := ca.Client("load")

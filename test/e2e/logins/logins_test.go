@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // lives is the life of a login from the first look of an agent to its end.
@@ -32,9 +34,7 @@ func (w *world) lives() {
 }
 
 func TestLoginsOnARealCassandra(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("a Cassandra of its own, and waits for leases to end: `make test-full` runs it")
-	}
+	tier.Full(t) // a Cassandra of its own, and waits for leases to end
 	w := &world{t: t, dir: t.TempDir()}
 	ca := w.cassandra()
 	w.controllers()

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 type system struct {
@@ -29,9 +30,7 @@ type system struct {
 }
 
 func start(t *testing.T, o plainring.Options) system {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-full")
-	}
+	tier.Full(t)
 	o.Dir, o.Bin, o.Cache, o.Controllers = t.TempDir(), programs.Dir(t), "../../../build/cassandra", 1
 	began := time.Now()
 	o.Say = func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }

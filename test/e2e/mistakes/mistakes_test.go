@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
@@ -72,9 +73,7 @@ func (s site) serve(address netip.Addr) string {
 }
 
 func TestEachErrorOfThePageIsReal(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts Cassandra four times; runs with make test-full")
-	}
+	tier.Full(t) // starts Cassandra four times
 
 	s := start(t)
 	page, err := os.ReadFile("../../../docs/troubleshooting.md")

@@ -7,7 +7,6 @@ package nodes_test
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -235,5 +234,3 @@ func (e *deployment) proposal(v fleet.Node) (fleet.Condition, bool) {
 	}
 	return fleet.Condition{}, false
 }
-
-var errFull = errors.New("takes some minutes; runs with make test-full")

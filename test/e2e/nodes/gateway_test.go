@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // askEveryNode prints the host ID that each node reports over the connection that the driver opened for it.
@@ -51,9 +52,7 @@ type gatewayStory struct {
 
 // TestAGatewayFollowsARealRing follows docs/guides/gateway.md with the Python driver.
 func TestAGatewayFollowsARealRing(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip(errFull)
-	}
+	tier.Full(t)
 	python := filepath.Join(thirdparty.Python(t, "cassandra-driver==3.30.1"), "bin", "python")
 	g := &gatewayStory{deployment: begin(t), python: python}
 	g.metadataPort, g.cqlPort = g.freePort(), g.freePort()

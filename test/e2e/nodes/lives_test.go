@@ -12,13 +12,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheLivesOfNodesOnARealRing is one ring and one story, because starting Cassandras is most of the time.
 func TestTheLivesOfNodesOnARealRing(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip(errFull)
-	}
+	tier.Full(t)
 	e := begin(t)
 	for _, part := range []struct {
 		name string

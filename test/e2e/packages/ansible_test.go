@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // controlNode runs the operator's playbook over SSH.
@@ -23,9 +25,7 @@ type controlNode struct {
 }
 
 func TestAnsibleUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots machines of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots machines of its own as root
 	build(t, "csm", "deb")
 	debian(t)
 	binds := cassandraBinds(t)
@@ -67,9 +67,7 @@ func TestAnsibleUnderSystemd(t *testing.T) {
 }
 
 func TestTheCollectionPassesItsChecks(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("needs ansible-lint; runs with make test-packages")
-	}
+	tier.Full(t) // needs ansible-lint
 	c := newControlNode(t)
 	c.run("cp", "-r", filepath.Join(source(t), "deploy/ansible"), "lint")
 	c.run("env", "-C", "lint", "ansible-lint", "--offline", "--strict")

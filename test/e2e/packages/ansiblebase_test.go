@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // localPlay runs some tasks of the role base on the control node itself. Its apt works only in the folder "host".
@@ -35,9 +37,7 @@ cd repository && dpkg-scanpackages --multiversion . >Packages
 `
 
 func newLocalControlNode(t *testing.T, tasks string) *controlNode {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("needs Ansible; runs with make test-packages")
-	}
+	tier.Full(t) // needs Ansible
 
 	c := newControlNode(t)
 	c.write("inventory.yml", "all: {hosts: {localhost: {}}}\n")

@@ -4,18 +4,17 @@ package packages_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestUnitsUnderSystemd asks a running systemd of the units as they are installed, and measures what the agent's limits do.
 func TestUnitsUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	build(t, "csm-agent", "deb")
 	s := site{bootWithLimits(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
 	s.do("dpkg -i /packages/csm-agent_*.deb /packages/csm-controller_*.deb")

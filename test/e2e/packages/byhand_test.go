@@ -3,18 +3,17 @@
 package packages_test
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestWhatFollowsSetupUnderSystemd takes the choices that docs/start/setup.md only mentions, and then upgrades.
 func TestWhatFollowsSetupUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots machines of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots machines of its own as root
 	build(t, "csm", "deb")
 	debian(t)
 	if !inOwnNetwork(t) {

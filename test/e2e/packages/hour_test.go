@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // hour is the first hour of an operator: three controllers and a ring of four nodes with certificates of another CA, each host a machine of
@@ -36,9 +37,7 @@ type hour struct {
 }
 
 func TestAnHourUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots machines of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots machines of its own as root
 	build(t, "csm", "deb")
 	debian(t)
 	binds := append(cassandraBinds(t), filepath.Join(source(t), "build/packages")+":/packages")

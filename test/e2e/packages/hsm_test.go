@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/config"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // helper is the folder of csm-pkcs11 as the package installs it.
@@ -114,9 +115,7 @@ DeviceAllow=/dev/hsm0 rw
 
 // TestAnHSMUnderSystemd makes a CA in a token of SoftHSM from the shipped unit, with all its limits.
 func TestAnHSMUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	build(t, "csm", "deb")
 	s := site{boot(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
 	s.do("dpkg -i /packages/csm_*.deb /packages/csm-controller_*.deb")

@@ -7,13 +7,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // The whole life of the packages on one machine, as docs/start/packages.md tells it. Each step needs the ones before.
 func TestLifeUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	s := site{boot(t, append(twoVersions(t), cassandraBinds(t)...)...), t}
 	s.withCassandra()
 	for _, step := range []struct {

@@ -3,18 +3,17 @@
 package packages_test
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestAMigrationUnderSystemd lets the unprivileged agent edit root's cassandra.yaml and restart Cassandra, through the
 // shipped socket.
 func TestAMigrationUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	s := newSite(t)
 	s.withCassandra()
 	plaintext, _, _ := strings.Cut(cassandraYAML, "server_encryption_options")

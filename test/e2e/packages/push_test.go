@@ -3,15 +3,14 @@
 package packages_test
 
 import (
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestPushInstallsTheAgentUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a container; runs with make test-packages")
-	}
+	tier.Full(t) // boots a container
 	s := newSite(t)
 	s.do("dpkg -i /packages/csm_*_$(dpkg --print-architecture).deb /packages/csm-controller_*_$(dpkg --print-architecture).deb")
 	s.do("useradd --system --user-group --create-home --home-dir /var/lib/cassandra cassandra && useradd --create-home --password '*' deploy")

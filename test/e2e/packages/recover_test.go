@@ -3,17 +3,16 @@
 package packages_test
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestServicesRecoverUnderSystemd ends the real programs in the way of a crash, and as an invalid configuration does.
 func TestServicesRecoverUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	build(t, "csm", "deb")
 	s := site{boot(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
 	s.withCassandra()

@@ -3,16 +3,15 @@
 package packages_test
 
 import (
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // rpm itself runs the scriptlets under a real systemd. The machine is a Debian, so dependencies are not looked at.
 func TestRpmUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots a machine of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots a machine of its own as root
 	s := site{boot(t, twoVersions(t)...), t}
 	s.do("mkdir -m 751 /etc/csm && rpm -i --nodeps /packages/*.rpm && test $(stat -c %a /etc/csm) = 751")
 	for _, u := range []string{"csm-agent", "csm-controller"} {

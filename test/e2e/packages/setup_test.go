@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var update = flag.Bool("update", false, "write the real output into docs/start/setup.md")
@@ -36,9 +37,7 @@ type installer struct {
 }
 
 func TestSixCommandsUnderSystemd(t *testing.T) {
-	if os.Getenv("CSM_TEST_PACKAGES") == "" {
-		t.Skip("boots machines of its own as root; runs with make test-packages")
-	}
+	tier.Full(t) // boots machines of its own as root
 	build(t, "csm", "deb")
 	debian(t)
 	binds := append(cassandraBinds(t), filepath.Join(source(t), "build/packages")+":/packages")

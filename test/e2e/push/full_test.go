@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/test/harness/sshd"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestPushedNodesTakePartInRolloutsAndRotationsAndSurviveCuts(t *testing.T) {
@@ -36,9 +37,7 @@ func TestPushesRecoverFromLostConnectionsLeadersAndState(t *testing.T) {
 
 // pushedSite returns a site whose nodes have their first stores.
 func pushedSite(t *testing.T, regions ...string) *site {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes some minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	s := newSite(t, regions...)
 	s.grant(s.setup("--user", sshd.User, "--upload-dir", s.uploads))
 	s.addWithKeys()

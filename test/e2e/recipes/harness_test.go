@@ -24,6 +24,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // patience bounds a wait that fails.
@@ -39,9 +40,7 @@ type harness struct {
 }
 
 func newHarness(t *testing.T, formats ...string) *harness {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("restarts a real Cassandra several times; runs with make test-full")
-	}
+	tier.Full(t) // restarts a real Cassandra several times
 	h := &harness{t: t, bin: programs.Dir(t), dir: t.TempDir(), agents: map[*ring.Node]*controllers.Agent{}}
 	dist, err := ring.Prepare(t.Context(), "../../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) })
 	h.must(err)

@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // balance starts HAProxy with the configuration of docs/guides/upgrading.md, at an address beside those of the controllers.
@@ -172,9 +173,7 @@ func (c *client) work(ctx context.Context, by http.RoundTripper, name string) er
 // back and there again, and finalizes the upgrade, while clients and agents go through HAProxy.
 func TestAnUpgradeBehindABalancerIsNotNoticed(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("builds the first release; runs with make test-full")
-	}
+	tier.Full(t) // builds the first release
 	hosts, err := process.Claim(230, 6, 9640, 9641, 9642, 9643, 9644)
 	if err != nil {
 		t.Fatal(err)

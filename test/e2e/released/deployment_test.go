@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -59,7 +60,7 @@ func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 func withReleasedPrograms(t *testing.T, test func(*testing.T, released.Release)) {
 	for _, release := range released.All {
 		t.Run(release.Name(), func(t *testing.T) {
-			if release != released.Latest && os.Getenv("CSM_TEST_FULL") == "" {
+			if release != released.Latest && !tier.IsFull() {
 				t.Skip("builds an older release; runs with make test-full")
 			}
 			test(t, release)

@@ -5,7 +5,6 @@ package released_test
 import (
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTodayGoesOnWithWhatTheReleaseStored starts today's programs on the folders of the release: controllers, agents, contexts of csm.
@@ -37,9 +37,7 @@ func TestTheFixtureOpensInYears(t *testing.T) {
 // shiftable returns a folder with today's programs, whose clock can be shifted.
 func shiftable(t *testing.T) string {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
-	}
+	tier.Full(t) // programs with another clock are compiled again, with all that they import
 
 	bin := t.TempDir()
 	var packages []string

@@ -30,15 +30,14 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const issue = "certificate issue --ca root --server-key P-384 --dns "
 
 // TestATenantWithDataIsBoundMovedAndRecovered binds the tenant default while the leader is outside its region.
 func TestATenantWithDataIsBoundMovedAndRecovered(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("set CSM_TEST_FULL")
-	}
+	tier.Full(t)
 	s := start(t)
 	home, change := s.home.Region, " --reason law --yes"
 	s.csm(issue + "old.example --out old.pem")

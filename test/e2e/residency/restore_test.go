@@ -8,13 +8,12 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestABackupOpensABoundTenantOnlyInItsRegion restores a backup that a controller outside wrote, there and at home.
 func TestABackupOpensABoundTenantOnlyInItsRegion(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("set CSM_TEST_FULL")
-	}
+	tier.Full(t)
 	s := start(t)
 	s.csm("tenant create bank --regions " + s.home.Region)
 	s.csm("ca create root -T bank --region " + s.home.Region)

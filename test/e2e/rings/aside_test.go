@@ -17,14 +17,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // rotatedWithout takes one host of three away, agent and all, and changes the root of the ring to the CA next without it, to the end.
 func rotatedWithout(t *testing.T) (*deployment, *ring.Node) {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := begin(t)
 	away := e.r.Nodes[2]
 	e.csm("ca", "create", "next", "--region", "eu-west")

@@ -12,20 +12,19 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/harness/commandcheck"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv("CSM_TEST_FULL") == "" { // the drills take minutes
+	if !tier.IsFull() { // the drills take minutes
 		os.Exit(m.Run())
 	}
-	os.Exit(commandcheck.RunSuite(m, "rings"))
+	os.Exit(commandcheck.RunSuite(m, "TestADrillOnARingOfOnesOwn"))
 }
 
 // TestADrillOnARingOfOnesOwn is `csm system drill run rotation` as an operator runs it: look, agree, and read what it found.
 func TestADrillOnARingOfOnesOwn(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := begin(t)
 	e.csm("ca", "create", "next", "--region", "eu-west")
 	drill := []string{"drill", "rotation", "--to", "next", "--bake", "0s", "--rest", "10s", "--retire", "--reason", "a test"}
@@ -86,9 +85,7 @@ func TestADrillOnARingOfOnesOwn(t *testing.T) {
 }
 
 func TestRingsOfOneAndTwoRotateAndRetireUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	for size, command := range map[int]string{1: "drill rotation", 2: "drill run rotation"} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
 			t.Parallel()

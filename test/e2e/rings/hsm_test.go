@@ -17,14 +17,13 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestARingMovesToACAInHSMsUnderLoad: each region has an HSM. The ring leaves a CA whose keys are in the state for one
 // whose keys are in them, then renews its certificates while the HSM of its own region is away.
 func TestARingMovesToACAInHSMsUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	rudehsm.UseHelper(t)
 	pin := filepath.Join(t.TempDir(), "pin")
 	if err := os.WriteFile(pin, []byte("1234"), 0o600); err != nil {

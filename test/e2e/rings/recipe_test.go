@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // recipe makes stores as DataStax's page "Preparing SSL certificates for production" (Apache Cassandra 3.x) tells it, and leaves
@@ -126,9 +127,7 @@ func (e *deployment) withoutNames(n *ring.Node) {
 
 // TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad is the way of most rings to CSM, from the first look to a renewal.
 func TestARingOfTheKnownRecipeIsAdoptedAndRenewedUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	for _, size := range []int{1, 2, 3} {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) { adoptAndRenew(t, size) })
 	}

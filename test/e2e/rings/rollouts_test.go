@@ -33,6 +33,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -268,9 +269,7 @@ func (e *deployment) root(ca string) *x509.Certificate {
 }
 
 func TestARenewalOfTheWholeRingUnderLoadCostsNoQuery(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := begin(t)
 	load := e.load(e.root("root"))
 	before := map[string]string{}

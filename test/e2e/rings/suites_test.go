@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/agent/install"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestNodesWithRSAOnlyCipherSuitesGetRSAKeys runs a real ring whose ports take no elliptic-curve certificate. The CQL port has
 // only suites with RSA key exchange, which Go does not offer by default.
 func TestNodesWithRSAOnlyCipherSuitesGetRSAKeys(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := lay(t)
 	lists := strings.NewReplacer(
 		"\nserver_encryption_options:\n", "\nserver_encryption_options:\n  cipher_suites: [TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384]\n",

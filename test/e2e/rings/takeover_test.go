@@ -27,6 +27,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/workload"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // store reads a node's configuration as its agent does.
@@ -43,9 +44,7 @@ func (e *deployment) store(n *ring.Node) *cassandra.Store {
 // The test adopts a real ring that uses another CA. It adds trust first, and then a rotation replaces the leaves node
 // by node. Other CAs' anchors stay.
 func TestTheLeavesOfAnotherCAAreTakenOverUnderLoad(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := lay(t)
 	ca := e.corporate()
 	var others []*x509.Certificate // leftover anchors of unknown purpose

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/gobuild"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // The gate that is taken out: who counts are the members of the ring as its nodes report them, whether their agents act or not.
@@ -32,9 +33,7 @@ const (
 // only observes. It is held, and the ring serves. Then the controllers are started from a build without that gate, and
 // the outage that it prevents is there; with the gate back the rotation turns round, and the ring is whole again.
 func TestAMemberWhoseAgentMayNotActHoldsARotationAndWouldBeCutOff(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := begin(t)
 	away := e.r.Nodes[2]
 	a := e.agents[away.Name]

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -114,9 +115,7 @@ func (x *absence) member() (m member, err error) {
 // TestASystemThatWasOffFor400DaysComesBack: the system is made in the past by programs built with a shifted clock
 // (test/harness/clock); what comes back are the programs as they are shipped, by docs/runbooks/long-absence.md.
 func TestASystemThatWasOffFor400DaysComesBack(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
-	}
+	tier.Full(t) // programs with another clock are compiled again, with all that they import
 	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	x := made400DaysAgo(t, dir, past)
 	x.agent.Process.Kill()

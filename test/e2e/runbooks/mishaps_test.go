@@ -9,20 +9,13 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
-
-// onlyInFullRun leaves a slow rehearsal to `make test-full`.
-func (o operator) onlyInFullRun() {
-	o.t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		o.t.Skip("takes over 10 s: set CSM_TEST_FULL=1")
-	}
-}
 
 // controllerMoved gives csm3 another address, and then its old one.
 func controllerMoved(o operator) {
 	o.t.Helper()
-	o.onlyInFullRun()
+	tier.Full(o.t)
 	c := o.p.Controllers[2]
 	original := must[[]byte](o.t)(os.ReadFile(c.Config))
 	from, to := c.IP.String(), o.p.Host(7).String()
@@ -55,7 +48,7 @@ func (o operator) controller(c *controllers.Controller, args ...string) string {
 // stateRolledBack puts the data folders of all controllers back after an agent has seen a later target.
 func stateRolledBack(o operator) {
 	o.t.Helper()
-	o.onlyInFullRun()
+	tier.Full(o.t)
 	a := o.agent("n10", 5)
 	o.paste(a, o.expect("csm cluster join-command prod-eu/n10 --dns n10.example --ip 127.0.0.1 --ip "+a.Node.Address.String(), 0))
 	o.run(a)

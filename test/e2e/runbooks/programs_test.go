@@ -20,7 +20,7 @@ func TestMain(m *testing.M) {
 	if folder, err = os.MkdirTemp("", "csm-runbooks-"); err != nil {
 		panic(err)
 	}
-	code := commandcheck.RunSuite(m, "runbooks")
+	code := commandcheck.RunSuite(m, "TestTheRunbooksOfTheControlPlane")
 	os.RemoveAll(folder)
 	os.Exit(code)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // old is how long ago the certificates of the ring were made: they live 90 days, and end within hours.
@@ -45,9 +46,7 @@ var ofARing = []struct {
 
 // TestTheRunbooksOfARing: the certificates of a ring end today, then a proof fails, then another tool writes a store.
 func TestTheRunbooksOfARing(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes minutes; runs with make test-full")
-	}
+	tier.Full(t)
 	e := madeLongAgo(t)
 	for _, book := range ofARing {
 		if !t.Run(book.name, func(t *testing.T) { book.rehearse(e, t) }) {

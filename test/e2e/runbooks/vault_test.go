@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // withVault are three controllers that Vault seals, with the documented policy. Vault holds the keys of the authority prod.
@@ -22,9 +23,7 @@ type withVault struct {
 }
 
 func TestTheRunbookOfVault(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("takes a minute: set CSM_TEST_FULL=1")
-	}
+	tier.Full(t)
 	bin, dir := programs.Dir(t), t.TempDir()
 	w := withVault{vault: vaulttest.Start(t), secretID: filepath.Join(dir, "secret-id")}
 	v := w.vault

@@ -23,10 +23,11 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/test/harness/netlab"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		netlab.Enter()
 	}
 	os.Exit(m.Run())
@@ -77,9 +78,7 @@ func serve(t *testing.T, hosts []*netlab.Host) (known connection.Known, client *
 }
 
 func TestAnAgentLeavesASilentRegionAfterOneMoreAttemptThere(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("waits for real timeouts; runs with make test-full")
-	}
+	tier.Full(t) // waits for real timeouts
 	lab, err := netlab.New("eu", "eu", "eu", "us", "node")
 	if err != nil {
 		t.Fatal(err)

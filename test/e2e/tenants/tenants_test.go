@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // user runs today's csm with one client certificate.
@@ -131,9 +132,7 @@ func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
 }
 
 func TestTodaysCSMWorksBeforeDuringAndAfterAnUpgrade(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("builds an older release; runs with make test-full")
-	}
+	tier.Full(t) // builds an older release
 	t.Parallel()
 	old, err := released.Second.Programs(t.Context(), "../../..")
 	must(t, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var smallFleet = []fleetsim.Ring{
@@ -113,9 +114,7 @@ func runScript(t *testing.T, plane *controllers.Plane, script string, env ...str
 }
 
 func onlyInFull(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs with CSM_TEST_FULL=1")
-	}
+	tier.Full(t)
 }
 
 func must(t *testing.T, err error) {

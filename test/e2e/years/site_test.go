@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -52,9 +53,7 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("programs with another clock are compiled again, with all that they import: `make test-full` does it")
-	}
+	tier.Full(t) // programs with another clock are compiled again, with all that they import
 	s, dir := &site{t: t}, t.TempDir()
 	s.must(build())
 	hosts, err := process.Claim(210, 5, 9640, 9641, 9642, 9643, 9644, ring.StoragePort, ring.NativePort)

@@ -2,7 +2,7 @@
 //
 // Tests record each command line that ends with exit code 0. After a complete run, the test program fails if it is
 // responsible for a command that was not recorded. The tests of controller/cmd/csm/commands are responsible for all
-// commands but those in bySuite.
+// commands but those in byTest.
 package commandcheck
 
 import (
@@ -17,11 +17,11 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/spelling"
 )
 
-// bySuite lists the commands that need Cassandra or another program, by the folder of test/e2e that runs them.
-var bySuite = map[string][]string{
-	"ledger":   {"system ledger migrate", "system ledger verify"},
-	"rings":    {"system drill run rotation"},
-	"runbooks": {"certificate issue-offline"},
+// byTest lists the commands that need Cassandra or another program, by the test in test/e2e that runs them.
+var byTest = map[string][]string{
+	"TestTheLedgerGuide":               {"system ledger migrate", "system ledger verify"},
+	"TestADrillOnARingOfOnesOwn":       {"system drill run rotation"},
+	"TestTheRunbooksOfTheControlPlane": {"certificate issue-offline"},
 }
 
 var (
@@ -38,22 +38,23 @@ func Record(args []string) {
 
 // RunInProcess runs the tests and returns their exit code. all has each command of csm, such as "node list".
 func RunInProcess(m *testing.M, all []string) int {
-	for _, elsewhere := range bySuite {
+	for _, elsewhere := range byTest {
 		all = slices.DeleteFunc(all, func(command string) bool { return slices.Contains(elsewhere, command) })
 	}
-	return run(m, all)
+	return run(m, all, ranAllTests)
 }
 
-// RunSuite runs the tests of a folder of test/e2e and returns their exit code.
-func RunSuite(m *testing.M, suite string) int {
+// RunSuite runs the tests of a folder of test/e2e and returns their exit code. The commands of the named test are checked after
+// a complete run, and after a run of that test alone, as `make test-full` makes it.
+func RunSuite(m *testing.M, test string) int {
 	if flag.Parse(); testing.Short() {
 		return m.Run()
 	}
-	return run(m, bySuite[suite])
+	return run(m, byTest[test], func() bool { return ranAllTests() || flag.Lookup("test.run").Value.String() == "^"+test+"$" })
 }
 
-func run(m *testing.M, commands []string) int {
-	if code := m.Run(); code != 0 || !ranAllTests() {
+func run(m *testing.M, commands []string, isComplete func() bool) int {
+	if code := m.Run(); code != 0 || !isComplete() {
 		return code
 	}
 	mu.Lock()

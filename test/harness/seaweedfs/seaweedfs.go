@@ -45,15 +45,6 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// StartInFullTier is Start for a test that waits for CSM_TEST_FULL.
-func StartInFullTier(t testing.TB) *Server {
-	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("needs SeaweedFS; set CSM_TEST_FULL")
-	}
-	return Start(t)
-}
-
 // Start starts a server until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()

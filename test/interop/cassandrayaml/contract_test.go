@@ -15,12 +15,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheAgentReadsWhatCassandraReads compares each text of texts.
 func TestTheAgentReadsWhatCassandraReads(t *testing.T) {
 	releases := []ring.Release{{Version: ring.Version}}
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		releases = ring.Releases
 	}
 	for _, r := range releases {

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/containers"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -33,9 +34,7 @@ type engine struct {
 }
 
 func TestImages(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("builds and runs containers; runs with make test-images")
-	}
+	tier.Full(t) // builds and runs containers
 	shared, err := containers.New(t.Context(), root+"/build/containers")
 	if err != nil {
 		t.Fatal(err)

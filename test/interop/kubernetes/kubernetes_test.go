@@ -5,16 +5,15 @@
 package kubernetes_test
 
 import (
-	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTheGuideWorksOnARealKubelet(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-kubernetes")
-	}
+	tier.Full(t)
 	s := &scenario{startCluster(t)}
 	if !t.Run("three restricted controllers form their quorum", s.installControllers) || !t.Run("a ring of two pods joins", s.addRing) {
 		return

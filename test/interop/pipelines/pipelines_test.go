@@ -26,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const (
@@ -44,9 +45,7 @@ func must[T any](v T, err error) T {
 }
 
 func full(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("run make test-pipelines")
-	}
+	tier.Full(t)
 }
 
 // build is one run of a pipeline.

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/challenge"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // openRing seals nothing: here only the other side counts.
@@ -30,9 +31,7 @@ func (openRing) Open(_ context.Context, _ string, b []byte) (keyring.Secret, err
 
 // TestOpenSSLProvesAKeyOfMLKEM answers as docs/guides/postquantum.md says for programs that ask over REST.
 func TestOpenSSLProvesAKeyOfMLKEM(t *testing.T) {
-	if !full() {
-		t.Skip("CSM_TEST_FULL=1 fetches an OpenSSL 3.5")
-	}
+	tier.Full(t)
 	program, dir := openssl(t), t.TempDir()
 	for _, name := range []string{"ML-KEM-512", "ML-KEM-768", "ML-KEM-1024"} {
 		thirdparty.Run(t, dir, program, "genpkey", "-algorithm", name, "-out", "kem.key")

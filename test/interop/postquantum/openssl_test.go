@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 var recent = regexp.MustCompile(`^OpenSSL (3\.([5-9]|\d\d)|[4-9])`)
@@ -33,9 +34,7 @@ func openssl(t *testing.T) string {
 }
 
 func TestCSMAndOpenSSLVerifyEachOther(t *testing.T) {
-	if !full() {
-		t.Skip("CSM_TEST_FULL=1 fetches an OpenSSL 3.5")
-	}
+	tier.Full(t)
 	program, dir := openssl(t), ours(t)
 	list, err := os.ReadFile(filepath.Join(dir, "list.txt"))
 	if err != nil {

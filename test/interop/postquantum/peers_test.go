@@ -19,10 +19,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
-
-// full adds the sets of SLH-DSA that cost seconds, and OpenSSL's own program.
-func full() bool { return os.Getenv("CSM_TEST_FULL") != "" }
 
 // folder is what one side writes and the other reads. list.txt names each file that a peer is to verify, and with which certificate.
 type folder struct {
@@ -233,7 +231,7 @@ func TestCSMVerifiesWhatBouncyCastleMakes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	names := []string{"ML-DSA-44", "ML-DSA-65", "ML-DSA-87", "SLH-DSA-SHA2-128F", "SLH-DSA-SHAKE-128F", "MLDSA65-ECDSA-P384-SHA512"}
-	if full() {
+	if tier.IsFull() {
 		names = append(names, "SLH-DSA-SHA2-192F", "SLH-DSA-SHA2-256F", "SLH-DSA-SHAKE-192F", "SLH-DSA-SHAKE-256F",
 			"SLH-DSA-SHA2-128S", "SLH-DSA-SHA2-192S", "SLH-DSA-SHA2-256S", "SLH-DSA-SHAKE-128S", "SLH-DSA-SHAKE-192S", "SLH-DSA-SHAKE-256S")
 	}
@@ -265,7 +263,7 @@ func TestCSMReadsKeystoresOfJava25(t *testing.T) {
 	t.Parallel()
 	dir, java := t.TempDir(), java25(t)
 	all := []algorithm.Key{algorithm.MLDSA65}
-	if full() {
+	if tier.IsFull() {
 		all = append(all, algorithm.MLDSA44, algorithm.MLDSA87)
 	}
 	for _, k := range all {
@@ -309,7 +307,7 @@ func TestCSMReadsKeysAndSignaturesOfNode(t *testing.T) {
 	all := []algorithm.Key{algorithm.MLDSA44, algorithm.MLDSA65, algorithm.MLDSA87, algorithm.SLHDSASHA2128f,
 		algorithm.SLHDSASHA2192f, algorithm.SLHDSASHA2256f, algorithm.SLHDSASHAKE128f,
 		algorithm.SLHDSASHAKE192f, algorithm.SLHDSASHAKE256f, algorithm.MLKEM512, algorithm.MLKEM768, algorithm.MLKEM1024}
-	if full() {
+	if tier.IsFull() {
 		all = append(all, algorithm.SLHDSASHA2128s, algorithm.SLHDSASHA2192s, algorithm.SLHDSASHA2256s,
 			algorithm.SLHDSASHAKE128s, algorithm.SLHDSASHAKE192s, algorithm.SLHDSASHAKE256s)
 	}

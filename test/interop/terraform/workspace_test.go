@@ -20,6 +20,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 type object = map[string]any
@@ -41,9 +42,7 @@ func must(t *testing.T, err error) {
 }
 
 func needFullTier(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-terraform")
-	}
+	tier.Full(t)
 }
 
 func startController(t *testing.T) *controllers.Plane {

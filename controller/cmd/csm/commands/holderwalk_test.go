@@ -3,7 +3,6 @@ package commands_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/alert"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // walkLineage is what the test knows of a requested certificate and its renewals.
@@ -43,7 +43,7 @@ type holderWalk struct {
 func TestNoHolderExpiresUnseenOrRenewsAfterItsAccessEnded(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(1)
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		seeds = 6
 	}
 

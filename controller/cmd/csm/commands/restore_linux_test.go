@@ -15,6 +15,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // simulatedRing is a whole controller and three real agents, whose Cassandra is simulated.
@@ -123,9 +124,7 @@ func (r simulatedRing) retire() {
 // same for a migration is TestARestoredMigrationTellsItsNodesNothing, and for a push
 // TestARehearsalReachesNothingAndARestoreHoldsItsPushes.
 func TestARestoreFromTheMiddleOfAProcessHarmsNoNode(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-full")
-	}
+	tier.Full(t)
 	rotation := func(file string, retires bool) func(simulatedRing) string {
 		return func(r simulatedRing) string {
 			r.startRotation()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // storeFolder is reported by a node, and holds a template of each tool.
@@ -61,9 +62,7 @@ file { "${settings::confdir}/cassandra.yaml": content => inline_template('<%= @c
 }
 
 func TestAnsibleAndPuppetApplyTheExport(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("runs in make test-full")
-	}
+	tier.Full(t)
 	for name, tool := range tools {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

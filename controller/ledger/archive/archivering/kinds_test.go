@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"os"
 	"reflect"
 	"testing"
 	"time"
@@ -24,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/ledgerring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // contract is what holds for the audit log in each kind of ledger.
@@ -42,9 +42,7 @@ func run(t *testing.T, node *ledgerring.Node, tests map[string]func(*fixture)) {
 func TestTheEmbeddedKind(t *testing.T) { run(t, nil, contract) }
 
 func TestTheCassandraKind(t *testing.T) {
-	if os.Getenv("CSM_TEST_FULL") == "" {
-		t.Skip("starts a real ring; runs with make test-full")
-	}
+	tier.Full(t) // starts a real ring
 	node, err := ledgerring.Start(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // Start is the initial clock time of a new Log.
@@ -136,7 +137,7 @@ func (l *Log) Close() { l.close() }
 // steps is the length of a walk; 0 keeps rapid's default. The flags -rapid.checks and -rapid.steps take precedence.
 func Walks(t testing.TB, usual, steps int) {
 	t.Helper()
-	if os.Getenv("CSM_TEST_FULL") != "" {
+	if tier.IsFull() {
 		usual *= 20
 	}
 	for name, value := range map[string]int{"rapid.checks": usual, "rapid.steps": steps} {

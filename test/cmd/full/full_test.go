@@ -1,0 +1,125 @@
+//go:build linux
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func names(jobs []job) (out []string) {
+	for _, j := range jobs {
+		out = append(out, j.name)
+	}
+	return out
+}
+
+func shell(name, script string) job {
+	return job{name: name, command: []string{"sh", "-c", script}, limit: time.Minute}
+}
+
+func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
+	var out strings.Builder
+	r := runner{dir: t.TempDir(), commit: "abc", out: &out}
+	calls := filepath.Join(r.dir, "calls")
+
+	hangs := shell("b", "sleep 600")
+	hangs.limit = 100 * time.Millisecond
+	jobs := []job{shell("a", "echo broken; false"), hangs, shell("c", "echo $CSM_TEST_FULL >>"+calls), shell("x/TestD", "echo '--- SKIP: TestD (0s)'")}
+
+	for range 2 {
+		if err := r.run(t.Context(), jobs, choice{}); err == nil {
+			t.Fatal("run: got no error, want one for the failed jobs")
+		}
+	}
+
+	results, err := readRecord(r.recordPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"a": failed, "b": timedOut, "c": passed, "x/TestD": skipped} {
+		if got := results[name]; got.Result != want || got.Commit != "abc" {
+			t.Errorf("%s: got %+v, want %s on abc", name, got, want)
+		}
+	}
+	if got, _ := os.ReadFile(calls); string(got) != "1\n" {
+		t.Errorf("calls of the job that passed: got %q, want one in the full tier", got)
+	}
+	for _, want := range []string{"broken", "4 jobs on abc: 1 passed, 3 did not pass, 0 have not run"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("output: got %q, want %q", out.String(), want)
+		}
+	}
+}
+
+func TestJobsBeyondTheBudgetAreNamed(t *testing.T) {
+	var out strings.Builder
+	r := runner{dir: t.TempDir(), commit: "abc", out: &out, budget: time.Nanosecond}
+
+	if err := r.run(t.Context(), []job{shell("late", "false")}, choice{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := out.String(); !strings.Contains(got, " late\n") || !strings.Contains(got, "1 have not run") {
+		t.Errorf("got %q, want the job late among those that have not run", got)
+	}
+}
+
+func TestFailedJobsGoFirstThenNewOnesThenTheOldest(t *testing.T) {
+	now := time.Now()
+	results := record{"recent": {Result: passed, Time: now}, "old": {Result: passed, Time: now.Add(-time.Hour)}, "hung": {Result: timedOut, Time: now}}
+	jobs := []job{{name: "recent"}, {name: "old"}, {name: "new"}, {name: "hung"}}
+
+	results.order(jobs)
+	if got, want := names(jobs), []string{"hung", "new", "old", "recent"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestAChoiceSelectsByNameAndShard(t *testing.T) {
+	all := []job{{name: "a/x"}, {name: "a/y"}, {name: "b/x"}, {name: "c"}}
+
+	for c, want := range map[choice][]string{
+		{}: {"a/x", "a/y", "b/x", "c"}, {only: "^a/,c"}: {"a/x", "a/y", "c"}, {shard: "1/2"}: {"a/x", "b/x"}, {shard: "2/2"}: {"a/y", "c"},
+		{only: "z"}: nil, {only: "("}: nil, {shard: "3/2"}: nil, {shard: "0/2"}: nil, {shard: "1/2x"}: nil, {shard: "2"}: nil,
+	} {
+		got, err := c.choose(all)
+		if !slices.Equal(names(got), want) || (err == nil) != (want != nil) {
+			t.Errorf("%+v: got %q and %v, want %q", c, names(got), err, want)
+		}
+	}
+}
+
+func TestEachScenarioIsAJobAndQuickTestsShareOne(t *testing.T) {
+	root := t.TempDir()
+	for path, source := range map[string]string{
+		"agent/a/a_test.go":    "package a\nfunc TestQuick() {}\nfunc TestLong() { start() }\nfunc start() { start(); tier.Full(t) }",
+		"test/e2e/b/b_test.go": "package b\nfunc TestMain() {}\nfunc TestOne() {}\nfunc TestTwo() {}",
+		"deploy/c/c_test.go":   "package c\nfunc TestOfAnotherModule() {}",
+		"deploy/c/go.mod":      "module c",
+	} {
+		path = filepath.Join(root, path)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(source), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	jobs, err := findJobs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	jobs = slices.DeleteFunc(jobs, func(j job) bool { return targets[j.name] != 0 })
+
+	if got, want := names(jobs), []string{"agent/a", "agent/a/TestLong", "test/e2e/b/TestOne", "test/e2e/b/TestTwo"}; !slices.Equal(got, want) {
+		t.Fatalf("got %q, want %q", got, want)
+	}
+	if got, want := jobs[0].command[2], "-test.skip=^(TestLong)$"; got != want {
+		t.Errorf("flag of the quick tests: got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,110 @@
+//go:build linux
+
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
+)
+
+// The results of a job. A test that skips has proved nothing, so only passed is good.
+const (
+	passed   = "passed"
+	failed   = "failed"
+	timedOut = "timed out"
+	skipped  = "skipped"
+)
+
+// An entry is the last run of a job.
+type entry struct {
+	Commit  string    `json:"commit"`
+	Result  string    `json:"result"`
+	Seconds int       `json:"seconds"`
+	Time    time.Time `json:"time"`
+}
+
+// A record has an entry for each job that has ever ended, by name.
+type record map[string]entry
+
+func readRecord(path string) (record, error) {
+	r := record{}
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return r, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	return r, nil
+}
+
+func (r record) write(path string) error {
+	data, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return atomicfile.Replace(path, append(data, '\n'), 0o644)
+}
+
+// A choice selects jobs, as the flags describe.
+type choice struct{ only, shard string }
+
+// choose takes all jobs sorted by name, so that a shard is the same on every machine.
+func (c choice) choose(all []job) (chosen []job, _ error) {
+	only, err := regexp.Compile(strings.ReplaceAll(c.only, ",", "|"))
+	if err != nil {
+		return nil, fmt.Errorf("ONLY=%s: %w", c.only, err)
+	}
+
+	var part, parts int
+	shard := cmp.Or(c.shard, "1/1")
+	_, _ = fmt.Sscanf(shard, "%d/%d", &part, &parts) // the comparison also refuses what follows the numbers
+	if shard != fmt.Sprintf("%d/%d", part, parts) || part < 1 || part > parts {
+		return nil, fmt.Errorf("SHARD=%s: write it like 2/6", c.shard)
+	}
+
+	for i, j := range all {
+		if i%parts == part-1 && only.MatchString(j.name) {
+			chosen = append(chosen, j)
+		}
+	}
+	if len(chosen) == 0 {
+		return nil, errors.New("no job matches; `make test-full LIST=1` prints their names")
+	}
+	return chosen, nil
+}
+
+// order puts the jobs that failed first, then those that never ran, then the oldest.
+func (r record) order(jobs []job) {
+	rank := func(j job) int {
+		switch r[j.name].Result {
+		case passed:
+			return 2
+		case "":
+			return 1
+		}
+		return 0
+	}
+
+	slices.SortStableFunc(jobs, func(a, b job) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), r[a.name].Time.Compare(r[b.name].Time))
+	})
+}
+
+// hasPassed reports whether a job has passed on exactly these sources. That is unknown for a tree with changes.
+func (r record) hasPassed(j job, commit string) bool {
+	return r[j.name].Result == passed && r[j.name].Commit == commit && !strings.HasSuffix(commit, "-dirty")
+}
