@@ -123,9 +123,7 @@ QUICK = $$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{e
 	./test/model/mutants ./test/interop/conformance | grep -vxF "$$($(GO) list $(TIMED) $(HEAVY) ./test/checks/alerts)")
 # The README's trial, which make test runs
 TRIAL = TestThreeCommandsSecureAStockCassandra
-# Left to test-full: fleet repeats what the demonstration proves, drills waits for minutes, and fips, packages,
-# tracing and years first build large programs of their own.
-E2E   = ./test/checks/alerts $$($(GO) list ./test/e2e/... | grep -v -E '/e2e/(fleet|drills|fips|packages|tracing|years)$$')
+E2E   = ./test/checks/alerts ./test/model ./test/e2e/...
 
 test: ## the quick tests in process, the checks of layout and docs, and the README's trial on a real Cassandra
 	@$(FIXED) test/quick.sh $(TIMES) $(TRIAL) $(QUICK)
@@ -138,7 +136,7 @@ test-slow: ## the other tests in process: every command, rotations, real timers,
 	$(FIXED) $(LESS_GC) $(TEST) -short -timeout 15m -p 2 $(TIMED) | tee -a $(TIMES)
 
 # -p 1 leaves each package the whole machine.
-test-e2e: ## test-slow, one scenario for each feature on real programs and components, and the demonstration (root)
+test-e2e: ## test-slow, the models, the main promises on real programs and components, and the demonstration (root)
 	@test/setup.sh e2e
 	@$(MAKE) test-slow
 	$(TEST) -count=1 -timeout 15m -p 1 -skip '^$(TRIAL)$$' $(E2E) | tee -a $(TIMES)

@@ -34,7 +34,6 @@ need() { command -v "$1" >/dev/null 2>&1 || missing+=("$2"); }
 # Each tier also needs what the ones below it need.
 case "${1:-full}" in
 full)
-  need spin spin
   need cargo cargo-web # this and the next three build kryoptic; the package cargo is too old
   need pkg-config pkg-config
   compgen -G '/usr/lib/llvm-*/lib/libclang.so' >/dev/null || missing+=(libclang-dev)
@@ -56,6 +55,7 @@ full)
   [ -x /usr/sbin/mkfs.ext4 ] || need mkfs.ext4 e2fsprogs
   ;&
 e2e)
+  need spin spin
   need ip iproute2
   need npm npm
   need curl curl

@@ -29,7 +29,7 @@ type drill struct {
 	passwords map[string]string
 	// stock is the first cassandra.yaml of n2.
 	stock []byte
-	pages chan page
+	pages <-chan plainring.Page
 	// delays has one line for each weakening.
 	delays []string
 	// joined are the agents of later nodes, oldest first.
@@ -55,7 +55,8 @@ func (d *drill) run(ctx context.Context) error {
 	if err := d.secure(ctx); err != nil {
 		return fmt.Errorf("secure the cluster: %w", err)
 	}
-	if err := d.connectPager(ctx); err != nil {
+	var err error
+	if d.pages, err = d.ConnectPager(ctx); err != nil {
 		return fmt.Errorf("connect the pager: %w", err)
 	}
 

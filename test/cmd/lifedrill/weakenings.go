@@ -5,16 +5,9 @@ package main
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/json"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -23,39 +16,9 @@ import (
 
 const pageWithin = 5 * time.Minute
 
-// page is a message to a channel that takes what a pager takes.
-type page struct {
-	Type, Summary, Remedy string
-	Details               struct{ AlertType string }
-	received              time.Time
-}
-
-func (d *drill) connectPager(ctx context.Context) error {
-	d.pages = make(chan page, 100)
-	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if p := (page{received: time.Now()}); json.NewDecoder(r.Body).Decode(&p) == nil && p.Type == "alert.raise" {
-			d.say("PAGE  %s", p.Summary)
-			d.pages <- p
-		}
-	}))
-	context.AfterFunc(ctx, server.Close)
-
-	trust := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
-	if err := errors.Join(os.WriteFile(filepath.Join(d.Dir, "pager.pem"), trust, 0o600),
-		os.WriteFile(filepath.Join(d.Dir, "pager.secret"), []byte(rand.Text()+rand.Text()), 0o600)); err != nil {
-		return err
-	}
-
-	_, err := d.enter(ctx, "csm notify create system/pager --type webhook --severity high --trust-file pager.pem "+
-		"--secret-file pager.secret --url "+server.URL)
-	return err
-}
-
-var quotedCommand = regexp.MustCompile("`(csm [^`]+)`")
-
 // answerPage waits for the page about a weakening, and runs the command in its remedy.
 func (d *drill) answerPage(ctx context.Context, alertType, weakening string, since time.Time) error {
-	var p page
+	var p plainring.Page
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
@@ -64,13 +27,12 @@ func (d *drill) answerPage(ctx context.Context, alertType, weakening string, sin
 	case p = <-d.pages:
 	}
 
-	command := quotedCommand.FindStringSubmatch(p.Remedy)
-	if p.Details.AlertType != alertType || command == nil {
+	if p.Details.AlertType != alertType || p.Command() == "" {
 		return fmt.Errorf("got the page %+v, want one of the type %s with a command", p, alertType)
 	}
 
-	d.delays = append(d.delays, fmt.Sprintf("%5.0f  %s\n", p.received.Sub(since).Seconds(), weakening))
-	return d.show(ctx, command[1])
+	d.delays = append(d.delays, fmt.Sprintf("%5.0f  %s\n", p.Received.Sub(since).Seconds(), weakening))
+	return d.show(ctx, p.Command())
 }
 
 func (d *drill) putOldFileBack(ctx context.Context) error {

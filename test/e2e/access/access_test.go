@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func wantExit(t *testing.T, shell manual.Shell, script string, want int) string {
@@ -104,6 +105,7 @@ func TestTheAccessGuide(t *testing.T) {
 }
 
 func TestTheAPIPortGuide(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	s := newSystem(t)
 	s.start(t)

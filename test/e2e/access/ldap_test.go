@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/harness/directory"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const password = "Directory pässword 1"
@@ -33,6 +34,7 @@ func (s *system) followLDAP(t *testing.T) {
 }
 
 func TestLDAP(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	ldap, err := directory.StartOpenLDAP(t.Context(), t.TempDir())
 	must(t, err)

@@ -17,9 +17,11 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/directory"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestOIDC(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	followOIDC(t, directory.StartProvider)
 }

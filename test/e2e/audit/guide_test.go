@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // auditor is the reader of the guide: the administrator alice, on three controllers.
@@ -113,6 +114,7 @@ func (a auditor) backUp() string {
 }
 
 func TestTheAuditGuide(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	a := newAuditor(t)
 	backup := a.backUp()

@@ -28,6 +28,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rsyslog"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // notifySite is three controllers with a real rsyslog and a real mail server. One local HTTP server stands in for
@@ -186,6 +187,7 @@ func (s *notifySite) siemEvents() (out []string) {
 }
 
 func TestNotificationsArriveAsTheGuideSays(t *testing.T) {
+	tier.Full(t)
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}

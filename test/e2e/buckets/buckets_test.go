@@ -105,6 +105,7 @@ func (s *system) wantNoKeys(root string) {
 }
 
 func TestASystemComesBackFromALockedBucket(t *testing.T) {
+	tier.Full(t)
 	s := start(t, true)
 	c := s.Controllers[0]
 	certificate := s.recordExpiredCertificate("old.example.net")

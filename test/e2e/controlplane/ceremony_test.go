@@ -12,11 +12,13 @@ import (
 
 	"github.com/cassandra-security-manager/csm/shared/keystore"
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheScriptOfTheRootCeremonyLeadsToARing follows docs/guides/ceremony.md as it stands, with media below a folder:
 // from the key of the witness to a store that an agent wrote and that openssl verifies against the new root.
 func TestTheScriptOfTheRootCeremonyLeadsToARing(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, c := under(t, "offline")
 	media := t.TempDir()

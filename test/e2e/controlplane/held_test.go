@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 type authorityView struct {
@@ -145,6 +146,7 @@ func (w world) revokes(a authorityView) {
 
 // TestVaultSealsAndSigns: the controllers start while Vault is sealed, wait for it, and sign by keys in it.
 func TestVaultSealsAndSigns(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	v := vaulttest.Start(t)
 	v.Write("sys/mounts/transit", map[string]any{"type": "transit"})

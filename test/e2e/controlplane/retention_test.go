@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // tryCSM runs csm as the administrator, and returns its stdout and its stderr.
@@ -95,6 +96,7 @@ func (w world) holdsArchive(c *controllers.Controller, files map[string]string) 
 }
 
 func TestAnArchiveJobResumesOnAnotherControllerAfterAKill(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w := start(t)
 	w.fillAuditLog()
@@ -136,6 +138,7 @@ func TestAnArchiveJobResumesOnAnotherControllerAfterAKill(t *testing.T) {
 }
 
 func TestTheArchiveIsRepairedFromPeersAndRestoredFromABackup(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, _ := copies(t, "")
 	w.fillAuditLog()

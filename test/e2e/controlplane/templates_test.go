@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // example finds the files that docs/guides/templates.md shows.
@@ -20,6 +21,7 @@ var example = regexp.MustCompile("(?s)```yaml\n# (template|policy) ([a-z]+)\n(.*
 
 // TestTheTemplatesAndPoliciesOfTheDocumentWork sets each by csm, and issues by them: for an application, and for a node by its agent.
 func TestTheTemplatesAndPoliciesOfTheDocumentWork(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, dir := start(t), t.TempDir()
 	ctx := t.Context()

@@ -8,11 +8,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // Without any change on the monitoring host, csm fetches a certificate and pin of the new root. The old root can then
 // retire, and monitoring continues.
 func TestMonitoringLivesThroughARotationOfTheSystemCA(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, dir := start(t), t.TempDir()
 	ctx := t.Context()

@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const patience = 2 * time.Minute
@@ -75,6 +76,7 @@ func TestEveryMetricExists(t *testing.T) {
 }
 
 func TestEveryPanelGetsDataFromPrometheus(t *testing.T) {
+	tier.Full(t)
 	bin, dir := programs.Dir(t), t.TempDir()
 	hosts, err := process.Claim(150, 1, 9090, 9640, 9641, 9642, 9643, 9644)
 	must(t, err)

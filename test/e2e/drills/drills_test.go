@@ -25,7 +25,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	netlab.Enter()
+	if tier.IsFull() {
+		netlab.Enter()
+	}
 	os.Exit(m.Run())
 }
 
@@ -187,33 +189,29 @@ func (w *world) ends(within time.Duration) (r run) {
 }
 
 func TestDrills(t *testing.T) {
+	tier.Full(t)
 	w := start(t, regions...)
 	for _, c := range []struct {
 		name string
 		test func(*world)
-		// long ones are left to `make test-full`.
-		long bool
 	}{
-		{"without a backup nothing is risked", (*world).withoutBackup, false},
-		{"the leader is lost, and no write", func(w *world) { w.passes("leader-lost", "--for", "5s") }, false},
+		{"without a backup nothing is risked", (*world).withoutBackup},
+		{"the leader is lost, and no write", func(w *world) { w.passes("leader-lost", "--for", "5s") }},
 		{"a region is cut off, and no write is lost", func(w *world) {
 			w.passes("region-cut-off", "--region", "us-east", "--for", "5s")
-		}, false},
-		{"the leader hands over", func(w *world) { w.passes("leader-lost", "--hand-over", "--for", "1s") }, false},
-		{"a region falls silent", func(w *world) { w.passes("region-lost", "--region", "eu-west", "--for", "4s") }, true},
-		{"a region is not heard", func(w *world) { w.passes("one-way-partition", "--region", "us-east", "--for", "4s") }, true},
-		{"a region is slow", func(w *world) { w.passes("slow-link", "--region", "us-east", "--for", "4s") }, true},
-		{"a disk is full", func(w *world) { w.passes("full-disk", "--for", "6s") }, true},
-		{"a clock jumps", func(w *world) { w.passes("clock-jump", "--for", "6s") }, true},
-		{"a backup is restored beside the system", (*world).restored, false},
-		{"a plan is for one purpose and one time", (*world).oldPlan, false},
-		{"one drill at a time, and an abort ends it at once", (*world).aborted, false},
-		{"the controller that runs a drill is killed", (*world).killed, false},
-		{"a rotation comes first", (*world).rotating, false},
+		}},
+		{"the leader hands over", func(w *world) { w.passes("leader-lost", "--hand-over", "--for", "1s") }},
+		{"a region falls silent", func(w *world) { w.passes("region-lost", "--region", "eu-west", "--for", "4s") }},
+		{"a region is not heard", func(w *world) { w.passes("one-way-partition", "--region", "us-east", "--for", "4s") }},
+		{"a region is slow", func(w *world) { w.passes("slow-link", "--region", "us-east", "--for", "4s") }},
+		{"a disk is full", func(w *world) { w.passes("full-disk", "--for", "6s") }},
+		{"a clock jumps", func(w *world) { w.passes("clock-jump", "--for", "6s") }},
+		{"a backup is restored beside the system", (*world).restored},
+		{"a plan is for one purpose and one time", (*world).oldPlan},
+		{"one drill at a time, and an abort ends it at once", (*world).aborted},
+		{"the controller that runs a drill is killed", (*world).killed},
+		{"a rotation comes first", (*world).rotating},
 	} {
-		if c.long && !tier.IsFull() {
-			continue
-		}
 		t.Run(c.name, func(t *testing.T) {
 			w.t = t
 			c.test(w)
@@ -329,6 +327,7 @@ func (w *world) rotating() {
 }
 
 func TestOneControllerIsNotDrilled(t *testing.T) {
+	tier.Full(t)
 	w := start(t, "eu-west")
 	w.backup()
 	for _, args := range [][]string{{"leader-lost"}, {"region-cut-off", "--region", "eu-west"}} {
@@ -337,6 +336,7 @@ func TestOneControllerIsNotDrilled(t *testing.T) {
 }
 
 func TestATokenIsLostAndItsCAsSignByAnother(t *testing.T) {
+	tier.Full(t)
 	token := rudehsm.NewToken(t, "ca", "1234")
 	rudehsm.UseHelper(t)
 	pin := filepath.Join(t.TempDir(), "pin")

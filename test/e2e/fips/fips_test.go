@@ -19,6 +19,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const ring = `cluster_name: ring
@@ -34,6 +35,7 @@ server_encryption_options:
 `
 
 func TestAFIPSBuildNamesItsModuleAndRefusesJKS(t *testing.T) {
+	tier.Full(t)
 	if testing.Short() {
 		t.Skip("compiles the standard library once more")
 	}
@@ -64,6 +66,7 @@ func TestAFIPSBuildNamesItsModuleAndRefusesJKS(t *testing.T) {
 
 // TestWhatTheModuleLacksIsRefused runs itself once more in FIPS mode, which a process cannot enter later.
 func TestWhatTheModuleLacksIsRefused(t *testing.T) {
+	tier.Full(t)
 	if !fips140.Enabled() {
 		c := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		c.Env = append(os.Environ(), "GODEBUG=fips140=on")

@@ -13,9 +13,11 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestPostQuantumSignaturesAreNeitherMadeNorVerified(t *testing.T) {
+	tier.Full(t)
 	if !fips140.Enabled() {
 		c := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		c.Env = append(os.Environ(), "GODEBUG=fips140=on")

@@ -231,6 +231,7 @@ func (e *deployment) moved(times int) {
 }
 
 func TestASimulatedRingIsRenewedByAPlan(t *testing.T) {
+	tier.Full(t)
 	r := fleetsim.Ring{Cluster: "sim", First: 1, Nodes: 4, Datacenters: 1, Racks: 1}
 	e := begin(t, r, fleetsim.Pace{Reload: 500 * time.Millisecond, Ask: 200 * time.Millisecond,
 		Handshake: 10 * time.Millisecond, Boot: 200 * time.Millisecond})

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // TestTheWayFromAnOfflineRootToClients follows docs/guides/authorities.md as it stands, and then connects each driver
 // as docs/guides/certificates.md tells. It is one story, because starting Cassandra is most of the time.
 func TestTheWayFromAnOfflineRootToClients(t *testing.T) {
+	tier.Full(t)
 	s := machine(t)
 	s.Printed = maps.Clone(manual.ReadAloud)
 	s.Printed["sha256:…"] = regexp.MustCompile(`pin of the system CA: +(sha256:[0-9a-f]{64})`)

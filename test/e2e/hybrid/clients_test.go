@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
-	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const password = "changeit"
@@ -24,9 +23,6 @@ func connect(t *testing.T, s manual.Shell) {
 	tables(t, s, section.Blocks("ini")[0].Text)
 	for name, d := range drivers {
 		t.Run(name, func(t *testing.T) {
-			if strings.HasPrefix(name, "Java") && !tier.IsFull() {
-				t.Skip("starts four JVMs; runs with make test-full")
-			}
 			t.Parallel()
 			snippets := section.Blocks(d.language)
 			if len(snippets) != 1 {

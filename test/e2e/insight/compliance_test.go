@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // startSimulatedRing starts a controller, and two real agents with simulated Cassandras under a root with ML-DSA-87.
@@ -58,6 +59,7 @@ func startSimulatedRing(t *testing.T) manual.Shell {
 }
 
 func TestTheComplianceGuide(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	shell, page := startSimulatedRing(t), manual.Read(t, "guides/compliance.md")
 	prints := func(script, want string) {

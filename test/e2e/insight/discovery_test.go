@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const discovery = "guides/discovery.md"
@@ -70,6 +71,7 @@ func (l *lab) startCassandra(t *testing.T) *ring.Node {
 }
 
 func TestTheDiscoveryGuide(t *testing.T) {
+	tier.Full(t)
 	l := sharedLab(t)
 	node := l.startCassandra(t)
 	l.startNginx(t)
@@ -105,6 +107,7 @@ func TestTheDiscoveryGuide(t *testing.T) {
 }
 
 func TestAScanSurvivesItsController(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	l := newLab(t)
 	t.Cleanup(l.close)

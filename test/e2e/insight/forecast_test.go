@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/manual"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTheForecastsGuide(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	shell := startSimulatedRing(t)
 	var out string

@@ -2,9 +2,14 @@
 
 package insight_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
+)
 
 func TestTheReportsGuide(t *testing.T) {
+	tier.Full(t)
 	const page = "guides/reports.md"
 	l := sharedLab(t)
 	l.prints(t, `openssl req -x509 -utf8 -newkey rsa:2048 -nodes -keyout odd.key -days 9 -subj '/CN==<b>数据库' -out odd.pem

@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // acmeSystem is two controllers that serve their API with a certificate of the CA "root", as docs/guides/acme.md says.
@@ -144,6 +145,7 @@ func (s *acmeSystem) wantState(t *testing.T, c *x509.Certificate, state string) 
 }
 
 func TestACME(t *testing.T) {
+	tier.Full(t)
 	s := acmeStart(t)
 	for name, test := range map[string]func(*testing.T){"certbot": s.certbot, "lego": s.lego, "caddy": s.caddy, "nonce": s.nonce,
 		"dehydrated": s.dehydrated} {

@@ -61,14 +61,12 @@ func sdkPacked(t *testing.T, root, language string) string {
 }
 
 func TestSDKExamples(t *testing.T) {
+	tier.Full(t)
 	root, err := filepath.Abs("../../..")
 	sdkMust(t, err)
 	plane := sdkController(t)
 	for _, language := range []string{"go", "python", "java", "typescript"} {
 		t.Run(language, func(t *testing.T) {
-			if (language == "java" || language == "typescript") && !tier.IsFull() {
-				t.Skip("runs in make test-sdks")
-			}
 			u := sdkNewUser(t, plane, language)
 			u.example = sdkBuilds[language](t, root, t.TempDir())
 			u.getsAndKeepsACertificate()

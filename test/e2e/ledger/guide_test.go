@@ -13,9 +13,11 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestTheLedgerGuide(t *testing.T) {
+	tier.Full(t)
 	const limit = 40
 	node := startNode(t)
 	s := newSite(t, connectionTo(node)+fmt.Sprintf("  outbox_limit: %d\n", limit), "eu-west", "us-east")

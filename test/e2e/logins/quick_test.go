@@ -25,6 +25,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // book has the roles of a CQL port that takes the statements of Vault's plugin and the logins that they make.
@@ -73,6 +74,7 @@ func (b *book) lent() []string {
 
 // TestALoginFromVaultForAnAgent has all but a Cassandra; TestLoginsOnARealCassandra has that too.
 func TestALoginFromVaultForAnAgent(t *testing.T) {
+	tier.Full(t)
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}
@@ -102,6 +104,7 @@ func TestALoginFromVaultForAnAgent(t *testing.T) {
 
 // TestAClusterThatHangsCostsNoOtherUseOfVault: Vault answers for logins only when Cassandra does.
 func TestAClusterThatHangsCostsNoOtherUseOfVault(t *testing.T) {
+	tier.Full(t)
 	w := &world{t: t, dir: t.TempDir(), vault: vaulttest.Start(t)}
 	b := &book{roles: map[string]string{"cassandra": "cassandra"}}
 	s := &cqltest.Server{Authenticator: "org.apache.cassandra.auth.PasswordAuthenticator", Login: b.login,

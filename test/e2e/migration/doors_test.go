@@ -111,18 +111,23 @@ func (s system) loadsSSTables() {
 	}
 }
 
-// rotate uses an emergency, which retires the old root without waiting for clients.
-func (s system) rotate() {
-	s.prints("ca create next --region eu", "")
+// revokeClients revokes the certificates that would hold the retirement of a CA.
+func (s system) revokeClients(ca string) {
 	var issued struct {
-		Items []struct{ Name, Template string }
+		Items []struct{ Name, Template, Issuer string }
 	}
 	s.must(s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/tenants/default/certificates", nil, &issued))
 	for _, c := range issued.Items {
-		if c.Template == "application" || c.Template == "sstableloader" { // they would hold the retirement
+		if c.Template == "application" && strings.Contains(c.Issuer, "/authorities/"+ca+"/") || c.Template == "sstableloader" {
 			s.prints("certificate revoke --yes --why superseded "+c.Name, "")
 		}
 	}
+}
+
+// rotate uses an emergency, which retires the old root without waiting for clients.
+func (s system) rotate() {
+	s.prints("ca create next --region eu", "")
+	s.revokeClients("root")
 
 	var plan struct{ Hash string }
 	s.must(json.Unmarshal([]byte(s.prints("rotation plan --to next --emergency -o json", "")), &plan))

@@ -31,6 +31,10 @@ type system struct {
 
 func start(t *testing.T, o plainring.Options) system {
 	tier.Full(t)
+	return launch(t, o)
+}
+
+func launch(t *testing.T, o plainring.Options) system {
 	o.Dir, o.Bin, o.Cache, o.Controllers = t.TempDir(), programs.Dir(t), "../../../build/cassandra", 1
 	began := time.Now()
 	o.Say = func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }

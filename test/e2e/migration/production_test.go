@@ -190,19 +190,22 @@ func (p production) awaitMarkers(count int) {
 
 func (p production) rotate(password string) {
 	p.succeeds("ca create next --region eu")
-	var plan struct{ Hash string }
-	p.must(json.Unmarshal([]byte(p.awaitOutput("rotation plan --to next -o json")), &plan))
-	p.succeeds("rotation start --to next --bake 0s --except seen --reason test --wait --timeout 5m --plan " + plan.Hash)
+	p.succeeds("rotation start --to next --bake 0s --except seen --reason test --wait --timeout 5m --plan " + p.hashOf("rotation plan --to next"))
 
-	p.succeeds("certificate issue --ca next --server-key P-384 --subject shop --out next.pem --key-out next.key")
-	own, err := tls.LoadX509KeyPair(filepath.Join(p.Dir, "next.pem"), filepath.Join(p.Dir, "next.key"))
-	p.must(err)
-
-	config := &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: x509.NewCertPool()}
-	config.RootCAs.AppendCertsFromPEM([]byte(p.awaitOutput("ca chain next --anchors")))
-	moved := p.Login(config, "shop", password)
+	moved := p.Login(p.clientOf("next"), "shop", password)
 	moved.PageSize = p.app.PageSize
 	p.must(plainring.Exec(moved, productionWork...))
+}
+
+// clientOf returns the settings of an application that knows only this CA.
+func (s system) clientOf(ca string) *tls.Config {
+	s.succeeds("certificate issue --ca " + ca + " --server-key P-384 --subject shop --out client.pem --key-out client.key")
+	own, err := tls.LoadX509KeyPair(filepath.Join(s.Dir, "client.pem"), filepath.Join(s.Dir, "client.key"))
+	s.must(err)
+
+	config := &tls.Config{Certificates: []tls.Certificate{own}, RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM([]byte(s.awaitOutput("ca chain " + ca + " --anchors")))
+	return config
 }
 
 func TestCassandra40GetsEncryptionAndAnAuditLog(t *testing.T) {

@@ -34,6 +34,7 @@ func helper(t *testing.T) string {
 var newestGlibc = []int{2, 17}
 
 func TestTheHSMHelperRunsOnOldDistributions(t *testing.T) {
+	tier.Full(t)
 	program, err := elf.Open(filepath.Join(helper(t), "csm-pkcs11"))
 	if err != nil {
 		t.Fatal(err)
@@ -73,6 +74,7 @@ func glibc(t *testing.T, version string) (out []int) {
 }
 
 func TestThePackagedHSMHelperSigns(t *testing.T) {
+	tier.Full(t)
 	t.Setenv("PATH", helper(t)+":"+os.Getenv("PATH"))
 	token := rudehsm.NewToken(t, "issuing", "1234")
 	pin := filepath.Join(t.TempDir(), "pin")

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // want is what each package must hold besides pages and completions.
@@ -42,6 +44,7 @@ func holds(t *testing.T, name, zsh string, files []string) {
 var content = regexp.MustCompile(`^([d-])(\S{9}) (\S+) +(\d+) \S+ \S+ \.(\S*)`)
 
 func TestEachDebHoldsItsFilesWithOwnersAndModes(t *testing.T) {
+	tier.Full(t)
 	for _, name := range programs {
 		var files []string
 		for line := range strings.Lines(run(t, "dpkg-deb", "--contents", build(t, name, "deb"))) {
@@ -67,6 +70,7 @@ func TestEachDebHoldsItsFilesWithOwnersAndModes(t *testing.T) {
 }
 
 func TestTheOperatorsConfigurationIsNeverOverwritten(t *testing.T) {
+	tier.Full(t)
 	for name, conf := range map[string]string{"csm-agent": "/etc/csm/agent.yaml", "csm-controller": "/etc/csm/controller.yaml"} {
 		if out := run(t, "dpkg-deb", "--contents", build(t, name, "deb")); strings.Contains(out, " ./etc") {
 			t.Errorf("the deb of %s has files in /etc, about which dpkg may ask", name)
@@ -79,6 +83,7 @@ func TestTheOperatorsConfigurationIsNeverOverwritten(t *testing.T) {
 }
 
 func TestEachRpmHoldsItsFilesAndScripts(t *testing.T) {
+	tier.Full(t)
 	for _, name := range programs {
 		p := build(t, name, "rpm")
 		holds(t, name, "/usr/share/zsh/site-functions", strings.Fields(run(t, "rpm", "-qpl", p)))
@@ -98,6 +103,7 @@ func TestEachRpmHoldsItsFilesAndScripts(t *testing.T) {
 }
 
 func TestTheScriptsAreShell(t *testing.T) {
+	tier.Full(t)
 	scripts, _ := filepath.Glob(filepath.Join(source(t), "packaging/scripts/*/*.sh"))
 	if len(scripts) != 9 {
 		t.Fatal(scripts)
@@ -112,6 +118,7 @@ var exposure = map[string]int{"csm-agent.service": 18, "csm-agent-reload@.servic
 	"csm-controller.service": 14, "csm-gateway@.service": 18}
 
 func TestUnitsAreSoundAndClosed(t *testing.T) {
+	tier.Full(t)
 	units := filepath.Join(unpacked(t), "usr/lib/systemd/system")
 	root := strings.TrimSuffix(units, "/usr/lib/systemd/system")
 	for _, u := range []string{"csm-agent.service", "csm-agent-reload.socket", "csm-agent-reload@.service",
@@ -125,6 +132,7 @@ func TestUnitsAreSoundAndClosed(t *testing.T) {
 }
 
 func TestAnUnsoundUnitIsFound(t *testing.T) {
+	tier.Full(t)
 	root := unpacked(t)
 	unit := filepath.Join(root, "usr/lib/systemd/system/csm-agent.service")
 	run(t, "sed", "-i", "s#ExecStart=/usr/bin/csm-agent run#ExecStart=/usr/bin/nothing run#; /^CapabilityBoundingSet/d", unit)

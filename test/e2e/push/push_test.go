@@ -12,9 +12,11 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/test/harness/sshd"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 func TestARingWithoutAgentsIsRenewedAndRolledBackOverSSH(t *testing.T) {
+	tier.Full(t)
 	s := newSite(t, "eu-west")
 	s.step("a host that is not ready says what it lacks", faultsOfHosts)
 	s.step("a jump host and an SSH CA lead to the first certificates", jumpHostAndCA)

@@ -29,6 +29,7 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/e2e/secrets"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // markers are the ends of the texts that a tenant gives CSM: host names, and the reasons of two requests.
@@ -36,6 +37,7 @@ var markers = []string{"payrollhost", "refusedhost", "expiredhost", "expiringhos
 
 // TestABoundTenantLeavesNoNamesOrKeysInOtherRegions does the same for the bound tenant bank and the unbound tenant shop.
 func TestABoundTenantLeavesNoNamesOrKeysInOtherRegions(t *testing.T) {
+	tier.Full(t)
 	s := start(t)
 	s.csm("tenant create bank --regions " + s.home.Region)
 	s.csm("tenant create shop")

@@ -15,12 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
-func TestMain(m *testing.M) {
-	if !tier.IsFull() { // the drills take minutes
-		os.Exit(m.Run())
-	}
-	os.Exit(commandcheck.RunSuite(m, "TestADrillOnARingOfOnesOwn"))
-}
+func TestMain(m *testing.M) { os.Exit(commandcheck.RunSuite(m, "TestADrillOnARingOfOnesOwn")) }
 
 // TestADrillOnARingOfOnesOwn is `csm system drill run rotation` as an operator runs it: look, agree, and read what it found.
 func TestADrillOnARingOfOnesOwn(t *testing.T) {

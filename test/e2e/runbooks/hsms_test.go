@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // hsms are three controllers. csm1 and csm2 have an HSM each, with the same keys; csm3 has none.
@@ -37,6 +38,7 @@ var ofHSMs = []struct {
 }
 
 func TestTheRunbooksOfHSMs(t *testing.T) {
+	tier.Full(t)
 	if testing.Short() {
 		t.Skip("real programs are left out of -short runs")
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
-	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // mount puts a disk of so many megabytes at a folder.
@@ -88,7 +87,6 @@ func is(want float64) func(float64) bool { return func(v float64) bool { return 
 // clockWrong: the clock of one of three controllers is set 20 minutes ahead, and back, while it runs.
 func clockWrong(o operator) {
 	o.t.Helper()
-	tier.Full(o.t)
 	wrong := o.p.Controllers[2]
 	hand := must[clock.Hand](o.t)(clock.NewHand(filepath.Join(o.t.TempDir(), "hand")))
 	name, value, _ := strings.Cut(hand.Entry(), "=")

@@ -9,13 +9,11 @@ import (
 	"strconv"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
-	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // controllerMoved gives csm3 another address, and then its old one.
 func controllerMoved(o operator) {
 	o.t.Helper()
-	tier.Full(o.t)
 	c := o.p.Controllers[2]
 	original := must[[]byte](o.t)(os.ReadFile(c.Config))
 	from, to := c.IP.String(), o.p.Host(7).String()
@@ -48,7 +46,6 @@ func (o operator) controller(c *controllers.Controller, args ...string) string {
 // stateRolledBack puts the data folders of all controllers back after an agent has seen a later target.
 func stateRolledBack(o operator) {
 	o.t.Helper()
-	tier.Full(o.t)
 	a := o.agent("n10", 5)
 	o.paste(a, o.expect("csm cluster join-command prod-eu/n10 --dns n10.example --ip 127.0.0.1 --ip "+a.Node.Address.String(), 0))
 	o.run(a)

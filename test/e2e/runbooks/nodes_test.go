@@ -16,7 +16,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
-	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // agent is a real one of a node of prod-eu whose Cassandra does not run, with the number of its address. It is not started.
@@ -109,7 +108,6 @@ func agentNotHeard(o operator) {
 	o.t.Run("20 minutes later", func(t *testing.T) {
 		o := o
 		o.t = t
-		tier.Full(o.t) // programs with another clock take minutes to compile
 		o.later("csm doctor", 10, "the agent has been disconnected", "next: run `csm-agent doctor` on the node",
 			"runbooks/agent-not-heard.md")
 		o.later("csm check agents", 1, "CSM WARNING")

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // operator has csm and a context for three real controllers.
@@ -215,6 +216,7 @@ var ofTheControlPlane = []struct {
 }
 
 func TestTheRunbooksOfTheControlPlane(t *testing.T) {
+	tier.Full(t)
 	o := begin(t)
 	o.controllerCommands()
 	o.expect("csm doctor", 10, "there is no verified backup yet", "runbooks/backup-old.md")

@@ -97,6 +97,7 @@ func approvalIn(out string) string {
 }
 
 func TestATenantFromItsCreationToItsDeletion(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	admin := start(t, programs.Dir(t), "tenants: {create_on_write: false}\nrequire_plan: true\n", "eu", "us", "ap")
 	admin.run(4, "ca create main -T acme", "csm tenant create")

@@ -23,6 +23,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/process"
 	"github.com/cassandra-security-manager/csm/test/harness/programs"
 	"github.com/cassandra-security-manager/csm/test/harness/rudehsm"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 const patience = 2 * time.Minute
@@ -110,6 +111,7 @@ func (s system) paths(t *testing.T, trace string) map[string]collector.Span {
 }
 
 func TestARenewalIsOneTrace(t *testing.T) {
+	tier.Full(t)
 	page := manual.Read(t, "guides/monitoring.md").Section(t, "Tracing")
 	s := startSystem(t, page)
 	printed := s.shell.Run(t, page.Blocks("sh")[0].Text)
@@ -178,6 +180,7 @@ func TestARenewalIsOneTrace(t *testing.T) {
 }
 
 func TestTheAgentLinksNoOpenTelemetry(t *testing.T) {
+	tier.Full(t)
 	program, err := os.ReadFile(filepath.Join(programs.Dir(t), "csm-agent"))
 	must(t, err)
 	if size := len(program); size > 30e6 || strings.Contains(string(program), "go.opentelemetry.io") {

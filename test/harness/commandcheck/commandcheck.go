@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/internal/spelling"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // byTest lists the commands that need Cassandra or another program, by the test in test/e2e that runs them.
@@ -44,10 +45,10 @@ func RunInProcess(m *testing.M, all []string) int {
 	return run(m, all, ranAllTests)
 }
 
-// RunSuite runs the tests of a folder of test/e2e and returns their exit code. The commands of the named test are checked after
-// a complete run, and after a run of that test alone, as `make test-full` makes it.
+// RunSuite runs the tests of a folder of test/e2e and returns their exit code. In the full tier, the commands of the named
+// test are checked after a complete run, and after a run of that test alone.
 func RunSuite(m *testing.M, test string) int {
-	if flag.Parse(); testing.Short() {
+	if flag.Parse(); testing.Short() || !tier.IsFull() {
 		return m.Run()
 	}
 	return run(m, byTest[test], func() bool { return ranAllTests() || flag.Lookup("test.run").Value.String() == "^"+test+"$" })

@@ -4,6 +4,7 @@ package plainring
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -23,7 +24,7 @@ type Tally struct {
 	Errors                []string
 }
 
-// Load writes and reads at QUORUM. Unlike package workload it lets the driver try another node, because nodes restart.
+// Load writes and reads at the driver's consistency. Unlike package workload it lets the driver try another node, because nodes restart.
 type Load struct {
 	cancel context.CancelFunc
 	done   sync.WaitGroup
@@ -31,6 +32,8 @@ type Load struct {
 	// inUse is held for reading during a query.
 	inUse   sync.RWMutex
 	session *gocql.Session
+	// atOne lets a read miss the last write.
+	atOne bool
 
 	mu sync.Mutex
 	Tally
@@ -38,7 +41,7 @@ type Load struct {
 
 // StartLoad creates the keyspace shop, with three replicas in dc1, and begins the queries.
 func StartLoad(ctx context.Context, c *gocql.ClusterConfig) (*Load, error) {
-	l := &Load{}
+	l := &Load{atOne: c.Consistency == gocql.One}
 	if err := l.MoveTo(c); err != nil {
 		return nil, err
 	}
@@ -85,7 +88,10 @@ func (l *Load) pair(worker, n int) {
 	l.count(l.session.Query(`INSERT INTO shop.counts (worker, n) VALUES (?, ?)`, worker, n).Exec())
 	var read int
 	err := l.session.Query(`SELECT n FROM shop.counts WHERE worker = ?`, worker).Scan(&read)
-	if err == nil && read != n {
+	switch {
+	case l.atOne && errors.Is(err, gocql.ErrNotFound):
+		err = nil
+	case !l.atOne && err == nil && read != n:
 		err = fmt.Errorf("read %d after writing %d", read, n)
 	}
 	l.count(err)
