@@ -25,8 +25,11 @@ type change struct {
 // maxJournal allows for several files of the largest size.
 const maxJournal = 16 * keystore.MaxSize
 
-// probeSuffix names a file that exists only during a test of writing.
-const probeSuffix = ".csm-probe"
+const (
+	journalSuffix = ".csm-journal"
+	// probeSuffix names a file that exists only during a test of writing.
+	probeSuffix = ".csm-probe"
+)
 
 // notePath returns the path of a hidden file that belongs to the set with this first path.
 func notePath(first, suffix string) string {
@@ -48,7 +51,7 @@ func findNote(paths []string, suffix string) string {
 	return notePath(paths[0], suffix)
 }
 
-func journalOf(paths []string) string { return findNote(paths, ".csm-journal") }
+func journalOf(paths []string) string { return findNote(paths, journalSuffix) }
 
 // Write replaces the key and the chain, and makes the files trust the anchors. It stores all new contents first, because a
 // key and a certificate in two files cannot change at once.
@@ -112,6 +115,7 @@ var update = atomicfile.Update
 
 func apply(changes []change) error {
 	for i, c := range changes {
+		c.sweep()
 		if err := update(c.Path, c.After); err != nil {
 			for _, written := range changes[:i] {
 				err = errors.Join(err, update(written.Path, written.Before))

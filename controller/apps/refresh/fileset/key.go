@@ -47,27 +47,11 @@ func checkReplaceable(path string) error {
 		return err
 	}
 	if err := os.Link(target, probe); err != nil {
-		if lacksHardLinks(probe) {
-			return nil
-		}
 		return err
 	}
 
 	err = update(probe, nil)
 	return errors.Join(err, os.Remove(probe))
-}
-
-// lacksHardLinks reports whether a new file can be made at probe, but gets no second name. Some network file systems have none.
-func lacksHardLinks(probe string) bool {
-	if err := os.WriteFile(probe, nil, 0o600); err != nil {
-		return false
-	}
-	defer os.Remove(probe)
-
-	second := probe + "2"
-	err := os.Link(probe, second)
-	_ = os.Remove(second) // it is absent if the link failed
-	return err != nil && !errors.Is(err, fs.ErrExist)
 }
 
 func isKeyBlock(b *pem.Block) bool { return strings.HasSuffix(b.Type, "PRIVATE KEY") }

@@ -29,7 +29,8 @@ func Lock(ctx context.Context, paths []string) (unlock func(), err error) {
 		}
 	}
 
-	for _, path := range lockedFiles(paths) {
+	files := lockedFiles(paths)
+	for _, path := range files {
 		f, err := openLock(path)
 		if err != nil && !canCreateIn(filepath.Dir(path)) {
 			continue // this process cannot replace that file either
@@ -45,6 +46,8 @@ func Lock(ctx context.Context, paths []string) (unlock func(), err error) {
 			return nil, err
 		}
 	}
+
+	sweepNotes(slices.Concat(paths, files))
 	return unlock, nil
 }
 

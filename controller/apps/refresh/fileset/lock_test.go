@@ -127,3 +127,32 @@ func TestTheCheckForANewKeyLeavesTheKeyFileAlone(t *testing.T) {
 		t.Errorf("got the files %v, want only the key", files)
 	}
 }
+
+func TestTheNextRunRemovesTheKeysThatAKilledOneLeft(t *testing.T) {
+	paths, _, _ := interruptedWrite(t, func(int) bool { return true })
+
+	folder := filepath.Dir(paths[0])
+	files := []struct {
+		name, content string
+		stays         bool
+	}{
+		{"..key.pem.csm-journal-16167", `[{"Path":`, false},
+		{"..key.pem.csm-probe-5515", "", false},
+		{".key.pem-4711", "-----BEGIN EC PRIVATE KEY-----\n", false},
+		{".key.pem-20240101", "a person's backup", true},
+	}
+	for _, f := range files {
+		must(t, os.WriteFile(filepath.Join(folder, f.name), []byte(f.content), 0o600))
+	}
+
+	unlock, err := tryLock(paths...)
+	must(t, err)
+	defer unlock()
+	must(t, Finish(paths))
+
+	for _, f := range files {
+		if _, err := os.Stat(filepath.Join(folder, f.name)); (err == nil) != f.stays {
+			t.Errorf("%s exists: got %t, want %t", f.name, err == nil, f.stays)
+		}
+	}
+}
