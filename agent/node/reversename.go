@@ -12,7 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/selfcheck"
 )
 
-const reverseValidFor = 10 * time.Minute
+// reverseValidFor spares the resolver only during a restart, when self-checks follow each other closely.
+const reverseValidFor = selfcheck.LostAfter
 
 // reverseName is the name that the broadcast address resolves back to.
 //

@@ -142,6 +142,9 @@ func (c *Conn) login(o Options) error {
 	b.bytes(plain(o.Username, o.Password))
 	op, _, err = c.call(opAuthResponse, b)
 	switch {
+	case RolesUnreadable(err):
+		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra cannot read the role %.100q", o.Username).
+			Do("start the nodes that are down")
 	case errors.As(err, &e) && (e.Code == codeBadCredentials || e.Code == codeUnauthorized):
 		return fault.Wrap(err, fault.Refused, "cql-login-refused", "Cassandra refuses the login of role %.100q", o.Username).
 			Do("correct cql.username or the password's file in agent.yaml; the same password is not tried again within the hour")

@@ -52,7 +52,7 @@ func clusterKeepNames(a *cli.App) *cobra.Command {
 			return err
 		}
 		for _, node := range moved {
-			effects = append(effects, cli.Short(node)+": gets a certificate for its addresses now")
+			effects = append(effects, cli.Short(node)+": gets a new certificate now")
 		}
 		if len(effects) == 0 {
 			return s.Print(ui.View{Object: added, Text: cli.Short(name) + ": no name is missing\n"})
@@ -109,14 +109,14 @@ func hasFinding(n api.Node, code string) bool {
 	return slices.ContainsFunc(n.Instance.Findings, func(f api.Finding) bool { return f.Code == code })
 }
 
-// warnOfHostNames names the host names that the controller refuses, or cannot confirm.
+// warnOfHostNames names the host names that the controller refuses, cannot confirm, or does not know.
 func warnOfHostNames(s *cli.Session, r api.Readiness) {
 	for _, n := range r.Nodes {
 		for _, f := range n.Findings {
 			switch f.Code {
 			case "host-name-refused":
 				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message+"; "+f.Remedy))
-			case "host-name-unconfirmed":
+			case "host-name-unconfirmed", "host-names-unknown":
 				s.Say("warning: %s: %s", cli.Short(n.Node), ui.OneLine(f.Message))
 			}
 		}

@@ -150,7 +150,7 @@ func whyNoEndpoints(nodes []reportedNode, mayTry bool) string {
 		case n.BroadcastAddress != n.ListenAddress && !mayTry:
 			return id + " is behind address translation"
 		case len(n.LinkSources) == 0 && len(nodes) > 1:
-			return "the agent of " + id + " has seen no link yet"
+			return "the agent of " + id + " has seen no link yet; repeat the command in a minute"
 		}
 
 		for _, source := range n.LinkSources {

@@ -23,6 +23,11 @@ func (s Sources) addHostNames(ctx context.Context, nodes []readiness.Node, repor
 	for i, n := range nodes {
 		hosts[i] = hostnames.Node{Name: n.Name, Names: nodenames.Names(*n.Names), Instance: n.Instance}
 		reports[n.Name] = &report.Nodes[i]
+
+		if verifies && n.Instance.GetMigration() != nil && hosts[i].Reported() == nil {
+			report.Nodes[i].Findings = append(report.Nodes[i].Findings, readiness.Concern{Severity: readiness.Info, Code: "host-names-unknown",
+				Message: "its agent is too old to report the host names that Cassandra verifies", Remedy: "upgrade the agent"})
+		}
 	}
 	missing := slices.DeleteFunc(hostnames.Find(hosts), func(m hostnames.Missing) bool { return !m.Dialled })
 	if err := s.HostNames.Confirm(ctx, missing); err != nil {

@@ -108,7 +108,7 @@ func dial(node Node, login Login, own *driverReads) (*Conn, error) {
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "ring-unreachable", "cannot log in to %s as %q", node.Address, login.Role).
 			Do("check that the node runs with TLS for clients, and that a superuser has run the statements of `csm db connect`; " +
-				"an existing --role that is new to CSM needs --superuser and --new-password")
+				"an existing --role that is new to CSM needs --superuser and --new-password; after a rollback to plaintext, run `csm db disconnect`")
 	}
 	return &Conn{Node: node, role: login.Role, session: session}, nil
 }

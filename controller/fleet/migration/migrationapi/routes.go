@@ -118,7 +118,8 @@ func (s api) routes() {
 	verb[MigrationControl](s, migration.Back, "Undo the passes in reverse order",
 		"each node restarts once for each pass that it has made",
 		"the ring ends with the settings that it had before, which may be plaintext without logins",
-		"CSM no longer requires the protections that the migration turned on")
+		"CSM no longer requires the protections that the migration turned on",
+		"if that ends the logins, run `csm db disconnect` afterwards, or CSM reports that it cannot log in")
 	verb[MigrationControl](s, migration.Abort, "End a migration and leave each node as it is",
 		"nodes keep their cassandra.yaml, also where it has settings that Cassandra has not loaded yet")
 }

@@ -148,10 +148,16 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 	}
 	for _, n := range nodes {
 		for _, f := range n.Instance.Findings {
-			if f.Severity != "info" && !slices.Contains(shown, f.Code) {
-				shown = append(shown, f.Code)
-				out.add("Still open: %s (`csm node get %s`)", f.Message, resource.Short(n.Name))
+			if f.Severity == "info" || slices.Contains(shown, f.Code) {
+				continue
 			}
+
+			shown = append(shown, f.Code)
+			next := "csm node get " + resource.Short(n.Name)
+			if f.Code == "no-endpoint-verification" {
+				next = "csm cluster secure " + id + " --add endpoints"
+			}
+			out.add("Still open: %s (`%s`)", f.Message, next)
 		}
 	}
 	if x.saved.Superuser != nil {
