@@ -97,6 +97,9 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 		With("restart", strings.Join(c.Restart, " ")))
 	return r.advanceAndStore(a, func(f facts) error {
 		err := r.applyVerb(f, c)
+		if err == nil && c.Verb == Back && a.InForce(schemaUndoInOrder) {
+			r.noteGrowth()
+		}
 		if err == nil && followsLaterRuns {
 			r.skipUndonePasses(f)
 		}

@@ -93,3 +93,17 @@ func TestARunThatALaterRollbackHasUndoneRestartsNothing(t *testing.T) {
 	r.restarted("")
 	r.allRun(stock)
 }
+
+func TestASingleNodeThatHasGotAPeerGoesBackInThreePasses(t *testing.T) {
+	r := toSecure(t, 1, stock, "audit", "logins", "replication", "superuser")
+	securing := r.finish(r.spec)
+	r.join(r.nodes[0].running)
+	r.turn()
+	r.restarts = nil
+
+	r.undo(securing)
+	r.allRun(stock)
+	if got := len(r.restarts); got != 6 {
+		t.Errorf("restarts: got %d, want 6", got)
+	}
+}
