@@ -20,7 +20,7 @@ func TestKeepNamesAddsAVerifiedHostNameUnlessAPolicyForbidsIt(t *testing.T) {
 	n2.Report()
 
 	u.explains(u.ok(u.run("cluster", "keep-names", "prod", "--dry-run")), "prod/n2: its next certificate also carries cql.example, localhost",
-		"prod/n2: gets a certificate", "cannot confirm that the name is this node's")
+		"prod/n2: gets a new certificate", "cannot confirm that the name is this node's")
 
 	policy := filepath.Join(t.TempDir(), "policy.yaml")
 	if err := os.WriteFile(policy, []byte(nodesInExample), 0o600); err != nil {
