@@ -1,1 +1,0 @@
-import{dt as e,ft as t,kc as r}from"./index-DnQ6ibTz.js";import{n}from"./BundleTable-CAaREbI-.js";var i=r();function a(){return i.jsx(e,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(t,{children:i.jsx(n,{})})})}export{a as default};
