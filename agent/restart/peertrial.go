@@ -24,7 +24,8 @@ func (r *Runner) WhyNoPeerStores() string {
 
 func (r *Runner) tryPeerStores() error {
 	data, want, err := r.readConfig()
-	if err != nil || !want.Internode.AcceptsTLS() || want.Internode.Peers != tlschange.NoPeerCA {
+	wouldMove := err == nil && want.Internode.AcceptsTLS() && want.Internode.Peers == tlschange.NoPeerCA
+	if !wouldMove {
 		return nil // check names an unreadable file, and tries the first stores
 	}
 

@@ -40,7 +40,8 @@ func (r *Rules) whyForbidden(ctx context.Context, m Missing) (string, error) {
 	with.Names.DNS = append(slices.Clone(node.Names.DNS), m.Name)
 
 	refusal := r.rehearse(ctx, with)
-	if refusal == nil || r.rehearse(ctx, without) != nil { // other checks report a node that cannot renew at all
+	isCause := refusal != nil && r.rehearse(ctx, without) == nil // other checks report a node that cannot renew at all
+	if !isCause {
 		return "", nil
 	}
 	return "CSM may not certify " + m.Name + ": " + fault.From(refusal).Message, nil

@@ -75,7 +75,8 @@ func (c *Client) checkCertificate(ctx context.Context, f CertificateFile, header
 	}
 
 	pair, err := tls.X509KeyPair(content, content)
-	if err != nil || !bytes.HasPrefix(content, header) {
+	isUsable := err == nil && bytes.HasPrefix(content, header)
+	if !isUsable {
 		return true, nil, nil
 	}
 
