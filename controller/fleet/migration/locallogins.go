@@ -65,7 +65,7 @@ func (r *run) exposedMembers(f facts) []*member {
 func (f facts) whyNoLocalLogins(m *member) string {
 	switch id := resource.Last(m.node); {
 	case !f.seesAuthReads:
-		return "run `csm system finalize-upgrade` first"
+		return "run `csm system finalize-upgrade --reason ...` first"
 	case m.Origin.AuthReads == "":
 		return "upgrade the agent of " + id
 	case m.Origin.AuthReads != authreads.Default:
