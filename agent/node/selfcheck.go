@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -210,13 +211,13 @@ func (n *Node) failedLogin(err error) []selfcheck.Result {
 	return []selfcheck.Result{result}
 }
 
-// countDrivers leaves out the controllers, and connections that name no driver, such as health checks.
+// countDrivers leaves out the controllers. It counts clients that send no name, because older drivers do not.
 func countDrivers(clients *agentv1.ClientFacts) map[string]int {
 	counts := map[string]int{}
 	for _, c := range clients.Seen {
 		address, _ := netip.AddrFromSlice(c.Address)
-		if c.Driver != "" && c.Driver != cql.ControllerDriverName {
-			counts[fmt.Sprintf("%s (%.40s)", address.Unmap(), c.Driver)] += int(c.Connections)
+		if c.Driver != cql.ControllerDriverName {
+			counts[fmt.Sprintf("%s (%.40s)", address.Unmap(), cmp.Or(c.Driver, "unnamed driver"))] += int(c.Connections)
 		}
 	}
 	return counts
