@@ -71,7 +71,9 @@ func end(q request, p Port, table Table) (ended, error) {
 		if l.Peer() != q.Peer {
 			return ended{}, refused("%s is no connection with %s: one peer at a time", l, q.Peer)
 		}
-		if inbound := l.Local.Port() == p.Number && p.is(l.Local.Addr()); !inbound && l.Remote.Port() != p.Number {
+		isOwnAddress := p.is(l.Local.Addr()) || l.Local.Addr() == p.Broadcast
+		isInbound := isOwnAddress && l.Local.Port() == p.Number
+		if !isInbound && l.Remote.Port() != p.Number {
 			return ended{}, refused("%s is no connection of the internode port %s", l, p)
 		}
 	}

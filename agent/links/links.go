@@ -75,11 +75,22 @@ func pick(all []socket, p Port, owned map[uint32]int) ([]Link, error) {
 			user, listens = s.uid, true
 		}
 	}
+
+	// With listen_on_broadcast_address, Cassandra has a second listener. Otherwise that address may belong to a proxy.
+	listensOnBroadcast := slices.ContainsFunc(all, func(s socket) bool {
+		_, isCassandras := owned[s.inode]
+		if owned == nil {
+			isCassandras = listens && s.uid == user
+		}
+		return s.listening && isCassandras && s.Local == netip.AddrPortFrom(p.Broadcast, p.Number)
+	})
+
 	var out []Link
 	for _, s := range all {
 		l := s.Link
-		l.Outbound = l.Remote.Port() == p.Number && !(l.Local.Port() == p.Number && p.is(l.Local.Addr()))
-		inbound := l.Local.Port() == p.Number && p.is(l.Local.Addr())
+		isToBroadcast := listensOnBroadcast && l.Local.Addr() == p.Broadcast
+		inbound := l.Local.Port() == p.Number && (p.is(l.Local.Addr()) || isToBroadcast)
+		l.Outbound = l.Remote.Port() == p.Number && !inbound
 		_, held := owned[s.inode]
 		switch {
 		case s.listening, !inbound && !l.Outbound, p.own(l.Remote.Addr()):

@@ -1,0 +1,34 @@
+package links
+
+import (
+	"net/netip"
+	"testing"
+)
+
+func TestLinksToTheBroadcastAddressCountIfCassandraListensThere(t *testing.T) {
+	const cassandra, proxy = 999, 33
+	p := Port{Address: netip.MustParseAddr("10.0.0.1"), Broadcast: netip.MustParseAddr("198.51.100.1"), Number: 7000}
+	private, public := netip.AddrPortFrom(p.Address, p.Number), netip.AddrPortFrom(p.Broadcast, p.Number)
+
+	for name, c := range map[string]struct {
+		user  uint32
+		owned map[uint32]int
+		want  int
+	}{
+		"Cassandra's socket":             {cassandra, map[uint32]int{1: 11, 2: 12, 3: 13}, 1},
+		"a socket of Cassandra's user":   {cassandra, nil, 1},
+		"a proxy of another user":        {proxy, nil, 0},
+		"a proxy of Cassandra's account": {cassandra, map[uint32]int{1: 11}, 0},
+	} {
+		all := []socket{
+			{Link: Link{Local: private}, listening: true, uid: cassandra, inode: 1},
+			{Link: Link{Local: public}, listening: true, uid: c.user, inode: 2},
+			{Link: Link{Local: public, Remote: netip.MustParseAddrPort("198.51.100.2:41000")}, uid: c.user, inode: 3},
+		}
+
+		got, err := pick(all, p, c.owned)
+		if err != nil || len(got) != c.want {
+			t.Errorf("%s: got %v, %v, want %d links", name, got, err, c.want)
+		}
+	}
+}
