@@ -77,6 +77,7 @@ func relaunchCommand() *cobra.Command {
 
 			inUnit, err := setup.RestartUnit(cmd.Context(), inst.ConfigPath, inst.Process.PID)
 			if err == nil && !inUnit {
+				relaunch.TakeLimits(inst.Process.PID)
 				err = relaunchAs(cmd.Context(), args[0], inst.ConfigPath, args[1])
 			}
 			if err != nil {

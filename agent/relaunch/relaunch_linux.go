@@ -20,6 +20,7 @@ import (
 type launch struct {
 	Path, Dir, Output string
 	Args, Env         []string
+	Limits            limits
 }
 
 // Restart ends a process and starts it again, detached. It saves the launch in a file, so that a later call with pid 0 can start
@@ -49,6 +50,8 @@ func Restart(ctx context.Context, pid int, file, envFile string) error {
 			return err
 		}
 	}
+
+	l.Limits.apply()
 	if script != "" {
 		return l.runScript(script, conf)
 	}
@@ -57,7 +60,9 @@ func Restart(ctx context.Context, pid int, file, envFile string) error {
 
 func launchOf(pid int, file string) (l launch, err error) {
 	if pid != 0 {
-		return readProcess(pid)
+		l, err = readProcess(pid)
+		l.Limits = limitsOf(pid)
+		return l, err
 	}
 
 	data, err := os.ReadFile(file)
