@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -30,7 +31,7 @@ func holdCommand() *cobra.Command {
 			reason := strings.Join(strings.Fields(args[0]), " ")
 			err = os.MkdirAll(filepath.Dir(conf.HoldFile), 0o755)
 			if err == nil {
-				err = os.WriteFile(conf.HoldFile, []byte(reason+"\n"), 0o644)
+				err = atomicfile.Replace(conf.HoldFile, []byte(reason+"\n"), 0o644) // the agent reads it, whatever root's umask is
 			}
 			if err != nil {
 				return fault.Wrap(err, fault.Internal, "hold", "failed to write %s; changes are not stopped", conf.HoldFile).

@@ -63,6 +63,9 @@ func Prepare(r Request) (*Host, error) {
 	if h.Account, err = chooseAccount(r.User, h.Located, h.Cassandra); err != nil {
 		return nil, err
 	}
+	if err := h.Account.Do(h.checkAccess); err != nil {
+		return nil, err
+	}
 	if len(doc.config.Controllers) == 0 {
 		h.setLayout()
 	}
@@ -87,6 +90,21 @@ func Prepare(r Request) (*Host, error) {
 		h.Cassandra, _, err = h.Instance().ReadOptions().Read(h.Instance().Config)
 		return err
 	})
+}
+
+// checkAccess refuses an agent.yaml or a folder that is closed to the agent, as one that root has made with the umask 077.
+func (h *Host) checkAccess() error {
+	path, dir := h.Path(), filepath.Dir(h.Path())
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrPermission) {
+		return fault.New(fault.Refused, "config-closed", "the agent runs as %s, and that user cannot enter %s", h.Account.Name, dir).
+			Do("run `chmod 755 %s`, check the folders above it, and repeat this command", dir)
+	}
+
+	if _, err := os.ReadFile(path); errors.Is(err, fs.ErrPermission) {
+		return fault.New(fault.Refused, "config-closed", "the agent runs as %s, and that user cannot read %s", h.Account.Name, path).
+			Do("run `chmod 644 %s`, or give the file to a group of that user, and repeat this command", path)
+	}
+	return nil
 }
 
 // Instance is the entry of this Cassandra in agent.yaml.

@@ -190,3 +190,21 @@ func TestStoreFoldersAreQuotedForSystemd(t *testing.T) {
 		t.Errorf("a path with a line end: %v", err)
 	}
 }
+
+func TestJoinRefusesWhatTheAgentCouldNotRead(t *testing.T) {
+	want := "config-closed"
+	if os.Geteuid() != 0 {
+		want = "wrong-user" // only root may set up the agent of another user
+	}
+
+	for _, closed := range []string{"/csm", "/csm/agent.yaml"} {
+		r, top := newRequest(t)
+		r.User = "nobody"
+		write(t, r.Path, "mode: observe\n")
+		must(t, errors.Join(os.Chmod(filepath.Dir(top), 0o755), os.Chmod(top, 0o755), os.Chmod(top+closed, 0o700)))
+
+		if _, err := Prepare(r); !fault.HasReason(err, want) {
+			t.Errorf("with %s closed: got %v, want %s", closed, err, want)
+		}
+	}
+}
