@@ -86,7 +86,9 @@ func (r *Runner) raise(required []string, model tlschange.Settings) (data []byte
 	}
 
 	want = have.Raised(required, model)
-	if want.HasLogins() && !have.HasLogins() {
+
+	// A new node may come with logins. It has no saved keys, because it never had all protections.
+	if want.HasLogins() && (!have.HasLogins() || r.keys == nil) {
 		want.AuthReads = authreads.Inherit(want.AuthReads, model.AuthReads)
 	}
 	return data, want, err
