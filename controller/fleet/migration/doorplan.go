@@ -148,7 +148,7 @@ func whyNoEndpoints(nodes []reportedNode, mayTry bool) string {
 		id := resource.Last(n.name)
 		switch {
 		case n.BroadcastAddress != n.ListenAddress && !mayTry:
-			return id + " is behind address translation"
+			return id + " broadcasts another address than its listen_address, as behind address translation; to try it, give --add endpoints"
 		case len(n.LinkSources) == 0 && len(nodes) > 1:
 			return "the agent of " + id + " has seen no link yet; repeat the command in a minute"
 		}
