@@ -32,3 +32,27 @@ func TestLinksToTheBroadcastAddressCountIfCassandraListensThere(t *testing.T) {
 		}
 	}
 }
+
+// fixedTable has one link, and notes whether it was cut.
+type fixedTable struct {
+	Table
+	link  Link
+	isCut bool
+}
+
+func (f *fixedTable) Links(Port) ([]Link, error) { return []Link{f.link}, nil }
+
+func (f *fixedTable) Cut(Link) error {
+	f.isCut = true
+	return nil
+}
+
+func TestTheHelperEndsALinkToTheBroadcastAddress(t *testing.T) {
+	p := Port{Address: netip.MustParseAddr("10.0.0.1"), Broadcast: netip.MustParseAddr("198.51.100.1"), Number: 7000}
+	table := &fixedTable{link: Link{Local: netip.AddrPortFrom(p.Broadcast, p.Number), Remote: netip.MustParseAddrPort("198.51.100.2:41000")}}
+
+	_, err := end(request{Peer: table.link.Peer(), Links: []Link{table.link}}, p, table)
+	if err != nil || !table.isCut {
+		t.Errorf("got %v and cut: %t, want the link cut", err, table.isCut)
+	}
+}

@@ -18,10 +18,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
-// Driver returns the settings of an application, in plaintext if config is nil. Like any application that lives through
-// rolling restarts, it sends a query to the next node if the first one goes away.
+// Driver is NewDriver for the ring's nodes.
 func (s *System) Driver(config *tls.Config) *gocql.ClusterConfig {
-	c := gocql.NewCluster(s.Ring.Hosts()...)
+	return NewDriver(config, s.Ring.Hosts()...)
+}
+
+// NewDriver returns the settings of an application, in plaintext if config is nil. Like any application that lives through
+// rolling restarts, it sends a query to the next node if the first one goes away.
+func NewDriver(config *tls.Config, hosts ...string) *gocql.ClusterConfig {
+	c := gocql.NewCluster(hosts...)
 	c.ProtoVersion, c.Consistency, c.NumConns = 4, gocql.Quorum, 1
 	c.Timeout, c.ConnectTimeout, c.ReconnectInterval = 15*time.Second, 15*time.Second, time.Second
 	c.DefaultIdempotence, c.RetryPolicy = true, &gocql.SimpleRetryPolicy{NumRetries: 2}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
@@ -26,6 +27,9 @@ type Tally struct {
 
 // Load writes and reads at the driver's consistency. Unlike package workload it lets the driver try another node, because nodes restart.
 type Load struct {
+	// IsLight sends a fifth of the queries.
+	IsLight atomic.Bool
+
 	cancel context.CancelFunc
 	done   sync.WaitGroup
 
@@ -59,6 +63,9 @@ func StartLoad(ctx context.Context, c *gocql.ClusterConfig) (*Load, error) {
 			for n := 0; ctx.Err() == nil; n++ {
 				l.pair(w, n)
 				time.Sleep(pairEvery)
+				if l.IsLight.Load() {
+					time.Sleep(4 * pairEvery)
+				}
 			}
 		})
 	}

@@ -1,0 +1,61 @@
+//go:build linux
+
+package hosts_test
+
+import (
+	"log"
+	"os"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/test/harness/hosts"
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
+)
+
+func TestMain(m *testing.M) {
+	if tier.IsFull() {
+		if err := hosts.Isolate(); err != nil {
+			log.Fatalf("make a network for the hosts: %v", err)
+		}
+	}
+	os.Exit(m.Run())
+}
+
+// expected says how the story differs on a kind of host.
+type expected struct {
+	// skip are the stages that the plan refuses, with refusal as a part of its reason.
+	skip, refusal string
+	// leftOut has a part of the reason for each stage that the plan leaves out.
+	leftOut []string
+	// off are the protections that the secured cluster lacks.
+	off []string
+	// findings are the types of the warnings that the secured cluster keeps.
+	findings []string
+}
+
+func TestThreePackagedNodesWithNamesAndJolokia(t *testing.T) {
+	tell(t, hosts.Monitored, expected{})
+}
+
+func TestOneHardenedNodeWithGuardrailsAndRemoteJMX(t *testing.T) {
+	tell(t, hosts.Hardened, expected{leftOut: []string{"io.netty.native.workdir"}, off: []string{"post-quantum"}})
+}
+
+func TestTwoRegionsOf41WithOtherPortsAndLogins(t *testing.T) {
+	tell(t, hosts.TwoRegions, expected{leftOut: []string{"5.0.4", "--add endpoints"}, off: []string{"post-quantum"}})
+}
+
+func TestTwoIPv6NodesWithACompanysCertificates(t *testing.T) {
+	tell(t, hosts.Encrypted, expected{leftOut: []string{"--add nodes-only"}, off: []string{"nodes-only"}})
+}
+
+func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
+	tell(t, hosts.Oldest, expected{
+		skip:    "replication,superuser,logins,permissions,retire",
+		refusal: "4.1",
+		off:     []string{"post-quantum", "logins", "permissions", "no-default-password"},
+	})
+}
+
+func TestTwoNodesOf60WithAPasswordPolicy(t *testing.T) {
+	tell(t, hosts.Newest, expected{})
+}

@@ -1,0 +1,115 @@
+//go:build linux
+
+// Package hosts runs Cassandra on hosts that differ as real ones do. Each node has a machine of its own, with its files at their
+// usual paths. A Kind says what is special about a cluster.
+//
+// The package needs root, and changes nothing outside the namespaces that it makes. It starts nothing of CSM.
+package hosts
+
+import "github.com/cassandra-security-manager/csm/test/harness/ring"
+
+// A Kind describes the hosts of one cluster.
+type Kind struct {
+	Release ring.Release
+	// Datacenters has one entry for each node. A later node joins the first data centre.
+	Datacenters []string
+	Addressing  Addressing
+	// Ports are Cassandra's defaults if they are zero.
+	Ports Ports
+
+	// Packaged puts the files where Apache's Debian package does, and gives them to root. Otherwise they are a tarball's, and
+	// belong to the user of Cassandra.
+	Packaged bool
+	// AsRoot runs Cassandra as root, and not as the user cassandra.
+	AsRoot bool
+	// Hardened mounts /tmp with noexec, gives every command the umask 077, and hides the configuration from other users.
+	Hardened bool
+
+	// Jolokia runs that monitoring agent in the JVM.
+	Jolokia bool
+	// RemoteJMX opens JMX to other hosts, with a login.
+	RemoteJMX bool
+	// CompanyTLS has TLS on both ports, with JKS stores from another CA. Clients need no certificate.
+	CompanyTLS bool
+	// Logins has passwords and permissions on.
+	Logins bool
+	// YAML is added to cassandra.yaml.
+	YAML string
+}
+
+// Addressing is the way in which cassandra.yaml names a host.
+type Addressing string
+
+const (
+	// Numeric uses one IPv4 address.
+	Numeric Addressing = "numeric"
+	// IPv6 uses one IPv6 address. The host has no other.
+	IPv6 Addressing = "ipv6"
+	// Named uses the host's full name.
+	Named Addressing = "named"
+	// Blank leaves the addresses out, so that Cassandra resolves the host's name.
+	Blank Addressing = "blank"
+	// TwoNetworks listens on a private address and broadcasts a public one. The CQL port listens on all addresses.
+	TwoNetworks Addressing = "two-networks"
+)
+
+// Ports are those of a node.
+type Ports struct{ Internode, CQL, JMX int }
+
+// The kinds that the tests use.
+var (
+	Monitored = Kind{
+		Release:     ring.Release{Version: ring.Version},
+		Datacenters: []string{"dc1", "dc1", "dc1"},
+		Addressing:  Named,
+		Packaged:    true,
+		Jolokia:     true,
+	}
+
+	Hardened = Kind{
+		Release:     ring.Release{Version: ring.Version},
+		Datacenters: []string{"dc1"},
+		Addressing:  Numeric,
+		Packaged:    true,
+		Hardened:    true,
+		RemoteJMX:   true,
+		YAML: `allow_filtering_enabled: false
+user_timestamps_enabled: false
+page_size_fail_threshold: 50
+partition_keys_in_select_fail_threshold: 1
+read_consistency_levels_disallowed: [ALL, EACH_QUORUM]
+write_consistency_levels_disallowed: [ALL, ANY, EACH_QUORUM]`,
+	}
+
+	TwoRegions = Kind{
+		Release:     ring.Previous,
+		Datacenters: []string{"dc1", "dc2"},
+		Addressing:  TwoNetworks,
+		Ports:       Ports{Internode: 17000, CQL: 19042, JMX: 17199},
+		Logins:      true,
+	}
+
+	Encrypted = Kind{
+		Release:     ring.Release{Version: ring.Version},
+		Datacenters: []string{"dc1", "dc1"},
+		Addressing:  IPv6,
+		CompanyTLS:  true,
+	}
+
+	Oldest = Kind{
+		Release:     ring.Oldest,
+		Datacenters: []string{"dc1", "dc1"},
+		Addressing:  Blank,
+		AsRoot:      true,
+	}
+
+	Newest = Kind{
+		Release:     ring.Newest,
+		Datacenters: []string{"dc1", "dc1"},
+		Addressing:  Numeric,
+		Packaged:    true,
+		YAML: `password_policy:
+  validator_class_name: CassandraPasswordValidator
+  generator_class_name: CassandraPasswordGenerator`,
+	}
+)

@@ -1,0 +1,124 @@
+//go:build linux
+
+package hosts
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+)
+
+const (
+	// isolatedVariable is set in a process that has its own network and mounts.
+	isolatedVariable = "CSM_TEST_ISOLATED"
+	// maxNodes is the number of hosts that have a name.
+	maxNodes = 8
+	// outsideNumber ends the addresses of the test itself.
+	outsideNumber = 254
+)
+
+// Isolate starts this program again with its own network and mounts. It returns nil in the new program.
+func Isolate() error {
+	if os.Getenv(isolatedVariable) != "" {
+		return nil
+	}
+
+	unshare, err := exec.LookPath("unshare")
+	if err != nil {
+		return err
+	}
+	args := append([]string{unshare, "--net", "--mount"}, os.Args...)
+	return syscall.Exec(unshare, args, append(os.Environ(), isolatedVariable+"=1"))
+}
+
+// networks returns the addresses of a host, by its number. Peers and clients use the last one.
+func (k Kind) networks(number int) []netip.Prefix {
+	private := netip.MustParsePrefix(fmt.Sprintf("10.77.0.%d/24", number))
+	public := netip.MustParsePrefix(fmt.Sprintf("198.51.100.%d/24", number))
+
+	if k.Addressing == IPv6 {
+		return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("fd77::%d/64", number))}
+	}
+	if k.Addressing == TwoNetworks {
+		return []netip.Prefix{private, public}
+	}
+	return []netip.Prefix{private}
+}
+
+// Outside is the address of the test itself, for controllers.
+func (k Kind) Outside() netip.Addr { return k.networks(outsideNumber)[0].Addr() }
+
+func fullName(number int) string { return fmt.Sprintf("db%d.example.test", number) }
+
+// hostsFile returns /etc/hosts. Where cassandra.yaml has no names, a host resolves its own name to loopback, as on Debian.
+func (k Kind) hostsFile(number int) string {
+	text := "127.0.0.1 localhost\n::1 localhost ip6-localhost\n"
+	if k.Addressing != Named && k.Addressing != Blank {
+		return text + fmt.Sprintf("127.0.1.1 db%d\n", number)
+	}
+
+	for n := 1; n <= maxNodes; n++ {
+		text += fmt.Sprintf("%s %s db%d\n", k.networks(n)[0].Addr(), fullName(n), n)
+	}
+	return text
+}
+
+// createNetwork makes the bridge, and gives this process the hosts' names until remove is called.
+func (k Kind) createNetwork(dir string) (remove func() error, _ error) {
+	if os.Getenv(isolatedVariable) == "" {
+		return nil, errors.New("the program must call Isolate first")
+	}
+
+	commands := []string{"link set lo up", "link add br0 type bridge", "link set br0 up"}
+	if err := ip(nil, append(commands, addressCommands("br0", k.networks(outsideNumber))...)...); err != nil {
+		return nil, err
+	}
+
+	path := filepath.Join(dir, "hosts")
+	if err := os.WriteFile(path, []byte(k.hostsFile(outsideNumber)), 0o644); err != nil {
+		return nil, err
+	}
+	if err := syscall.Mount(path, "/etc/hosts", "", syscall.MS_BIND, ""); err != nil {
+		return nil, fmt.Errorf("mount %s on /etc/hosts: %w", path, err)
+	}
+
+	return func() error { return errors.Join(syscall.Unmount("/etc/hosts", 0), ip(nil, "link delete br0")) }, nil
+}
+
+// connect plugs a machine into the bridge.
+func (m *machine) connect(networks []netip.Prefix) error {
+	plug := fmt.Sprintf("v%d", m.init.Pid())
+	err := ip(nil, fmt.Sprintf("link add %s type veth peer name eth0 netns %d", plug, m.init.Pid()), "link set "+plug+" master br0 up")
+	if err != nil {
+		return err
+	}
+	return ip(m.enter(), append(addressCommands("eth0", networks), "link set eth0 up", "link set lo up")...)
+}
+
+func addressCommands(device string, networks []netip.Prefix) (commands []string) {
+	for _, n := range networks {
+		command := fmt.Sprintf("address add %s dev %s", n, device)
+		if n.Addr().Is6() {
+			command += " nodad" // usable at once
+		}
+		commands = append(commands, command)
+	}
+	return commands
+}
+
+// ip runs commands of iproute2, after the words of enter.
+func ip(enter []string, commands ...string) error {
+	words := append(enter, "ip", "-batch", "-")
+	c := exec.Command(words[0], words[1:]...)
+	c.Stdin = strings.NewReader(strings.Join(commands, "\n"))
+
+	if out, err := c.CombinedOutput(); err != nil {
+		return fmt.Errorf("ip %q: %w: %s", commands, err, out)
+	}
+	return nil
+}
