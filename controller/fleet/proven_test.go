@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/wrapperspb"
-
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 
@@ -20,8 +18,7 @@ import (
 
 const next = "tenants/default/authorities/next"
 
-// trusting is a gate that allows every move and lists the authorities to trust. A number command requests new proofs of
-// n1.
+// trusting is a gate that allows every move and lists the authorities to trust.
 type trusting struct{ list []string }
 
 func (g *trusting) MayMove(*state.Apply, move.Moving) (bool, error)             { return false, nil }
@@ -29,20 +26,11 @@ func (g *trusting) Moved(*state.Apply, move.Moving) error                       
 func (g *trusting) MayRaise(*state.Apply, string, string) error                 { return nil }
 func (g *trusting) TrustToProve(*state.Apply, string, string) ([]string, error) { return g.list, nil }
 
-func (g *trusting) module() state.Module {
-	return state.Module{Name: "trusting", Commands: func(r *state.Registry) {
-		state.Handle(r, func(a *state.Apply, _ *wrapperspb.UInt32Value) (*clusterv1.Empty, error) {
-			_, err := move.RequestProofsAgain(a, resource.Node("default", "prod", "n1"), "node", g.list)
-			return &clusterv1.Empty{}, err
-		})
-	}}
-}
-
 // rotating is a ring whose n1 has written a truststore with the anchor of the next authority under an open claim.
 func rotating(t *testing.T, change ...func(m *member)) (w *world, g *trusting, r map[string]*member, claim string) {
 	t.Helper()
 	g = &trusting{}
-	w = worldOf(t, fleet.Module(g), recorder(), bundler(), g.module())
+	w = worldOf(t, fleet.Module(g), recorder(), bundler())
 	r = w.ring("n1", "n2", "n3")
 	m := r["n1"]
 	for _, c := range change {
@@ -166,7 +154,6 @@ func TestATrustProofIsTakenAwayByWhatContradictsIt(t *testing.T) {
 		}
 		return w, r, m
 	}
-	again := func(w *world) error { return w.bundle(wrapperspb.UInt32(1)) }
 	t.Run("the truststore was changed by hand", func(t *testing.T) {
 		_, _, m := prove(t)
 		m.store.TruststoreSha256 = leafOf("by hand")
@@ -187,51 +174,6 @@ func TestATrustProofIsTakenAwayByWhatContradictsIt(t *testing.T) {
 		m.must(m.connect())
 		if got := m.untrusting(); len(got) != 3 || got[0] != "anchor-missing" {
 			t.Errorf("lacking %v", got)
-		}
-	})
-	t.Run("a neighbour's new certificate is refused later", func(t *testing.T) {
-		w, r, m := prove(t)
-		m.must(again(w))
-		m.answer(r, func(o *agentv1.ProofTask) *agentv1.Proof {
-			p := good(o)
-			if o.Authority != "" && o.Port.Kind == agentv1.PortKind_PORT_KIND_CQL {
-				p.Verdict, p.Detail = agentv1.Verdict_VERDICT_REFUSED, "alert"
-			}
-			return p
-		})
-		if got := m.untrusting(); len(got) != 1 || got[0] != "trust-not-proved" {
-			t.Errorf("lacking %v", got)
-		}
-		m.must(again(w))
-		m.answer(r, good)
-		if got := m.untrusting(); len(got) != 0 {
-			t.Errorf("proved again, yet lacking %v", got)
-		}
-	})
-	t.Run("silence changes nothing", func(t *testing.T) {
-		w, r, m := prove(t)
-		m.must(again(w))
-		m.answer(r, func(o *agentv1.ProofTask) *agentv1.Proof {
-			return &agentv1.Proof{Port: o.Port, Verdict: agentv1.Verdict_VERDICT_UNKNOWN, Authority: o.Authority}
-		})
-		if got := m.untrusting(); len(got) != 0 {
-			t.Errorf("lacking %v", got)
-		}
-	})
-	t.Run("the node serves another leaf than it reports", func(t *testing.T) {
-		w, r, m := prove(t)
-		m.must(again(w))
-		m.answer(r, func(o *agentv1.ProofTask) *agentv1.Proof {
-			p := good(o)
-			p.Verdict, p.ServedSha256 = agentv1.Verdict_VERDICT_WRONG_LEAF, leafOf("an old one")
-			return p
-		})
-		if p := m.proven(); p.Leaf != nil || len(p.Serving("tenants/default/authorities/internal")) != 1 || len(m.untrusting()) != 2 {
-			t.Errorf("proven = %+v", p)
-		}
-		alarms, err := w.Alarms(ctx, 1)
-		if err != nil || len(alarms) != 1 || alarms[0].Kind != "served-contradicts" || alarms[0].Resource != m.name {
-			t.Errorf("alarms = %v, %v", alarms, err)
 		}
 	})
 	t.Run("the host was replaced", func(t *testing.T) {

@@ -235,11 +235,6 @@ func ApplyRecordProof(a *state.Apply, c *clusterv1.RecordProof) (*clusterv1.Empt
 		state.Flag(p.Asked), p.IssuerSha256, p.AnchorSha256, c.Task); err != nil {
 		return nil, err
 	}
-	if t.claim == "" {
-		if err := applyRecheck(a, c.Task, t, p); err != nil {
-			return nil, err
-		}
-	}
 	a.Touch(state.Updated, t.node)
 	record.SignalProofs(a, t.node)
 	return &clusterv1.Empty{}, nil
