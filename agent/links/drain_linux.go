@@ -13,7 +13,7 @@ import (
 
 // Drainable asks for a descriptor that cannot exist. The kernel checks the permission before it looks for the descriptor.
 func (kernel) Drainable(p Port) error {
-	if owned("/proc", p.PID) == nil {
+	if p.descriptors() == nil {
 		return ErrUndrainable("the helper cannot see Cassandra's process")
 	}
 
@@ -36,7 +36,7 @@ func (k kernel) Drain(p Port, links []Link) error {
 		return err
 	}
 
-	descriptors := owned("/proc", p.PID)
+	descriptors := p.descriptors()
 	for _, s := range sockets {
 		i := slices.IndexFunc(links, s.same)
 		number, held := descriptors[s.inode]

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"net/netip"
 	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -62,7 +60,7 @@ func (k kernel) Links(p Port) ([]Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pick(all, p, owned("/proc", p.PID))
+	return pick(all, p, p.descriptors())
 }
 
 // sockets returns the sockets with the port's number at either end. A half-closed one counts while a process can read from it.
@@ -249,32 +247,5 @@ func onPort(n uint16) (b []byte) {
 	return b
 }
 
-// owned returns the socket descriptors of a process by inode, or nil if the process does not exist or this user cannot inspect it.
-func owned(proc string, pid int) map[uint32]int {
-	if pid == 0 {
-		return nil
-	}
-	dir := filepath.Join(proc, strconv.Itoa(pid), "fd")
-	names, err := os.ReadDir(dir)
-	if err != nil {
-		return nil
-	}
-	out := map[uint32]int{}
-	for _, n := range names {
-		to, err := os.Readlink(filepath.Join(dir, n.Name()))
-		if err != nil || !strings.HasPrefix(to, "socket:[") {
-			continue
-		}
-		number, err := strconv.Atoi(n.Name())
-		if err != nil {
-			continue
-		}
-		if inode, err := strconv.ParseUint(strings.TrimSuffix(strings.TrimPrefix(to, "socket:["), "]"), 10, 32); err == nil {
-			out[uint32(inode)] = number
-		}
-	}
-	if len(out) == 0 {
-		return nil
-	}
-	return out
-}
+// descriptors returns the socket descriptors of Cassandra's process by inode, or nil if this user cannot inspect it.
+func (p Port) descriptors() map[uint32]int { return procfs.Host.Process(p.PID).Sockets() }

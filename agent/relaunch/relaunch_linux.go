@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
 
@@ -76,27 +77,25 @@ func (l launch) save(file string) error {
 }
 
 func readProcess(pid int) (launch, error) {
-	proc := fmt.Sprintf("/proc/%d/", pid)
-	var failed error
-	list := func(name string) []string {
-		data, err := os.ReadFile(proc + name)
-		failed = errors.Join(failed, err)
-		return strings.Split(strings.TrimSuffix(string(data), "\x00"), "\x00")
+	p := procfs.Host.Process(pid)
+	if !p.Status().BelongsTo(os.Geteuid()) {
+		return launch{}, fmt.Errorf("process %d does not belong to this user", pid)
 	}
+
+	var failed error
 	link := func(name string) string {
-		target, err := os.Readlink(proc + name)
+		target, err := os.Readlink(p.Path(name))
 		if target = strings.TrimSuffix(target, " (deleted)"); err == nil { // an upgrade of Java may have replaced or removed it
 			_, err = os.Stat(target)
 		}
 		failed = errors.Join(failed, err)
 		return target
 	}
-	if !strings.Contains(list("status")[0], fmt.Sprintf("\nUid:\t%[1]d\t%[1]d\t", os.Geteuid())) {
-		return launch{}, fmt.Errorf("process %d does not belong to this user", pid)
-	}
-	l := launch{Path: link("exe"), Dir: link("cwd"), Args: list("cmdline"), Env: list("environ")}
-	if info, err := os.Stat(proc + "fd/1"); err == nil && info.Mode().IsRegular() {
-		l.Output, _ = os.Readlink(proc + "fd/1")
+
+	// The links need the same permission as the environment, so an unreadable one fails there.
+	l := launch{Args: p.Args, Env: append([]string{}, p.Environment()...), Path: link("exe"), Dir: link("cwd")}
+	if info, err := os.Stat(p.Path("fd/1")); err == nil && info.Mode().IsRegular() {
+		l.Output = p.Link("fd/1")
 	}
 	return l, failed
 }
@@ -107,7 +106,7 @@ func stop(ctx context.Context, pid int) error {
 		return err
 	}
 	for {
-		if line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)); len(line) == 0 { // also true of a zombie
+		if len(procfs.Host.Process(pid).Args) == 0 { // also true of a zombie
 			return nil
 		}
 		select {

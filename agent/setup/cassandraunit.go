@@ -6,28 +6,24 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/systemd"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 )
 
-var (
-	// service finds the slice and the unit in /proc/PID/cgroup.
-	service   = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(.*)/([\w.@:\\-]+\.service)$`)
-	parentPID = regexp.MustCompile(`(?m)^PPid:\s*([1-9]\d*)$`)
-)
+// service finds the slice and the unit in /proc/PID/cgroup.
+var service = regexp.MustCompile(`(?m)^\d+:(?:name=systemd)?:(.*)/([\w.@:\\-]+\.service)$`)
 
 // cassandraUnit returns the unit that runs the process. It returns "" if a unit, such as that of a terminal, only happens to
 // contain it. An error means that neither systemctl nor a relaunch is known to restart it safely.
 func cassandraUnit(ctx context.Context, proc string, pid int) (string, error) {
-	dir := filepath.Join(proc, strconv.Itoa(pid))
-	groups, _ := readBounded(filepath.Join(dir, "cgroup"), 64<<10)
-	found := service.FindStringSubmatch(string(groups))
+	process := procfs.Table(proc).Process(pid)
+	found := service.FindStringSubmatch(process.Read("cgroup"))
 	if found == nil {
 		return "", nil
 	}
@@ -47,8 +43,7 @@ func cassandraUnit(ctx context.Context, proc string, pid int) (string, error) {
 		return unit, nil
 	}
 
-	status, _ := readBounded(filepath.Join(dir, "status"), 64<<10)
-	if parent := parentPID.FindSubmatch(status); parent != nil && isMain(string(parent[1])) {
+	if parent := strings.Join(process.Status()["PPid"], ""); parent != "0" && isMain(parent) {
 		return "", fmt.Errorf("the main process of %s supervises it, and may run other programs too", unit)
 	}
 	return "", nil

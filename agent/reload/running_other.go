@@ -1,5 +1,0 @@
-//go:build !linux
-
-package reload
-
-func running() []string { return nil }
