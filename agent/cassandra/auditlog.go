@@ -46,9 +46,9 @@ func (r *reader) auditOptions(top *snakeyaml.Mapping) {
 }
 
 // writes is false for a log that is enabled, but whose logger discards every entry.
-func (a AuditOptions) writes() bool {
-	return a.Enabled && !strings.HasSuffix("."+a.Logger, ".NoOpAuditLogger")
-}
+func (a AuditOptions) writes() bool { return a.Enabled && !a.discards() }
+
+func (a AuditOptions) discards() bool { return strings.HasSuffix("."+a.Logger, ".NoOpAuditLogger") }
 
 // List returns the items of a filter, in capitals.
 func (a AuditOptions) List(filter string) []string {

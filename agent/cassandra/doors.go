@@ -101,10 +101,12 @@ func (i *Instance) WhyNotLocal() string {
 		return "the agent cannot see the settings of JMX"
 	case j.IsClosed():
 		return ""
+	case j.agent:
+		return "com.sun.management.jmxremote.port opens JMX, so remove that option or set com.sun.management.jmxremote.authenticate=true"
 	case j.TLS:
 		return "JMX with TLS listens on all addresses, so turn on its login"
-	case j.agent || !i.Process.JMX.Remote:
-		return "cassandra.jmx.remote.port did not open JMX, so bind it to loopback or turn on its login yourself"
+	case !i.Process.JMX.Remote:
+		return "jmx_server_options in cassandra.yaml opens JMX, so set remote: false or authenticate: true there"
 	}
 	return ""
 }

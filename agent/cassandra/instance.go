@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/probe"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -59,7 +60,7 @@ func (f Finding) Proto() *agentv1.Finding {
 		Remedy: clip.Bytes(f.Remedy, 1000), Store: f.Store, Blocks: f.Blocks, Line: uint32(f.Line)}
 }
 
-// Instance is one Cassandra as its configuration describes it.
+// Instance is one Cassandra as its configuration describes it. While it runs, its addresses and ports are those of its process.
 type Instance struct {
 	// ConfigPath is the absolute path of cassandra.yaml.
 	ConfigPath  string
@@ -111,6 +112,11 @@ type Instance struct {
 	Launch  Launch
 	// LinkSources are the local addresses of the internode links that Cassandra has opened. Read leaves them to its caller.
 	LinkSources []netip.Addr
+	OtherPorts  OtherPorts
+	// Table is the process table in which Process was looked for.
+	Table procfs.Table
+
+	document document
 }
 
 // Section is one TLS section after Cassandra's own computation of defaults.

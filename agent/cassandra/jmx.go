@@ -48,7 +48,7 @@ func readJMX(args []string) JMX {
 		return strings.EqualFold(v, "true") || !said && unsaid
 	}
 	j := JMX{seen: true, ClientAuth: on("ssl.need.client.auth", false)}
-	if n := jmxPort(set[jvm+"port"]); n != 0 {
+	if n := parsePort(set[jvm+"port"]); n != 0 {
 		j.Port, j.Remote, j.TLS, j.Login, j.agent = n, true, on("ssl", true), on("authenticate", true), true
 		if b, err := netip.ParseAddr(set[jvm+"host"]); err == nil && b.IsLoopback() {
 			j.Remote = false
@@ -56,17 +56,17 @@ func readJMX(args []string) JMX {
 		return j
 	}
 	j.TLS, j.Login = on("ssl", false), on("authenticate", false)
-	if n := jmxPort(set["cassandra.jmx.remote.port"]); n != 0 {
+	if n := parsePort(set["cassandra.jmx.remote.port"]); n != 0 {
 		j.Port, j.Remote = n, true
 		return j
 	}
 	// SslRMIServerSocketFactory takes no address, so with TLS the local port listens on all addresses.
-	j.Port = jmxPort(set["cassandra.jmx.local.port"])
+	j.Port = parsePort(set["cassandra.jmx.local.port"])
 	j.Remote = j.Port != 0 && j.TLS
 	return j
 }
 
-func jmxPort(s string) uint16 {
+func parsePort(s string) uint16 {
 	n, _ := strconv.ParseUint(s, 10, 16)
 	return uint16(n)
 }

@@ -4,11 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -120,23 +119,18 @@ func configAt(path string) string {
 // runningCassandras lists the Cassandras in the process table. hidden is the PID of one whose configuration this user
 // cannot see.
 func runningCassandras(proc string) (found []Located, hidden int) {
-	lines, _ := filepath.Glob(filepath.Join(proc, "[0-9]*", "cmdline"))
-	for _, path := range lines {
-		data, _ := os.ReadFile(path) // the process may have ended
-		args := strings.Split(string(data), "\x00")
-		if !slices.Contains(args, daemon) {
+	for _, p := range procfs.Table(proc).Processes() {
+		if !p.IsCassandra() {
 			continue
 		}
-		dir := filepath.Dir(path)
-		pid, _ := strconv.Atoi(filepath.Base(dir))
-		work, _ := os.Readlink(filepath.Join(dir, "cwd"))
-		config := configOf(args, work)
-		uid, ok := processUID(dir)
-		if config == "" || !ok || inContainer(dir, config) {
-			hidden = pid
+
+		config := configOf(p.Args, p.Link("cwd"))
+		uid, ok := p.Status().UID()
+		if config == "" || !ok || inContainer(p, config) {
+			hidden = p.PID
 			continue
 		}
-		found = append(found, Located{Config: config, Source: fmt.Sprintf("used by process %d", pid), PID: pid, UID: uid})
+		found = append(found, Located{Config: config, Source: fmt.Sprintf("used by process %d", p.PID), PID: p.PID, UID: uid})
 	}
 	return found, hidden
 }
@@ -162,22 +156,9 @@ func configOf(args []string, work string) string {
 	return ""
 }
 
-var uidLine = regexp.MustCompile(`(?m)^Uid:\s+\d+\s+(\d+)`)
-
-// processUID reads the effective user id (proc_pid_status(5)).
-func processUID(dir string) (int, bool) {
-	data, _ := os.ReadFile(filepath.Join(dir, "status"))
-	m := uidLine.FindSubmatch(data)
-	if m == nil {
-		return 0, false
-	}
-	uid, err := strconv.Atoi(string(m[1]))
-	return uid, err == nil
-}
-
 // inContainer reports whether the process sees another file at this path than we do.
-func inContainer(dir, config string) bool {
-	root := filepath.Join(dir, "root")
+func inContainer(p procfs.Process, config string) bool {
+	root := p.Path("root")
 	if _, err := os.Stat(root); err != nil {
 		return false
 	}

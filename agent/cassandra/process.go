@@ -4,9 +4,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 )
 
 // Process is a running Cassandra as the process table or its JVM describes it.
@@ -44,33 +47,45 @@ const daemon = "org.apache.cassandra.service.CassandraDaemon"
 
 var jar = regexp.MustCompile(`(?:apache-cassandra|cassandra-all)-(\d[0-9A-Za-z.\-]*)\.jar`)
 
-// findProcess finds the Cassandra that was started with this configuration. If several match, it returns none.
-func findProcess(proc, config string) Process {
-	lines, _ := filepath.Glob(filepath.Join(proc, "[0-9]*", "cmdline"))
-	var found []Process
-	for _, path := range lines {
-		data, err := os.ReadFile(path)
-		if err != nil || !strings.Contains(string(data), daemon) {
-			continue
-		}
-		args := strings.Split(strings.TrimRight(string(data), "\x00"), "\x00")
-		dir := filepath.Dir(path)
-		p := Process{}
-		p.PID, _ = strconv.Atoi(filepath.Base(dir))
-		p.WorkDir, _ = os.Readlink(filepath.Join(dir, "cwd"))
-		if !startedWith(args, p.WorkDir, config) {
-			continue
-		}
-		p.Started, p.ID = startTime(dir)
-		p.LogFile = logFile(args, p.WorkDir)
-		p.Version = versionOf(args, p.WorkDir)
-		p.JMX = readJMX(args)
-		found = append(found, p)
+// findProcess finds the Cassandra that was started with this configuration. If several match, it finds none.
+func findProcess(all []procfs.Process, config string) (_ procfs.Process, found bool) {
+	matches := slices.DeleteFunc(slices.Clone(all), func(p procfs.Process) bool {
+		return !p.IsCassandra() || !startedWith(p.Args, p.Link("cwd"), config)
+	})
+	if len(matches) != 1 {
+		return procfs.Process{}, false
 	}
-	if len(found) != 1 {
-		return Process{}
+	return matches[0], true
+}
+
+// process describes the running Cassandra, from the process table or else by its own words.
+func (r *reader) process() {
+	p, found := findProcess(r.processes, r.inst.ConfigPath)
+	if !found {
+		if r.o.JVM != nil {
+			r.inst.Process, r.args = r.o.JVM.process(), r.o.JVM.Options
+		}
+		return
 	}
-	return found[0]
+
+	r.args = optionsOf(p)
+	started, id := p.Start()
+	if last := r.o.Last; id != "" && last != nil && last.Process.ID == id {
+		r.inst.Process = last.Process // an upgrade may have replaced its jars since
+		r.inst.Process.Started = started
+		return
+	}
+
+	work := p.Link("cwd")
+	r.inst.Process = Process{PID: p.PID, Started: started, ID: id, WorkDir: work, LogFile: logFile(r.args, work),
+		Version: versionOf(r.args, work), JMX: readJMX(r.args)}
+}
+
+// optionsOf returns the command line of a JVM with the options from its environment, in the order in which it reads them.
+func optionsOf(p procfs.Process) []string {
+	environment := p.Environment()
+	from := func(variable string) []string { return strings.Fields(lastValue(environment, variable)) }
+	return slices.Concat(p.Args[:1], from("JAVA_TOOL_OPTIONS"), from("JDK_JAVA_OPTIONS"), p.Args[1:], from("_JAVA_OPTIONS"))
 }
 
 func logFile(args []string, work string) (path string) {

@@ -3,6 +3,7 @@ package cassandra
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -44,6 +46,9 @@ type Options struct {
 	Proc string
 	// JVM, if not nil, describes a Cassandra that the process table does not show.
 	JVM *JVM
+	// Last is the previous reading of the same file, or nil. What has not changed is not parsed again, and a process that
+	// still runs keeps its addresses.
+	Last *Instance
 }
 
 // Read reads cassandra.yaml with the zero Options. It returns a fault only if the file cannot be read or parsed at all.
@@ -85,9 +90,6 @@ func (o Options) fill() Options {
 			return i.Addrs()
 		}
 	}
-	if o.Proc == "" {
-		o.Proc = "/proc"
-	}
 	return o
 }
 
@@ -97,19 +99,35 @@ type reader struct {
 	inst *Instance
 	dir  string   // the folder of cassandra.yaml
 	args []string // the command line of the running Cassandra
+
+	processes []procfs.Process
+}
+
+// document is a parsed cassandra.yaml.
+type document struct {
+	sum [sha256.Size]byte
+	top *snakeyaml.Mapping
+}
+
+func (o Options) parseDocument(path string, data []byte) (d document, err error) {
+	d.sum = sha256.Sum256(data)
+	if o.Last != nil && o.Last.document.sum == d.sum {
+		return o.Last.document, nil
+	}
+
+	d.top, err = snakeyaml.Parse(path, data)
+	return d, err
 }
 
 func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
-	top, err := snakeyaml.Parse(path, data)
+	d, err := o.parseDocument(path, data)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := &reader{o: o.fill(), inst: &Instance{ConfigPath: path}, dir: filepath.Dir(path)}
-	r.inst.Process = findProcess(r.o.Proc, path)
-	r.args = commandLine(r.processDir())
-	if r.inst.Process.PID == 0 && o.JVM != nil {
-		r.inst.Process, r.args = o.JVM.process(), o.JVM.Options
-	}
+	top, table := d.top, procfs.Table(o.Proc)
+	r := &reader{o: o.fill(), inst: &Instance{ConfigPath: path, Table: table, document: d}, dir: filepath.Dir(path),
+		processes: table.Processes()}
+	r.process()
 	r.o.WorkDir = cmp.Or(r.o.WorkDir, r.inst.Process.WorkDir, r.o.LastWorkDir)
 	r.inst.WorkDir = r.o.WorkDir
 	for _, d := range top.Duplicates {
@@ -122,7 +140,9 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.inst.RequestTimeout = requestTimeout(top)
 	r.authenticators(top)
 	r.addresses(top)
+	r.portProperties()
 	r.hostNames(top)
+	r.runningAddresses()
 	r.auditOptions(top)
 	r.guardrails(top)
 	r.snitch(top)
@@ -130,6 +150,7 @@ func (o Options) parse(path string, data []byte) (*Instance, []Finding, error) {
 	r.section(top, false)
 	r.security(top)
 	r.launch()
+	r.otherPorts(top)
 	r.stores()
 	r.peers(top)
 	r.weak(top)

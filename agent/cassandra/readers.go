@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -89,11 +88,10 @@ func (r *reader) otherSections(top *snakeyaml.Mapping, report func(s *Store, who
 
 // otherProcesses looks at the options of the other programs on this host. It compares text only: their paths may hang.
 func (r *reader) otherProcesses(report func(s *Store, who, program string)) {
-	dirs, _ := filepath.Glob(filepath.Join(r.o.Proc, "[0-9]*"))
-	for _, dir := range dirs {
-		args := commandLine(dir)
+	for _, p := range r.processes {
+		args := p.Args
 		// nodetool and the agent's own JMX client start again for each call.
-		if slices.Contains(args, daemon) || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") ||
+		if p.IsCassandra() || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") ||
 			slices.Contains(args, "Client") {
 			continue
 		}
@@ -169,15 +167,6 @@ func lastValue(lines []string, key string) (value string) {
 		}
 	}
 	return value
-}
-
-func (r *reader) processDir() string {
-	return filepath.Join(r.o.Proc, strconv.Itoa(r.inst.Process.PID))
-}
-
-func commandLine(processDir string) []string {
-	data, _ := os.ReadFile(filepath.Join(processDir, "cmdline"))
-	return strings.Split(strings.TrimRight(string(data), "\x00"), "\x00")
 }
 
 // changedSinceStart reports whether a file was written after Cassandra started. It is false when that is not known.

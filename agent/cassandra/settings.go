@@ -17,7 +17,8 @@ func (i *Instance) Settings() *tlschange.Settings {
 		Access: tlschange.Access{Authorizer: clip.Bytes(i.Security["authorizer"], 120), AuditLog: i.AuditOptions.writes()},
 		Internode: tlschange.Internode{Mode: n.Mode, Optional: n.Optional, OptionalUnset: n.Fallback && !n.Optional,
 			ClientAuth: n.ClientAuth, VerifyEndpoints: n.EndpointVerification, Peers: i.PeerTrust()},
-		Client: tlschange.Client{Enabled: c.Enabled, Optional: c.Optional, ClientAuth: c.ClientAuth}}
+		Client: tlschange.Client{Enabled: c.Enabled, Optional: c.Optional || c.Enabled && i.OtherPorts.SecondCQL != 0,
+			ClientAuth: c.ClientAuth}}
 }
 
 // UnnamedClientTrust returns the store of the CQL port if the client section does not name its truststore and password.

@@ -64,9 +64,9 @@ func (r *reader) weak(top *snakeyaml.Mapping) {
 		say(Warning, "client-endpoint-verification", client.Line, "each CQL client's certificate must carry its own source address",
 			"turn require_endpoint_verification off in client_encryption_options, unless that is meant")
 	}
-	if p, ok := top.Scalar("native_transport_port_ssl"); ok {
-		say(Warning, "native-port-ssl", top.LineOf("native_transport_port_ssl"),
-			fmt.Sprintf("native_transport_port_ssl (%s) is deprecated, works only for one node, and is not watched", p),
+	if port := i.OtherPorts.SecondCQL; port != 0 {
+		say(Warning, "native-port-ssl", top.LineOf(secondCQLOption),
+			fmt.Sprintf("%s moves TLS to port %d, and leaves native_transport_port without TLS", secondCQLOption, port),
 			"set optional: true in client_encryption_options, move TLS clients to native_transport_port, and remove this option")
 	}
 }

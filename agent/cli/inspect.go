@@ -39,6 +39,7 @@ type inspection struct {
 	Names       []string            `json:"requiredNames"`
 	Stores      []inspectedStore    `json:"stores"`
 	Findings    []cassandra.Finding `json:"findings"`
+	inspectedPorts
 	// Report is what the controllers would say of this node alone.
 	Report readiness.NodeReport `json:"report"`
 }
@@ -62,6 +63,7 @@ func inspectCommand() *cobra.Command {
 	return &cobra.Command{Use: "inspect [INSTANCE | CASSANDRA.YAML]",
 		Short: "Show how the agent reads cassandra.yaml and its keystores, and what is wrong", Args: cobra.MaximumNArgs(1),
 		Long: "inspect reads cassandra.yaml and the keystores that it names. It changes nothing and needs neither a controller nor a running Cassandra.\n" +
+			"If Cassandra runs, it lists its ports, and tries without a login those that other hosts can reach. They change no exit code.\n" +
 			"Exit code 10 when something is wrong.",
 		Example: "  csm-agent inspect\n  csm-agent inspect /etc/cassandra/cassandra.yaml -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -141,6 +143,7 @@ func inspect(cmd *cobra.Command, i *cassandra.Instance, g *cli.Global) inspectio
 	for _, s := range i.Stores {
 		x.Stores = append(x.Stores, inspectStore(i, s, g))
 	}
+	x.inspectedPorts = inspectPorts(cmd.Context(), i, x.Running, g.Now())
 	return x
 }
 
@@ -240,6 +243,7 @@ func (x inspection) write(b *strings.Builder) {
 			fmt.Fprintf(b, "  %s: %s\n    do: %s\n", p.Code, p.Message, p.Remedy)
 		}
 	}
+	x.writePorts(b)
 	if len(x.Report.Findings)+len(x.Report.Unseen) > 0 {
 		b.WriteString("\n")
 	}

@@ -137,7 +137,7 @@ func (g *Guard) Lacking() []string {
 func (g *Guard) weakerKeys() (keys []string) {
 	if s := g.settings(); s != nil {
 		for _, change := range tlschange.Differences(*s, s.Raised(g.Required, g.Model)) {
-			keys = append(keys, change.Path())
+			keys = append(keys, g.file.CauseOf(change.Path()))
 		}
 	}
 	return keys
@@ -159,7 +159,7 @@ func (g *Guard) InForce(read cassandra.Options) *cassandra.Instance {
 	if err != nil {
 		return g.file
 	}
-	read.LastWorkDir = g.file.WorkDir
+	read.LastWorkDir, read.Last = g.file.WorkDir, g.file
 	inst, err := read.Parse(g.file.ConfigPath, data)
 	if err != nil {
 		return g.file

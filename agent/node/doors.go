@@ -33,7 +33,9 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	runner := n.migration.runner
 	f := &agentv1.DoorFacts{JmxNeedsNoLine: runner.NeedsNoJMXLine(), HasOutboundKeystore: inst.HasOutboundKeystore()}
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
+	f.Overrides = runner.Overrides()
 	n.mu.Lock()
+	f.Listeners = n.listenerFacts(inst)
 	f.InternodeGroup, f.CqlGroup = n.observed.Groups()
 	f.JmxClients = slices.Sorted(maps.Keys(n.jmxClients))
 	f.HostNames = hostNameFacts(n.checks.reverse.addTo(inst))

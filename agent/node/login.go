@@ -129,7 +129,7 @@ func asksForPassword(class string) bool {
 // cqlTLS returns the TLS configuration for the node's CQL port, or nil if the port is plaintext only.
 func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	s := inst.Client
-	if !s.Active() {
+	if !s.Active() || inst.OtherPorts.RunningSecondCQL != 0 { // a second port takes TLS from the first
 		return nil, nil
 	}
 	if len(inst.Stores) == 0 {

@@ -192,6 +192,7 @@ type Node struct {
 	examined time.Time
 
 	protections protectionProofs
+	listeners   listeners
 	checks      selfChecks
 	seeds       seedCache
 
@@ -454,7 +455,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 		n.passwords = PasswordFindings(n.installer, n.inst)
 		n.watch.Set(watched...)
 		if pid := n.inst.Process.PID; pid != 0 { // a restart may change what the command line says
-			watched = append(watched, "/proc/"+itoa(int64(pid)))
+			watched = append(watched, n.inst.Table.Process(pid).Path(""))
 		}
 		clear(n.stamps)
 		for _, p := range append(watched, n.migration.runner.Watched()...) {

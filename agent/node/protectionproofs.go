@@ -40,7 +40,7 @@ func (p *protectionProofs) wake() {
 	}
 }
 
-// proveProtections makes the attempts that are due.
+// proveProtections makes the attempts that are due, on the ports of any node and on the protections of a secured one.
 func (n *Node) proveProtections(ctx context.Context) {
 	p, required := &n.protections, n.requiredProtections()
 	n.mu.Lock()
@@ -50,7 +50,12 @@ func (n *Node) proveProtections(ctx context.Context) {
 		p.facts = nil
 	}
 	n.mu.Unlock()
-	if len(required) == 0 || !up || !n.o.Examine || inst.Product != "" {
+	if !n.o.Examine || inst == nil || inst.Product != "" {
+		return
+	}
+
+	n.listListeners(ctx, inst, up, request)
+	if len(required) == 0 || !up {
 		return
 	}
 

@@ -19,10 +19,5 @@ func isStarting(ports cassandra.Presence, process cassandra.Process, now time.Ti
 
 // processAppeared reports whether Cassandra was started since the last full look. It opens its first port much later.
 func (n *Node) processAppeared() bool {
-	if n.inst == nil || n.inst.Process.PID != 0 {
-		return false
-	}
-
-	inst, _, err := n.o.Read()
-	return err == nil && inst.Process.PID != 0
+	return n.inst != nil && n.inst.Process.PID == 0 && n.inst.HasStarted()
 }

@@ -29,7 +29,7 @@ func (n *Node) factsWithoutConfig() *agentv1.InstanceFacts {
 		f = last.Facts(!n.presence.Down())
 		f.Internode, f.Client, f.Migration = nil, nil, n.migrationFacts()
 		f.Ring, f.Health, f.Clients, f.HostId = n.ring.view, n.health.facts, n.health.clients, last.HostID(n.ring.view)
-		f.Migration.Proofs = n.proofFacts()
+		f.Migration.Proofs, f.Migration.Doors = n.proofFacts(), &agentv1.DoorFacts{Listeners: n.listenerFacts(last)}
 	}
 	if e := fault.From(n.instErr); e != nil {
 		unreadable := cassandra.Finding{Code: "not-understood", Severity: cassandra.Error, Blocks: true,

@@ -1,13 +1,13 @@
 package observe
 
 import (
-	"fmt"
-	"os"
 	"os/user"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/clip"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -19,18 +19,12 @@ var adminGroups = []string{"root", "wheel", "sudo", "admin", "docker", "lxd", "d
 const usualCapabilities = 1<<10 | 1<<14 | 1<<23 | 1<<24
 
 // readAccount returns nil if the process is not visible.
-func readAccount(pid int) *agentv1.AccountFacts {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	return parseAccount(string(status))
+func readAccount(i *cassandra.Instance) *agentv1.AccountFacts {
+	return accountOf(i.Table.Process(i.Process.PID).Status())
 }
 
-// parseAccount reads /proc/PID/status (proc(5)). The second ID of a line is the effective one.
-func parseAccount(status string) *agentv1.AccountFacts {
-	fields := map[string][]string{}
-	for line := range strings.Lines(status) {
-		name, values, _ := strings.Cut(line, ":")
-		fields[name] = strings.Fields(values)
-	}
+// accountOf takes the second ID of a line, which is the effective one.
+func accountOf(fields procfs.Status) *agentv1.AccountFacts {
 	capabilities, err := strconv.ParseUint(strings.Join(fields["CapPrm"], ""), 16, 64)
 	if err != nil || len(fields["Uid"]) < 2 || len(fields["Gid"]) < 2 {
 		return nil

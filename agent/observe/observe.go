@@ -17,6 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/links"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
@@ -65,8 +66,7 @@ func Sockets(i *cassandra.Instance) (id string) {
 	if id == "" {
 		return ""
 	}
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	return id + string(boot)
+	return id + procfs.Host.BootID()
 }
 
 func findListener(p cassandra.Port) *links.Listener {
@@ -85,7 +85,7 @@ func (n Node) Examine(ctx context.Context, now time.Time) (Result, error) {
 	if json.Unmarshal(before, &s) != nil || s.Sockets != sockets || sockets == "" && now.Sub(s.Internode.Time) > retryAtMost {
 		s = saved{Sockets: sockets}
 	}
-	o := &agentv1.Observation{Time: timestamppb.New(now), Runtime: n.Runtime, Account: readAccount(n.Process.PID)}
+	o := &agentv1.Observation{Time: timestamppb.New(now), Runtime: n.Runtime, Account: readAccount(n.Instance)}
 	if l := findListener(n.InternodePort()); l != nil {
 		o.Uid = &l.UID
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/cassandra/cassandratest"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/keystore"
@@ -83,7 +84,7 @@ func TestThePrivilegesOfAnAccount(t *testing.T) {
 		"Uid: 5432 5432\nGid: 5432 5432\nGroups: 0\nCapPrm: 200000": {"group root", "capabilities"},
 		"Uid: 0 0\nGid: 0 0\nCapPrm: 0":                             {"user root", "group root"},
 	} {
-		if got := parseAccount(status).Privileges; !slices.Equal(got, want) {
+		if got := accountOf(procfs.ParseStatus(status)).Privileges; !slices.Equal(got, want) {
 			t.Errorf("%q: %v", status, got)
 		}
 	}

@@ -36,6 +36,12 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 	if err := tlschange.Check(*have, want); err != nil {
 		return nil, err
 	}
+	switch plain, err := withoutOverrides(data, inst, want); {
+	case err != nil:
+		return nil, err
+	case !bytes.Equal(plain, data):
+		return s.edited(plain, want, password)
+	}
 	want.JVM = have.JVM // those are in another file
 	out := data
 	changes := tlschange.Changes(*have, want, s.paths(inst))
@@ -71,6 +77,16 @@ func (s Site) edited(data []byte, want tlschange.Settings, password string) ([]b
 		}
 	}
 	return out, nil
+}
+
+// withoutOverrides removes the options that would take a wanted protection away again.
+func withoutOverrides(data []byte, inst *cassandra.Instance, want tlschange.Settings) (_ []byte, err error) {
+	for _, o := range inst.Overrides() {
+		if isWanted, _ := want.Has(o.Protection); isWanted && err == nil {
+			data, err = yamledit.Set(data, o.Section, o.Key, "")
+		}
+	}
+	return data, err
 }
 
 // withoutUnusedKeys removes the keys that would keep Cassandra from using the new stores of a section that had no TLS.

@@ -178,6 +178,18 @@ func (r *Runner) Facts() *agentv1.MigrationFacts {
 	return f
 }
 
+// Overrides returns those of cassandra.yaml as it is on disk.
+func (r *Runner) Overrides() (all []*agentv1.Override) {
+	if r.inst == nil {
+		return nil
+	}
+
+	for _, o := range r.inst.Overrides() {
+		all = append(all, &agentv1.Override{Key: o.Hidden, Change: o.Change})
+	}
+	return all
+}
+
 // storePassword returns the password for new stores. It is kept, because the stores outlive a restored cassandra.yaml.
 func (r *Runner) storePassword() (string, error) {
 	path := filepath.Join(r.Dir, passwordFile)

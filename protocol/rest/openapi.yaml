@@ -785,6 +785,39 @@ components:
       required:
         - reason
       type: object
+    AcceptedPort:
+      additionalProperties: false
+      properties:
+        actor:
+          type: string
+        open:
+          description: it gave control without a login then
+          type: boolean
+        port:
+          examples:
+            - 8778
+          format: int64
+          type: integer
+        reason:
+          type: string
+        services:
+          description: what served it then; an empty text is an unknown service
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        time:
+          format: date-time
+          type: string
+      required:
+        - port
+        - services
+        - open
+        - actor
+        - reason
+        - time
+      type: object
     AccessCheck:
       additionalProperties: false
       properties:
@@ -4149,9 +4182,60 @@ components:
           type: string
           x-csm-zero-differs: true
       type: object
+    ClusterPort:
+      additionalProperties: false
+      properties:
+        accepted:
+          description: an operator has accepted it, so it raises no condition
+          type: boolean
+        access:
+          description: 'what a client without a login gets: open, unknown, read-only, guarded, main or local'
+          examples:
+            - open
+          type: string
+        file:
+          description: the port is not open yet; this file opens it at the next start
+          examples:
+            - cassandra-env.sh
+          type: string
+        message:
+          type: string
+        nodes:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        port:
+          description: 0 if the option that would open it gives no number
+          examples:
+            - 8778
+          format: int64
+          type: integer
+        remedy:
+          description: what to change on the nodes; absent if the port needs no attention
+          type: string
+        service:
+          description: absent if it is not known
+          examples:
+            - jolokia
+          type: string
+      required:
+        - port
+        - access
+        - nodes
+        - message
+        - accepted
+      type: object
     ClusterProtections:
       additionalProperties: false
       properties:
+        acceptedPorts:
+          items:
+            $ref: '#/components/schemas/AcceptedPort'
+          type:
+            - array
+            - "null"
         actor:
           type: string
         cluster:
@@ -4179,6 +4263,13 @@ components:
           description: what stays open in an otherwise secured cluster
           items:
             $ref: '#/components/schemas/OpenDoor'
+          type:
+            - array
+            - "null"
+        ports:
+          description: the ports that the agents have listed, the worst first
+          items:
+            $ref: '#/components/schemas/ClusterPort'
           type:
             - array
             - "null"
@@ -13426,6 +13517,40 @@ components:
       required:
         - kind
         - address
+        - port
+      type: object
+    PortToAccept:
+      additionalProperties: false
+      properties:
+        port:
+          examples:
+            - 8778
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+      required:
+        - port
+        - reason
+      type: object
+    PortToWithdraw:
+      additionalProperties: false
+      properties:
+        port:
+          examples:
+            - 8778
+          format: int64
+          maximum: 65535
+          minimum: 1
+          type: integer
+        reason:
+          maxLength: 1024
+          type: string
+      required:
         - port
       type: object
     ProbeAnswer:
@@ -37880,6 +38005,65 @@ paths:
       tags:
         - migrations
       x-csm-permission: migration:get
+  /v1/tenants/{tenant}/clusters/{cluster}:acceptPort:
+    post:
+      operationId: acceptPort
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              port: 8778
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/PortToAccept'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Accept an open or unexamined port; no node changes
+      tags:
+        - protections
+      x-csm-permission: protection:accept
   /v1/tenants/{tenant}/clusters/{cluster}:askHealth:
     post:
       operationId: askClusterHealth
@@ -38676,6 +38860,59 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:update
+  /v1/tenants/{tenant}/clusters/{cluster}:withdrawPort:
+    post:
+      operationId: withdrawPort
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              port: 8778
+            schema:
+              $ref: '#/components/schemas/PortToWithdraw'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterProtections'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Withdraw the acceptance of a port
+      tags:
+        - protections
+      x-csm-permission: protection:accept
   /v1/tenants/{tenant}/complianceProfiles:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'

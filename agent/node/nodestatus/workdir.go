@@ -17,7 +17,7 @@ func Reading(c config.Config, in config.Instance) cassandra.Options {
 	return o
 }
 
-// ReadingFor returns a function that reads cassandra.yaml and remembers Cassandra's working directory between calls.
+// ReadingFor returns a function that reads cassandra.yaml and remembers the last reading between calls.
 func ReadingFor(c config.Config, in config.Instance, id func() *state.Identity,
 	jvm func() *cassandra.JVM) func() (*cassandra.Instance, []cassandra.Finding, error) {
 	o := Reading(c, in)
@@ -25,7 +25,7 @@ func ReadingFor(c config.Config, in config.Instance, id func() *state.Identity,
 		o.Identity, o.JVM = NodeIdentity(id()), jvm()
 		i, findings, err := o.Read(in.Config)
 		if err == nil {
-			o.LastWorkDir = i.WorkDir
+			o.LastWorkDir, o.Last = i.WorkDir, i
 		}
 		return i, findings, err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -41,7 +42,7 @@ type step struct {
 
 func makePlan(r ring) plan {
 	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, Nodes: len(r.Nodes), Takeover: r.takeover(),
-		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: risks(r), Blockers: blockers(r), Steps: []step{},
+		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: r.qualify(risks(r)), Blockers: r.qualify(blockers(r)), Steps: []step{},
 		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
 	p.Hash = p.change.Hash()
 	add := func(byOperator bool, format string, args ...any) {
@@ -64,7 +65,8 @@ func makePlan(r ring) plan {
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
 			nodeList(r, func(n api.Node) bool { return hasStore(n, isForeign) }))
 		if len(r.Nodes) > 1 && len(r.Plan.Clients) > 0 {
-			add(true, "If it waits for clients after the first node, let them reconnect. `csm rotation explain` shows how to skip one.")
+			add(true, "If it waits for clients after the first node, let them reconnect. `%s` shows how to skip one.",
+				health.NewCommand(p.Cluster, "csm rotation explain").Line)
 		}
 		for _, c := range r.Plan.Clients {
 			p.Clients = append(p.Clients, c.Detail)
@@ -81,6 +83,14 @@ func makePlan(r ring) plan {
 		add(false, "Prove each certificate with a handshake on each port.")
 	}
 	return p
+}
+
+// qualify adds the cluster to the commands of remedies, because the reader's context may have another one.
+func (r ring) qualify(reasons []reason) []reason {
+	for i, x := range reasons {
+		reasons[i].Remedy = health.Qualify(r.Cluster.Name, x.Remedy)
+	}
+	return reasons
 }
 
 // needsConsent reports whether adopt itself changes anything. Otherwise it only shows what the agents do.
@@ -146,7 +156,7 @@ func (p plan) text(csm func(words string) string) string {
 		for _, c := range p.Clients {
 			line("  client: %s", c)
 		}
-		line("Each agent saves the keystore that it replaces, so you can go back with `csm rotation rollback`.")
+		line("Each agent saves the keystore that it replaces, so you can go back with `%s`.", csm("rotation rollback -c "+id+" --reason ..."))
 	}
 	line("Other findings: %s", csm("cluster readiness "+id))
 	return b.String()

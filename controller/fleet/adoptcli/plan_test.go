@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // foreignRing has two running nodes with stores of another CA, and agents in mode observe.
@@ -94,7 +95,7 @@ func TestThePlanNamesKeptNamesRisksAndTheOperatorsSteps(t *testing.T) {
 	finding(&r, readiness.Blocker, restartFinding)
 	text := makePlan(r).text(func(words string) string { return "csm " + words })
 	for _, want := range []string{"cql.example", "run `csm-agent mode manage` on n2.", "restart Cassandra", "[rsa-only-suites]",
-		"certificate of n1, n2", "csm ca export root"} {
+		"certificate of n1, n2", "csm ca export root", "`csm rotation rollback -c " + resource.Last(r.Cluster.Name)} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the plan lacks %q:\n%s", want, text)
 		}

@@ -83,7 +83,7 @@ func endedRuns(ctx context.Context, q state.Querier, cluster string) ([]*run, er
 
 // undeclaredClusters selects the clusters that were secured before protection.Schema.
 const undeclaredClusters = `SELECT DISTINCT m.cluster FROM ring_migrations m JOIN clusters c ON c.name = m.cluster
-	WHERE m.end_ms >= c.created_ms AND m.cluster NOT IN (SELECT cluster FROM protections)
+	WHERE m.end_ms >= c.created_ms AND m.cluster NOT IN (SELECT cluster FROM protections WHERE json_extract(declared, '$.Time') > 0)
 	AND json_extract(m.run, '$.Spec.Goal') = 'secure' AND json_extract(m.run, '$.State') = 'done'
 	AND EXISTS (SELECT 1 FROM migration_members WHERE migration = m.name) ORDER BY 1`
 

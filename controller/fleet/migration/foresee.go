@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -42,8 +43,16 @@ func laterBlockers(ctx context.Context, q state.Querier, s Spec) (out []Reason, 
 		return out, err
 	}
 
+	if err != nil {
+		return nil, err
+	}
+	declared, err := protection.Read(ctx, q, s.Cluster)
+
 	for _, n := range nodes {
-		out = slices.Concat(out, missingNames(n), n.blockers("migration-blocker"))
+		out = slices.Concat(out, missingNames(n), n.blockers("migration-blocker"), n.blockers("address-changes"))
+		if !declared.Requires(tlschange.ClientTLS) { // the last pass removes the option, and no gate waits for the clients of that port
+			out = append(out, n.blockers("native-port-ssl")...)
+		}
 	}
 	return slices.Concat(out, missingHostNames(s, nodes), keyConflicts(nodes)), err
 }

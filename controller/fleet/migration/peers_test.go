@@ -75,7 +75,7 @@ func TestAnAddressThatTheNamesLackBlocksThePlan(t *testing.T) {
 	r := newRing(t, 1, plaintext)
 	r.nodes[0].Instance.RpcAddress, r.nodes[0].Instance.BroadcastRpcAddress = "0.0.0.0", "192.0.2.7"
 	r.turn()
-	const remedy = "run `csm node set-names prod/n1 --ip 10.0.0.1,192.0.2.7 --dns n1.example`"
+	const remedy = "run `csm node set-names prod/n1 --ip 10.0.0.1,192.0.2.7 --dns n1.example -T default`"
 	if b := r.plan().Blockers; len(b) != 1 || b[0].Remedy != remedy {
 		t.Errorf("%+v", b)
 	}

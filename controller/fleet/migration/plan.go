@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -81,8 +82,16 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 
 		later, err := laterBlockers(ctx, q, s)
 		p.Blockers = append(p.Blockers, later...)
+		p.nameCluster()
 		return p, err
 	})
+}
+
+// nameCluster makes the commands of a plan work in any context. It leaves the passes alone, because the hash covers them.
+func (p *MigrationPlan) nameCluster() {
+	for i, b := range p.Blockers {
+		p.Blockers[i].Remedy = health.Qualify(p.Cluster, b.Remedy)
+	}
 }
 
 func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) (*run, MigrationPlan, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
@@ -75,7 +76,7 @@ func (r *run) describeStages() (out []SecureStage) {
 		level--
 	}
 	for _, x := range stages {
-		v := SecureStage{x.name, x.title, "pending", x.back}
+		v := SecureStage{x.name, x.title, "pending", health.Qualify(r.Spec.Cluster, x.back)}
 		switch {
 		case s.skips(x.name):
 			v.State = "skipped"
@@ -208,6 +209,9 @@ func (r *run) warnings(f facts, restarts int) (out []string) {
 			"CSM can replicate system_auth only after pass 1; with fewer than three replicas, logins fail during that pass")
 		warn(!m.Weakened && slices.ContainsFunc(n.Migration.GetProofs().GetProofs(), isLostAuditLog),
 			"nodetool has turned off or filtered the audit log of %s; run `nodetool enableauditlog` there", resource.Last(n.Node))
+		for _, o := range n.Migration.GetDoors().GetOverrides() {
+			warn(m.Weakened, "on %s, %s", resource.Last(n.Node), o.Change)
+		}
 		warn(s.runs(StagePermissions) && exposesSystemAuth(n.Version),
 			"on Cassandra %s a role with access to all keyspaces can make itself a superuser (CVE-2025-23015); upgrade it", n.Version)
 	}

@@ -24,6 +24,9 @@ func defineFinding(code, doc string) *health.Kind {
 
 var restartFails = defineFinding("restart-fails", "Cassandra could not load a store at its next start.")
 
+var addressChanges = health.Define(health.Kind{Type: "address-changes", Scope: health.Node, Severity: health.Warning, Advice: true,
+	Check: health.CheckCassandra, Doc: "cassandra.yaml has other addresses or ports than the running Cassandra."})
+
 // The results of the agent's self-checks.
 var (
 	ownPortUnreachable = health.Define(health.Kind{Type: "own-port-unreachable", Scope: health.Node, Severity: health.Error,
@@ -110,7 +113,7 @@ func (f Finding) Shown(node string, conditions []health.Condition) Finding {
 }
 
 func (n Node) isCondition(f Finding) bool {
-	return f.Severity == health.Error || f.Blocks && n.isManaged()
+	return f.Severity == health.Error || f.Code == addressChanges.Type || f.Blocks && n.isManaged()
 }
 
 // blockerOf returns the first finding because of which the agent does not write a store.

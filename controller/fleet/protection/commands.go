@@ -19,15 +19,17 @@ const repairValidFor = 10 * time.Minute
 // Module returns the table and the commands of this package.
 func Module() state.Module {
 	return state.Module{
-		Name:       "protection",
-		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "secured clusters that keep their protections (csm protection)"}},
+		Name: "protection",
+		Migrations: []state.Migration{{Number: Schema, SQL: schema, Opens: "secured clusters that keep their protections (csm protection)"},
+			{Number: schemaAcceptedPorts, Opens: "accepted ports (csm protection accept)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, Schema, applyKeep)
 			state.HandleSince(r, Schema, applyLower)
 			state.HandleSince(r, Schema, applyRepair)
 			state.HandleSince(r, Schema, applyProve)
+			state.HandleSince(r, schemaAcceptedPorts, applyAccept)
 		},
-		TenantData: []state.TenantData{{Tables: "protections.cluster", Readable: "The protections that clusters must keep, with reasons"}},
+		TenantData: []state.TenantData{{Tables: "protections.cluster", Readable: "The protections that clusters must keep and the ports that they accept, with reasons"}},
 	}
 }
 

@@ -58,9 +58,9 @@ func (c Cluster) Conditions() (out []health.Condition) {
 func (n Node) Conditions(d Declared, now time.Time) []health.Condition {
 	required, model := n.obeys(d)
 	if len(required) == 0 {
-		return nil
+		return n.portConditions(d, nil)
 	}
-	return slices.Concat(n.losses(required), n.fileProblems(required, model, now), n.untested(required, now))
+	return slices.Concat(n.losses(required), n.fileProblems(required, model, now), n.portConditions(d, required), n.untested(required, now))
 }
 
 func (n Node) clusterID() string { return resource.Segment(n.Name, "clusters") }
@@ -87,7 +87,30 @@ func (n Node) losses(required []string) []health.Condition {
 		lower := "csm protection lower " + n.clusterID() + " --protection post-quantum --reason ..."
 		return []health.Condition{c.Fix(why+". To do without this protection, run {}", lower)}
 	}
+	if why := n.door(tlschange.JMXClosed).GetObstacle(); why != "" && slices.Equal(lost, []string{tlschange.JMXClosed}) {
+		return []health.Condition{c.Do(why + "; then restart Cassandra")}
+	}
+	if n.settingsClaim(lost) {
+		return []health.Condition{c.Fix("its settings are right, so something else overrides them; "+
+			"run {} on the node, correct what it finds, and restart Cassandra", "csm-agent inspect")}
+	}
 	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID())}
+}
+
+// settingsClaim reports whether both the file and the running settings have these protections. A migration then finds nothing to do.
+func (n Node) settingsClaim(names []string) bool {
+	running, file := n.running(), tlschange.FromProto(n.Facts.GetFile())
+	return running != nil && file != nil && len(without(names, running.Protections()))+len(without(names, file.Protections())) == 0
+}
+
+// describeChange says what must change in cassandra.yaml. The agent knows if another option than the key itself is the cause.
+func (n Node) describeChange(c tlschange.KeyChange) string {
+	for _, o := range n.Facts.GetDoors().GetOverrides() {
+		if o.Key == c.Path() {
+			return o.Change
+		}
+	}
+	return c.Path() + " must be " + c.To
 }
 
 func (n Node) fileProblems(required []string, model tlschange.Settings, now time.Time) []health.Condition {
@@ -115,7 +138,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 		if c.Section == tlschange.EnvFile {
 			files, keys = append(files, tlschange.EnvFile), append(keys, "CSM's line for "+c.Key+" must be at the end of "+tlschange.EnvFile)
 		} else {
-			files, keys = append(files, "cassandra.yaml"), append(keys, c.Path()+" must be "+c.To)
+			files, keys = append(files, "cassandra.yaml"), append(keys, n.describeChange(c))
 		}
 	}
 	c := fileWeakened.On(n.Name, "%s would weaken %s at its next start: %s", strings.Join(slices.Compact(files), " and "), n.id(),

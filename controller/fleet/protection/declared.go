@@ -31,7 +31,7 @@ var (
 )
 
 // Events lists the types of this package's audit events.
-var Events = []events.Type{raised, lowered, repairAsked}
+var Events = []events.Type{raised, lowered, repairAsked, portAccepted, portWithdrawn}
 
 // Declared is what a cluster must keep. It is stored as JSON, so its field names must not change. Times are Unix milliseconds.
 type Declared struct {
@@ -44,6 +44,8 @@ type Declared struct {
 	// Repair and Prove are the log indexes of the newest requests.
 	Repair, Prove uint64
 	RepairUntil   int64
+	// Accepted is left out while it is empty, so that earlier controllers store the same bytes.
+	Accepted []AcceptedPort `json:",omitempty"`
 }
 
 // Requires reports whether the cluster must keep a protection.
@@ -81,7 +83,7 @@ func (d Declared) Target() *agentv1.ProtectionTarget {
 }
 
 func (d Declared) write(a *state.Apply, cluster string) error {
-	data, _ := json.Marshal(d) // cannot fail for strings, numbers and booleans
+	data, _ := json.Marshal(d) // cannot fail for strings, numbers, booleans and times
 	if _, err := a.Exec(`INSERT OR REPLACE INTO protections VALUES (?, ?)`, cluster, string(data)); err != nil {
 		return fmt.Errorf("store the protections of %s: %w", cluster, err)
 	}

@@ -14,7 +14,7 @@ import (
 // Doors are the protections that not every node can have. A secured cluster may lack them, so CSM names each one that is open.
 var Doors = []string{tlschange.NodesOnly, tlschange.JMXClosed, tlschange.PostQuantum}
 
-// OpenDoor is such a protection that running nodes lack.
+// OpenDoor is such a protection that running nodes lack, or a port that is open or unknown.
 type OpenDoor struct {
 	Name    string `json:"name" example:"jmx"`
 	Message string `json:"message"`
@@ -75,7 +75,7 @@ func (c Cluster) JMXClients() (all []string) {
 	return slices.Compact(all)
 }
 
-// OpenDoors returns the doors that are not known to be closed on every running node.
+// OpenDoors returns the doors that are not known to be closed on every running node, and the ports that are open or unknown.
 func (c Cluster) OpenDoors() []OpenDoor {
 	out := []OpenDoor{}
 	for _, r := range rules {
@@ -100,7 +100,7 @@ func (c Cluster) OpenDoors() []OpenDoor {
 		}
 		out = append(out, d)
 	}
-	return out
+	return append(out, c.portDoors()...)
 }
 
 func (c Cluster) keyExchanges() []KeyExchange {

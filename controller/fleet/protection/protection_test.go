@@ -18,6 +18,7 @@ func sound() Cluster {
 	c := Cluster{Name: "tenants/t/clusters/prod", Now: time.Unix(1e9, 0), Declared: Declared{Required: Names(), Model: usual, Time: 1000}}
 	for i := range 3 {
 		f := &agentv1.MigrationFacts{File: usual.Proto(), Running: usual.Proto(), ManageYaml: true, Proofs: &agentv1.ProtectionProofs{},
+			Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}},
 			Guard: &agentv1.GuardFacts{Required: Names(), DeclareTime: timestamppb.New(time.UnixMilli(c.Declared.Time))}}
 		for _, name := range without(Names(), []string{tlschange.RoleReplicas}) {
 			f.Proofs.Proofs = append(f.Proofs.Proofs, &agentv1.ProtectionProof{Name: name,
@@ -38,8 +39,14 @@ func TestEachDifferenceIsNamedWithItsRemedy(t *testing.T) {
 		want   []string
 	}{
 		"nothing": {func(*Cluster, *Node) {}, nil},
-		"logins": {func(_ *Cluster, n *Node) { n.lose("logins"); n.lose("permissions") },
+		"logins": {func(_ *Cluster, n *Node) { n.lose("logins"); n.lose("permissions"); n.Facts.Running.Authenticator = "" },
 			[]string{"error n2 accepts sessions without a login; `csm cluster secure prod -T t`"}},
+		"a loss that no migration would see": {func(_ *Cluster, n *Node) { n.lose("client-tls") },
+			[]string{"something else overrides them; run `csm-agent inspect`"}},
+		"JMX that CSM's line cannot close": {func(_ *Cluster, n *Node) {
+			n.lose("jmx")
+			n.Facts.Doors.Doors = []*agentv1.Door{{Name: "jmx", Obstacle: "remove that option"}}
+		}, []string{"error n2 accepts remote JMX without a login; remove that option; then restart Cassandra"}},
 		"the agent leaves after a loss": {func(_ *Cluster, n *Node) { n.lose("logins"); n.Connected = false },
 			[]string{"error n2 accepts sessions"}},
 		"nodetool": {func(_ *Cluster, n *Node) { n.lose("audit-log") },

@@ -1,6 +1,7 @@
 package protection
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -23,6 +24,9 @@ type ClusterProtections struct {
 	DeclareTime  time.Time          `json:"declareTime,omitzero"`
 	Actor        string             `json:"actor,omitempty"`
 	Reason       string             `json:"reason,omitempty"`
+
+	Ports         []ClusterPort  `json:"ports,omitempty" doc:"the ports that the agents have listed, the worst first"`
+	AcceptedPorts []AcceptedPort `json:"acceptedPorts,omitempty"`
 }
 
 // Protection is the state of one protection in a cluster.
@@ -49,7 +53,8 @@ func (c Cluster) Status() ClusterProtections {
 	d, required := c.Declared, c.Required()
 	s := ClusterProtections{Cluster: c.Name, Nodes: len(c.Nodes), Protections: c.Protections(), DeclareTime: state.Time(d.Time),
 		Actor: d.Actor, Reason: d.Reason, Conditions: append([]health.Condition{}, c.Conditions()...),
-		WeakerFiles: []WeakerFile{}, Proving: []string{}, Repairing: []string{}, OpenDoors: c.OpenDoors(), KeyExchanges: c.keyExchanges()}
+		WeakerFiles: []WeakerFile{}, Proving: []string{}, Repairing: []string{}, OpenDoors: c.OpenDoors(), KeyExchanges: c.keyExchanges(),
+		Ports: c.Ports(), AcceptedPorts: d.Accepted}
 
 	for _, n := range c.Nodes {
 		s.Conditions = append(s.Conditions, n.Conditions(d, c.Now)...)
@@ -78,7 +83,17 @@ func (c Cluster) Protections() (out []Protection) {
 func (c Cluster) judge(r rule, required bool) Protection {
 	p, lacking := Protection{Name: r.name, Title: r.title, Required: required, Proof: r.proof}, 0
 	for _, n := range c.Nodes {
-		if has, known := n.has(r.name); has && n.Connected {
+		has, known := n.has(r.name)
+		if r.name == tlschange.JMXClosed { // Jolokia is JMX too
+			switch accepted, others := n.openJMXPorts(c.Declared); {
+			case len(others) > 0:
+				has, known = false, true
+			case len(accepted) > 0:
+				p.Proof = fmt.Sprintf("%s, except on the accepted port %d", r.proof, accepted[0])
+			}
+		}
+
+		if has && n.Connected {
 			p.Nodes++
 		} else if known && !has {
 			lacking++

@@ -583,8 +583,12 @@ type DoorFacts struct {
 	JmxNeedsNoLine bool `protobuf:"varint,9,opt,name=jmx_needs_no_line,json=jmxNeedsNoLine,proto3" json:"jmx_needs_no_line,omitempty"`
 	// server_encryption_options has the key outbound_keystore, which must follow keystore.
 	HasOutboundKeystore bool `protobuf:"varint,10,opt,name=has_outbound_keystore,json=hasOutboundKeystore,proto3" json:"has_outbound_keystore,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Absent from older agents.
+	Listeners *ListenerFacts `protobuf:"bytes,11,opt,name=listeners,proto3" json:"listeners,omitempty"`
+	// Options that take a protection from cassandra.yaml although its own key is right.
+	Overrides     []*Override `protobuf:"bytes,12,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -687,6 +691,213 @@ func (x *DoorFacts) GetHasOutboundKeystore() bool {
 	return false
 }
 
+func (x *DoorFacts) GetListeners() *ListenerFacts {
+	if x != nil {
+		return x.Listeners
+	}
+	return nil
+}
+
+func (x *DoorFacts) GetOverrides() []*Override {
+	if x != nil {
+		return x.Overrides
+	}
+	return nil
+}
+
+// Override is such an option.
+type Override struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key that TLSSettings shows as weaker, such as audit_logging_options.enabled.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// What must change, such as "native_transport_port_ssl must be removed".
+	Change        string `protobuf:"bytes,2,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Override) Reset() {
+	*x = Override{}
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Override) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Override) ProtoMessage() {}
+
+func (x *Override) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Override.ProtoReflect.Descriptor instead.
+func (*Override) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Override) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Override) GetChange() string {
+	if x != nil {
+		return x.Change
+	}
+	return ""
+}
+
+// ListenerFacts are the TCP ports of Cassandra's process, and of the programs that manage it. They take at most 1,200 bytes,
+// because earlier controllers limit the fields that they do not know.
+type ListenerFacts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The worst first.
+	Listeners []*Listener `protobuf:"bytes,1,rep,name=listeners,proto3" json:"listeners,omitempty"`
+	// Why the list is missing or incomplete; empty if it is complete.
+	Unseen        string `protobuf:"bytes,2,opt,name=unseen,proto3" json:"unseen,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListenerFacts) Reset() {
+	*x = ListenerFacts{}
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListenerFacts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListenerFacts) ProtoMessage() {}
+
+func (x *ListenerFacts) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListenerFacts.ProtoReflect.Descriptor instead.
+func (*ListenerFacts) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListenerFacts) GetListeners() []*Listener {
+	if x != nil {
+		return x.Listeners
+	}
+	return nil
+}
+
+func (x *ListenerFacts) GetUnseen() string {
+	if x != nil {
+		return x.Unseen
+	}
+	return ""
+}
+
+// Listener is one such port.
+type Listener struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// It is 0 if an option gives no number.
+	Port uint32 `protobuf:"varint,1,opt,name=port,proto3" json:"port,omitempty"`
+	// What serves it, such as "jolokia"; empty if that is not known.
+	Service string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// What a client without a login gets: "open", "unknown", "read-only", "guarded", "main" or "local".
+	Access string `protobuf:"bytes,3,opt,name=access,proto3" json:"access,omitempty"`
+	// Why the access is unknown, or how the port is guarded.
+	Detail string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	// If it is set, the port is not open yet. The file with this name opens it at the next start.
+	File          string `protobuf:"bytes,5,opt,name=file,proto3" json:"file,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Listener) Reset() {
+	*x = Listener{}
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Listener) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Listener) ProtoMessage() {}
+
+func (x *Listener) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Listener.ProtoReflect.Descriptor instead.
+func (*Listener) Descriptor() ([]byte, []int) {
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Listener) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *Listener) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *Listener) GetAccess() string {
+	if x != nil {
+		return x.Access
+	}
+	return ""
+}
+
+func (x *Listener) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *Listener) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
 // HostNameFacts are the host names that cassandra.yaml has in place of addresses. They take at most 2,000 bytes, because
 // earlier controllers limit the fields that they do not know.
 type HostNameFacts struct {
@@ -700,7 +911,7 @@ type HostNameFacts struct {
 
 func (x *HostNameFacts) Reset() {
 	*x = HostNameFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -712,7 +923,7 @@ func (x *HostNameFacts) String() string {
 func (*HostNameFacts) ProtoMessage() {}
 
 func (x *HostNameFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[4]
+	mi := &file_agent_v1_migration_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -725,7 +936,7 @@ func (x *HostNameFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostNameFacts.ProtoReflect.Descriptor instead.
 func (*HostNameFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *HostNameFacts) GetNames() []*HostName {
@@ -757,7 +968,7 @@ type HostName struct {
 
 func (x *HostName) Reset() {
 	*x = HostName{}
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -769,7 +980,7 @@ func (x *HostName) String() string {
 func (*HostName) ProtoMessage() {}
 
 func (x *HostName) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[5]
+	mi := &file_agent_v1_migration_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -782,7 +993,7 @@ func (x *HostName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostName.ProtoReflect.Descriptor instead.
 func (*HostName) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *HostName) GetName() string {
@@ -820,7 +1031,7 @@ type Door struct {
 
 func (x *Door) Reset() {
 	*x = Door{}
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +1043,7 @@ func (x *Door) String() string {
 func (*Door) ProtoMessage() {}
 
 func (x *Door) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[6]
+	mi := &file_agent_v1_migration_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +1056,7 @@ func (x *Door) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Door.ProtoReflect.Descriptor instead.
 func (*Door) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Door) GetName() string {
@@ -896,7 +1107,7 @@ type LinkCheck struct {
 
 func (x *LinkCheck) Reset() {
 	*x = LinkCheck{}
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -908,7 +1119,7 @@ func (x *LinkCheck) String() string {
 func (*LinkCheck) ProtoMessage() {}
 
 func (x *LinkCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[7]
+	mi := &file_agent_v1_migration_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -921,7 +1132,7 @@ func (x *LinkCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCheck.ProtoReflect.Descriptor instead.
 func (*LinkCheck) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LinkCheck) GetLook() uint64 {
@@ -1014,7 +1225,7 @@ type AccessAttempt struct {
 
 func (x *AccessAttempt) Reset() {
 	*x = AccessAttempt{}
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1237,7 @@ func (x *AccessAttempt) String() string {
 func (*AccessAttempt) ProtoMessage() {}
 
 func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[8]
+	mi := &file_agent_v1_migration_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1250,7 @@ func (x *AccessAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccessAttempt.ProtoReflect.Descriptor instead.
 func (*AccessAttempt) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AccessAttempt) GetName() string {
@@ -1083,7 +1294,7 @@ type ProtectionTarget struct {
 
 func (x *ProtectionTarget) Reset() {
 	*x = ProtectionTarget{}
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1095,7 +1306,7 @@ func (x *ProtectionTarget) String() string {
 func (*ProtectionTarget) ProtoMessage() {}
 
 func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[9]
+	mi := &file_agent_v1_migration_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1108,7 +1319,7 @@ func (x *ProtectionTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionTarget.ProtoReflect.Descriptor instead.
 func (*ProtectionTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ProtectionTarget) GetRequired() []string {
@@ -1176,7 +1387,7 @@ type GuardFacts struct {
 
 func (x *GuardFacts) Reset() {
 	*x = GuardFacts{}
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1399,7 @@ func (x *GuardFacts) String() string {
 func (*GuardFacts) ProtoMessage() {}
 
 func (x *GuardFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[10]
+	mi := &file_agent_v1_migration_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1412,7 @@ func (x *GuardFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GuardFacts.ProtoReflect.Descriptor instead.
 func (*GuardFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GuardFacts) GetRequired() []string {
@@ -1272,7 +1483,7 @@ type ProtectionProofs struct {
 
 func (x *ProtectionProofs) Reset() {
 	*x = ProtectionProofs{}
-	mi := &file_agent_v1_migration_proto_msgTypes[11]
+	mi := &file_agent_v1_migration_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1495,7 @@ func (x *ProtectionProofs) String() string {
 func (*ProtectionProofs) ProtoMessage() {}
 
 func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[11]
+	mi := &file_agent_v1_migration_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1508,7 @@ func (x *ProtectionProofs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProofs.ProtoReflect.Descriptor instead.
 func (*ProtectionProofs) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProtectionProofs) GetProve() uint64 {
@@ -1328,7 +1539,7 @@ type ProtectionProof struct {
 
 func (x *ProtectionProof) Reset() {
 	*x = ProtectionProof{}
-	mi := &file_agent_v1_migration_proto_msgTypes[12]
+	mi := &file_agent_v1_migration_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1551,7 @@ func (x *ProtectionProof) String() string {
 func (*ProtectionProof) ProtoMessage() {}
 
 func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_migration_proto_msgTypes[12]
+	mi := &file_agent_v1_migration_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1564,7 @@ func (x *ProtectionProof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProtectionProof.ProtoReflect.Descriptor instead.
 func (*ProtectionProof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_migration_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_migration_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProtectionProof) GetName() string {
@@ -1433,7 +1644,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xd6\x03\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xcf\x04\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1449,7 +1660,21 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x12datacenter_members\x18\b \x01(\rR\x11datacenterMembers\x12)\n" +
 	"\x11jmx_needs_no_line\x18\t \x01(\bR\x0ejmxNeedsNoLine\x122\n" +
 	"\x15has_outbound_keystore\x18\n" +
-	" \x01(\bR\x13hasOutboundKeystore\"c\n" +
+	" \x01(\bR\x13hasOutboundKeystore\x129\n" +
+	"\tlisteners\x18\v \x01(\v2\x1b.csm.agent.v1.ListenerFactsR\tlisteners\x12<\n" +
+	"\toverrides\x18\f \x03(\v2\x16.csm.agent.v1.OverrideB\x06\xea\xe0\x18\x02\x10\x04R\toverrides\"E\n" +
+	"\bOverride\x12\x18\n" +
+	"\x03key\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03key\x12\x1f\n" +
+	"\x06change\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06change\"n\n" +
+	"\rListenerFacts\x12<\n" +
+	"\tlisteners\x18\x01 \x03(\v2\x16.csm.agent.v1.ListenerB\x06\xea\xe0\x18\x02\x10@R\tlisteners\x12\x1f\n" +
+	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06unseen\"\x9d\x01\n" +
+	"\bListener\x12\x12\n" +
+	"\x04port\x18\x01 \x01(\rR\x04port\x12 \n" +
+	"\aservice\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b R\aservice\x12\x1e\n" +
+	"\x06access\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06access\x12\x1f\n" +
+	"\x06detail\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06detail\x12\x1a\n" +
+	"\x04file\x18\x05 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x04file\"c\n" +
 	"\rHostNameFacts\x124\n" +
 	"\x05names\x18\x01 \x03(\v2\x16.csm.agent.v1.HostNameB\x06\xea\xe0\x18\x02\x10@R\x05names\x12\x1c\n" +
 	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"i\n" +
@@ -1530,7 +1755,7 @@ func file_agent_v1_migration_proto_rawDescGZIP() []byte {
 }
 
 var file_agent_v1_migration_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_agent_v1_migration_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_agent_v1_migration_proto_goTypes = []any{
 	(StepPhase)(0),                // 0: csm.agent.v1.StepPhase
 	(ProtectionResult)(0),         // 1: csm.agent.v1.ProtectionResult
@@ -1538,44 +1763,50 @@ var file_agent_v1_migration_proto_goTypes = []any{
 	(*MigrationTarget)(nil),       // 3: csm.agent.v1.MigrationTarget
 	(*MigrationFacts)(nil),        // 4: csm.agent.v1.MigrationFacts
 	(*DoorFacts)(nil),             // 5: csm.agent.v1.DoorFacts
-	(*HostNameFacts)(nil),         // 6: csm.agent.v1.HostNameFacts
-	(*HostName)(nil),              // 7: csm.agent.v1.HostName
-	(*Door)(nil),                  // 8: csm.agent.v1.Door
-	(*LinkCheck)(nil),             // 9: csm.agent.v1.LinkCheck
-	(*AccessAttempt)(nil),         // 10: csm.agent.v1.AccessAttempt
-	(*ProtectionTarget)(nil),      // 11: csm.agent.v1.ProtectionTarget
-	(*GuardFacts)(nil),            // 12: csm.agent.v1.GuardFacts
-	(*ProtectionProofs)(nil),      // 13: csm.agent.v1.ProtectionProofs
-	(*ProtectionProof)(nil),       // 14: csm.agent.v1.ProtectionProof
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*Override)(nil),              // 6: csm.agent.v1.Override
+	(*ListenerFacts)(nil),         // 7: csm.agent.v1.ListenerFacts
+	(*Listener)(nil),              // 8: csm.agent.v1.Listener
+	(*HostNameFacts)(nil),         // 9: csm.agent.v1.HostNameFacts
+	(*HostName)(nil),              // 10: csm.agent.v1.HostName
+	(*Door)(nil),                  // 11: csm.agent.v1.Door
+	(*LinkCheck)(nil),             // 12: csm.agent.v1.LinkCheck
+	(*AccessAttempt)(nil),         // 13: csm.agent.v1.AccessAttempt
+	(*ProtectionTarget)(nil),      // 14: csm.agent.v1.ProtectionTarget
+	(*GuardFacts)(nil),            // 15: csm.agent.v1.GuardFacts
+	(*ProtectionProofs)(nil),      // 16: csm.agent.v1.ProtectionProofs
+	(*ProtectionProof)(nil),       // 17: csm.agent.v1.ProtectionProof
+	(*timestamppb.Timestamp)(nil), // 18: google.protobuf.Timestamp
 }
 var file_agent_v1_migration_proto_depIdxs = []int32{
 	2,  // 0: csm.agent.v1.MigrationTarget.settings:type_name -> csm.agent.v1.TLSSettings
-	15, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
+	18, // 1: csm.agent.v1.MigrationTarget.restart_until:type_name -> google.protobuf.Timestamp
 	2,  // 2: csm.agent.v1.MigrationFacts.file:type_name -> csm.agent.v1.TLSSettings
 	2,  // 3: csm.agent.v1.MigrationFacts.running:type_name -> csm.agent.v1.TLSSettings
 	0,  // 4: csm.agent.v1.MigrationFacts.phase:type_name -> csm.agent.v1.StepPhase
-	9,  // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
-	12, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
-	13, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
+	12, // 5: csm.agent.v1.MigrationFacts.links:type_name -> csm.agent.v1.LinkCheck
+	15, // 6: csm.agent.v1.MigrationFacts.guard:type_name -> csm.agent.v1.GuardFacts
+	16, // 7: csm.agent.v1.MigrationFacts.proofs:type_name -> csm.agent.v1.ProtectionProofs
 	5,  // 8: csm.agent.v1.MigrationFacts.doors:type_name -> csm.agent.v1.DoorFacts
-	8,  // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
-	6,  // 10: csm.agent.v1.DoorFacts.host_names:type_name -> csm.agent.v1.HostNameFacts
-	7,  // 11: csm.agent.v1.HostNameFacts.names:type_name -> csm.agent.v1.HostName
-	10, // 12: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
-	2,  // 13: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
-	15, // 14: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
-	15, // 15: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
-	15, // 16: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
-	15, // 17: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
-	14, // 18: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
-	1,  // 19: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
-	15, // 20: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	11, // 9: csm.agent.v1.DoorFacts.doors:type_name -> csm.agent.v1.Door
+	9,  // 10: csm.agent.v1.DoorFacts.host_names:type_name -> csm.agent.v1.HostNameFacts
+	7,  // 11: csm.agent.v1.DoorFacts.listeners:type_name -> csm.agent.v1.ListenerFacts
+	6,  // 12: csm.agent.v1.DoorFacts.overrides:type_name -> csm.agent.v1.Override
+	8,  // 13: csm.agent.v1.ListenerFacts.listeners:type_name -> csm.agent.v1.Listener
+	10, // 14: csm.agent.v1.HostNameFacts.names:type_name -> csm.agent.v1.HostName
+	13, // 15: csm.agent.v1.LinkCheck.attempts:type_name -> csm.agent.v1.AccessAttempt
+	2,  // 16: csm.agent.v1.ProtectionTarget.model:type_name -> csm.agent.v1.TLSSettings
+	18, // 17: csm.agent.v1.ProtectionTarget.declare_time:type_name -> google.protobuf.Timestamp
+	18, // 18: csm.agent.v1.ProtectionTarget.repair_until:type_name -> google.protobuf.Timestamp
+	18, // 19: csm.agent.v1.GuardFacts.declare_time:type_name -> google.protobuf.Timestamp
+	18, // 20: csm.agent.v1.GuardFacts.repair_time:type_name -> google.protobuf.Timestamp
+	17, // 21: csm.agent.v1.ProtectionProofs.proofs:type_name -> csm.agent.v1.ProtectionProof
+	1,  // 22: csm.agent.v1.ProtectionProof.result:type_name -> csm.agent.v1.ProtectionResult
+	18, // 23: csm.agent.v1.ProtectionProof.time:type_name -> google.protobuf.Timestamp
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_migration_proto_init() }
@@ -1589,7 +1820,7 @@ func file_agent_v1_migration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_migration_proto_rawDesc), len(file_agent_v1_migration_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   13,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -220,6 +220,85 @@ func (x *ProveProtections) GetCluster() string {
 	return ""
 }
 
+// AcceptPort ends the reports about one port on all nodes of a cluster, or begins them again.
+type AcceptPort struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Port    uint32                 `protobuf:"varint,2,opt,name=port,proto3" json:"port,omitempty"`
+	// Withdraw an earlier acceptance.
+	Withdraw bool `protobuf:"varint,3,opt,name=withdraw,proto3" json:"withdraw,omitempty"`
+	// What the agents report of the port. The acceptance covers nothing else.
+	Services      []string `protobuf:"bytes,4,rep,name=services,proto3" json:"services,omitempty"`
+	Open          bool     `protobuf:"varint,5,opt,name=open,proto3" json:"open,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptPort) Reset() {
+	*x = AcceptPort{}
+	mi := &file_cluster_v1_protection_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptPort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptPort) ProtoMessage() {}
+
+func (x *AcceptPort) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_v1_protection_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptPort.ProtoReflect.Descriptor instead.
+func (*AcceptPort) Descriptor() ([]byte, []int) {
+	return file_cluster_v1_protection_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *AcceptPort) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *AcceptPort) GetPort() uint32 {
+	if x != nil {
+		return x.Port
+	}
+	return 0
+}
+
+func (x *AcceptPort) GetWithdraw() bool {
+	if x != nil {
+		return x.Withdraw
+	}
+	return false
+}
+
+func (x *AcceptPort) GetServices() []string {
+	if x != nil {
+		return x.Services
+	}
+	return nil
+}
+
+func (x *AcceptPort) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
 var File_cluster_v1_protection_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_protection_proto_rawDesc = "" +
@@ -234,7 +313,14 @@ const file_cluster_v1_protection_proto_rawDesc = "" +
 	"\x11RepairProtections\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\"5\n" +
 	"\x10ProveProtections\x12!\n" +
-	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\aclusterBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\"\x99\x01\n" +
+	"\n" +
+	"AcceptPort\x12!\n" +
+	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\x12\x12\n" +
+	"\x04port\x18\x02 \x01(\rR\x04port\x12\x1a\n" +
+	"\bwithdraw\x18\x03 \x01(\bR\bwithdraw\x12$\n" +
+	"\bservices\x18\x04 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\bservices\x12\x12\n" +
+	"\x04open\x18\x05 \x01(\bR\x04openBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"
 
 var (
 	file_cluster_v1_protection_proto_rawDescOnce sync.Once
@@ -248,12 +334,13 @@ func file_cluster_v1_protection_proto_rawDescGZIP() []byte {
 	return file_cluster_v1_protection_proto_rawDescData
 }
 
-var file_cluster_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_cluster_v1_protection_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_cluster_v1_protection_proto_goTypes = []any{
 	(*KeepProtections)(nil),   // 0: csm.cluster.v1.KeepProtections
 	(*LowerProtections)(nil),  // 1: csm.cluster.v1.LowerProtections
 	(*RepairProtections)(nil), // 2: csm.cluster.v1.RepairProtections
 	(*ProveProtections)(nil),  // 3: csm.cluster.v1.ProveProtections
+	(*AcceptPort)(nil),        // 4: csm.cluster.v1.AcceptPort
 }
 var file_cluster_v1_protection_proto_depIdxs = []int32{
 	0, // [0:0] is the sub-list for method output_type
@@ -274,7 +361,7 @@ func file_cluster_v1_protection_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_v1_protection_proto_rawDesc), len(file_cluster_v1_protection_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -118,6 +118,18 @@ scenario('shop: the protections are lowered, kept, tried and repaired', async ()
   await page.getByText(/authorizer must be/).waitFor({ state: 'detached' })
 })
 
+scenario('shop: a port is accepted and withdrawn', async () => {
+  const file = nodes.shop.Config.replace(/[^/]+$/, 'cassandra-env.sh')
+  const script = readFileSync(file, { encoding: 'utf8', flag: 'a+' })
+  writeFileSync(file, `JVM_OPTS="$JVM_OPTS -agentlib:jdwp=transport=dt_socket,server=y,address=*:5005"\n${script}`)
+  await see(page, /port 5005 \(a Java debugger\) gives control/)
+  await submit(page, 'Accept a port', { Port: '5005', Reason: 'behind a firewall' })
+  await see(page, /accepted it: behind a firewall/)
+  await submit(page, 'Withdraw a port', { Port: '5005' })
+  writeFileSync(file, script)
+  await page.getByText(/port 5005/).first().waitFor({ state: 'detached' })
+})
+
 scenario('shop: the saved password works, and the operator manages roles', async () => {
   await visit(page, `/${tenant}/clusters/shop/database`)
   await submit(page, 'Connect again', { Superuser: 'admin', Password: JSON.parse(passwords).superuser.password })

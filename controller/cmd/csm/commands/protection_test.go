@@ -22,7 +22,7 @@ func joinSecured(u user) *resttest.Agent {
 	now := timestamppb.New(u.w.Log.Clock.Now())
 
 	facts := &agentv1.MigrationFacts{File: settings.Proto(), Running: settings.Proto(), StoreFolder: "/tls",
-		Proofs: &agentv1.ProtectionProofs{Prove: math.MaxInt64}}
+		Proofs: &agentv1.ProtectionProofs{Prove: math.MaxInt64}, Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}}
 	for _, name := range append(settings.Protections(), tlschange.NoDefaultPassword) {
 		facts.Proofs.Proofs = append(facts.Proofs.Proofs,
 			&agentv1.ProtectionProof{Name: name, Result: agentv1.ProtectionResult_PROTECTION_RESULT_KEPT, Time: now})
@@ -64,6 +64,44 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	u.prints(0, "protection list prod")
 	u.prints(0, "check cassandra")
 	u.prints(0, "audit search --action protection.lower", "protection.lower")
+}
+
+func TestAnOpenPortPagesUntilItIsAccepted(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := joinSecured(u)
+	u.prints(0, "protection keep prod")
+
+	agent.Instance.Migration.Doors.Listeners.Listeners = []*agentv1.Listener{{Port: 8778, Service: "jolokia", Access: "open"}}
+	agent.Report()
+	u.prints(2, "check cassandra", "port 8778 (Jolokia) gives control without a login")
+	u.prints(0, "protection prove prod", "csm protection accept prod --port 8778")
+
+	u.prints(2, "protection accept prod --reason firewall --yes")
+	u.prints(2, "protection accept prod --port 8778 --yes")
+	u.prints(4, "protection accept prod --port 8779 --reason firewall --yes")
+	u.prints(4, "protection accept prod --port 8778 --withdraw")
+	u.prints(0, "protection accept prod --port 8778 --reason firewall --dry-run", "Jolokia")
+	u.prints(2, "check cassandra")
+
+	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes", "Still open", "accepted it: firewall")
+	u.prints(0, "check cassandra")
+	u.prints(0, "audit search --action protection.accept", "protection.accept")
+
+	u.prints(0, "protection accept prod --port 8778 --withdraw")
+	u.prints(2, "check cassandra", "port 8778")
+}
+
+func TestNoMigrationIsPlannedThatWouldMoveANodeOrCloseItsSecondPort(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := joinSecured(u)
+
+	for _, code := range []string{"address-changes", "native-port-ssl"} {
+		agent.Instance.Findings = []*agentv1.Finding{{Code: code, Severity: "warning", Message: code, Remedy: "see `csm migration list`"}}
+		agent.Report()
+		u.prints(3, "migration plan prod", "n1: "+code, "`csm migration list -c prod")
+	}
 }
 
 func TestAnExportReplacesOnlyItsOwnFiles(t *testing.T) {

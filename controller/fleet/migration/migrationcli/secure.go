@@ -136,7 +136,9 @@ func (x *securing) prove() ([]api.Protection, error) {
 		return nil, protectioncli.Lost(known)
 	}
 
-	tried := slices.DeleteFunc(p.Protections, func(x api.Protection) bool { return !x.Required || x.Proof == "" })
+	// Without an error, a protection is off only through a port that is named as still open.
+	isOff := func(x api.Protection) bool { return x.State == "off" || x.State == "partly" }
+	tried := slices.DeleteFunc(p.Protections, func(x api.Protection) bool { return !x.Required || x.Proof == "" || isOff(x) })
 	return tried, cmp.Or(err, protectioncli.Lost(p))
 }
 
@@ -161,7 +163,7 @@ func (x *securing) resumeOrStart() (err error) {
 	}
 	if p.Secure.SecuredBy != "" && !x.DryRun {
 		if x.m, x.raw, err = cli.Get(x.Session, op.GetMigration(p.Secure.SecuredBy)); err == nil && len(x.newApps(append(p.Secure.Roles, x.m.Secure.Roles...))) > 0 {
-			return fault.New(fault.Refused, "nothing-to-do", "the cluster is secured, so --app adds no role").Do("see `csm db --help`")
+			return fault.New(fault.Refused, "nothing-to-do", "all stages are done, so --app adds no role").Do("see `csm db --help`")
 		}
 		return err
 	}

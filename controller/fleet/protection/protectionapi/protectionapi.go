@@ -14,12 +14,13 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
+	"github.com/cassandra-security-manager/csm/internal/listener"
 )
 
 var permissions = rest.Permissions{
 	"protection:get":    rest.Readers,
 	"protection:repair": rest.Operator,
-	"protection:keep protection:lower protection:prove": rest.SecurityOfficer | rest.Operator,
+	"protection:keep protection:lower protection:prove protection:accept": rest.SecurityOfficer | rest.Operator,
 }
 
 type service struct {
@@ -34,7 +35,7 @@ const clustersWithNodes = `SELECT name FROM clusters c WHERE EXISTS (SELECT 1 FR
 func Feature(env feature.Env) feature.Feature {
 	s := service{env, &watched.Cache[health.Condition]{Store: env.Store}}
 	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes, Conditions: s.conditions,
-		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested}, Collect: s.collect}}}
+		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested, ports}, Collect: s.collect}}}
 }
 
 func (s service) clusters(ctx context.Context) ([]protection.Cluster, error) {
@@ -76,11 +77,33 @@ var (
 	lost   = feature.Desc("csm_protection_lost", "1 if a node runs without a required protection.", "cluster", "protection")
 	tested = feature.Desc("csm_protection_tested_timestamp_seconds",
 		"The oldest of the nodes' last attempts on a required protection; absent unless all passed.", "cluster", "protection")
+	ports = feature.Desc("csm_protection_ports",
+		"Ports on the nodes of a secured cluster that are open without a login, unknown, or accepted.", "cluster", "state")
 )
+
+func collectPorts(to chan<- prometheus.Metric, c protection.Cluster) {
+	const accepted = "accepted"
+
+	counts := map[string]int{}
+	for _, p := range c.Ports() {
+		switch {
+		case p.File != "":
+		case p.Accepted:
+			counts[accepted] += len(p.Nodes)
+		default:
+			counts[p.Access] += len(p.Nodes)
+		}
+	}
+
+	for _, state := range []string{string(listener.Open), string(listener.Unknown), accepted} {
+		feature.Gauge(to, ports, float64(counts[state]), c.Name, state)
+	}
+}
 
 func (s service) collect(ctx context.Context, to chan<- prometheus.Metric) error {
 	all, err := s.clusters(ctx)
 	for _, c := range all {
+		collectPorts(to, c)
 		for _, p := range c.Protections() {
 			switch {
 			case p.Required && p.State == "on":

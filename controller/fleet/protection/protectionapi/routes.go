@@ -30,6 +30,18 @@ type ProtectionsToLower struct {
 	Reason string   `json:"reason" minLength:"1" maxLength:"1024"`
 }
 
+// PortToAccept is the body of acceptPort.
+type PortToAccept struct {
+	Port   int    `json:"port" minimum:"1" maximum:"65535" example:"8778"`
+	Reason string `json:"reason" minLength:"1" maxLength:"1024"`
+}
+
+// PortToWithdraw is the body of withdrawPort.
+type PortToWithdraw struct {
+	Port   int    `json:"port" minimum:"1" maximum:"65535" example:"8778"`
+	Reason string `json:"reason,omitempty" maxLength:"1024"`
+}
+
 type answer = rest.Body[protection.ClusterProtections]
 
 type request struct {
@@ -82,6 +94,46 @@ func (s service) routes(a *rest.API) {
 		func(ctx context.Context, in *request) (*answer, error) {
 			return s.propose(ctx, in.Name(), "", &clusterv1.ProveProtections{Cluster: in.Name()})
 		})
+
+	rest.Handle(a, operation("acceptPort", http.MethodPost, ":acceptPort", "Accept an open or unexamined port; no node changes"),
+		"protection:accept", s.accept)
+	a.Dangerous(rest.Danger{Verb: "accept a port of", Describe: s.describeAcceptance,
+		Effects: []string{"no node changes, but CSM no longer raises a condition for this port on any node"}}, "acceptPort")
+
+	rest.Handle(a, operation("withdrawPort", http.MethodPost, ":withdrawPort", "Withdraw the acceptance of a port"), "protection:accept",
+		func(ctx context.Context, in *requestWith[PortToWithdraw]) (*answer, error) {
+			return s.propose(ctx, in.Name(), in.Body.Reason, &clusterv1.AcceptPort{Cluster: in.Name(), Port: uint32(in.Body.Port), Withdraw: true})
+		})
+}
+
+func (s service) accept(ctx context.Context, in *requestWith[PortToAccept]) (*answer, error) {
+	c, err := s.read(ctx, in.Name())
+	if err != nil {
+		return nil, err
+	}
+
+	command, _, err := c.Acceptance(in.Body.Port)
+	if err != nil {
+		return nil, err
+	}
+	return s.propose(ctx, in.Name(), in.Body.Reason, command)
+}
+
+func (s service) describeAcceptance(ctx context.Context, call *rest.Call, p *plan.Plan) error {
+	c, err := s.read(ctx, call.Name)
+	if err != nil {
+		return err
+	}
+	_, reports, err := c.Acceptance(rest.BodyOf[PortToAccept](call).Port)
+	if err != nil {
+		return err
+	}
+
+	for _, report := range reports {
+		p.Add("%s", report)
+	}
+	p.Version = strings.Join(reports, "\n")
+	return nil
 }
 
 func (s service) describeLowering(ctx context.Context, call *rest.Call, p *plan.Plan) error {

@@ -26,7 +26,7 @@ const (
 // Command is the noun protection.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("protection", "Keep a secured cluster secured", listCommand(a), proveCommand(a), repairCommand(a), keepCommand(a),
-		lowerCommand(a))
+		lowerCommand(a), acceptCommand(a))
 	c.Example = "  csm protection list prod-eu\n  csm protection repair prod-eu"
 	return c
 }
@@ -70,6 +70,30 @@ func lowerCommand(a *cli.App) *cobra.Command {
 	})
 }
 
+func acceptCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{Use: "accept", Short: "Accept a port that is open without a login, or that CSM cannot examine",
+		Long: "No node changes. CSM still names the port, but raises no condition for it on any node of the cluster.\n" +
+			"It does so again if another service takes the port, or an unexamined one turns out to give control.",
+		Example: "  csm protection accept prod-eu --port 8778 --reason 'only the monitoring network reaches it'\n" +
+			"  csm protection accept prod-eu --port 8778 --withdraw"}
+	port := c.Flags().Uint16("port", 0, "a port that csm protection list shows")
+	withdraw := c.Flags().Bool("withdraw", false, "withdraw an earlier acceptance")
+
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		if *port == 0 {
+			return fault.New(fault.Invalid, "usage", "name a port with --port").Do("see `csm protection list %s`", resource.Last(cluster))
+		}
+		if *withdraw {
+			return cli.PrintSend(s, op.WithdrawPort(cluster, api.PortToWithdraw{Port: int(*port), Reason: s.Reason}), view)
+		}
+
+		if err := s.NeedReason(); err != nil {
+			return err
+		}
+		return cli.PrintConfirmed(s, op.AcceptPort(cluster, api.PortToAccept{Port: int(*port), Reason: s.Reason}), view)
+	})
+}
+
 func proveCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "prove", Short: "Try each required protection on every node now",
 		Long:    "Exit codes: 0 all passed, 3 one is lost or could not be tried, or a file is weaker, 9 an agent did not answer in time.",
@@ -93,7 +117,7 @@ func Prove(s *cli.Session, cluster string) (api.ClusterProtections, json.RawMess
 // Lost returns an error if a node runs without a required protection, or would after a restart.
 func Lost(p api.ClusterProtections) error {
 	for _, c := range p.Conditions {
-		if c.Severity == "error" {
+		if c.Severity == "error" && !c.Advice {
 			return fault.New(fault.Refused, "protection-lost", "%s is not secured: %s", resource.Last(p.Cluster), c.Message).Do("%s", c.Remedy)
 		}
 	}

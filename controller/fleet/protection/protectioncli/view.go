@@ -32,9 +32,20 @@ func view(s *cli.Session, p api.ClusterProtections) ui.View {
 	}
 
 	if id := resource.Last(p.Cluster); !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Required }) {
-		return ui.View{Table: t, Note: "`csm cluster secure " + id + "` turns them on. `csm protection keep " + id + "` requires those that are on."}
+		return ui.View{Table: t, Note: portNotes(p) +
+			"`csm cluster secure " + id + "` turns them on. `csm protection keep " + id + "` requires those that are on."}
 	}
 	return ui.View{Table: t, Note: strings.TrimSpace(doorNotes(p) + notes(s, p))}
+}
+
+// portNotes names the ports that are open or unknown in a cluster without protections.
+func portNotes(p api.ClusterProtections) (text string) {
+	for _, d := range p.OpenDoors {
+		if !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Name == d.Name }) {
+			text += ui.OneLine("Open: "+d.Message+"; "+d.Remedy) + "\n"
+		}
+	}
+	return text
 }
 
 // doorNotes shows the key exchange of the ports, and the open doors that no condition reports.
@@ -48,7 +59,11 @@ func doorNotes(p api.ClusterProtections) (text string) {
 	}
 
 	for _, d := range p.OpenDoors {
-		if !slices.ContainsFunc(p.Protections, func(x api.Protection) bool { return x.Name == d.Name && x.Required }) {
+		isRequired := func(x api.Protection) bool { return x.Name == d.Name && x.Required }
+		hasCondition := func(x api.ClusterPort) bool {
+			return fmt.Sprint("port-", x.Port) == d.Name && !x.Accepted && x.Access != "read-only"
+		}
+		if !slices.ContainsFunc(p.Protections, isRequired) && !slices.ContainsFunc(p.Ports, hasCondition) {
 			text += ui.OneLine("Still open: "+d.Message+"; "+d.Remedy) + "\n"
 		}
 	}

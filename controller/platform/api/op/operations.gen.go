@@ -1865,6 +1865,11 @@ func GetSecuredSettings(name string) Request[api.SecuredSettings] {
 	return request[api.SecuredSettings]("GET", named(name, "/securedSettings", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// AcceptPort: Accept an open or unexamined port; no node changes.
+func AcceptPort(name string, body api.PortToAccept) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":acceptPort", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
 // AskClusterHealth: Let every agent of the cluster check its ring and clients now.
 func AskClusterHealth(name string) Request[api.Asked] {
 	return request[api.Asked]("POST", named(name, ":askHealth", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
@@ -1938,6 +1943,11 @@ func UnfreezeCluster(name string, body api.Why) Request[api.Cluster] {
 // UpdateCluster: Change the Cassandra name or the region of a cluster.
 func UpdateCluster(name string, body api.ClusterChange) Request[api.Cluster] {
 	return request[api.Cluster]("POST", named(name, ":update", "tenants/{tenant}/clusters/{cluster}"), body, nil)
+}
+
+// WithdrawPort: Withdraw the acceptance of a port.
+func WithdrawPort(name string, body api.PortToWithdraw) Request[api.ClusterProtections] {
+	return request[api.ClusterProtections]("POST", named(name, ":withdrawPort", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
 // ListComplianceProfiles: List the built-in profiles and the tenant's own.

@@ -1789,6 +1789,11 @@ func (m Methods) GetSecuredSettings(ctx context.Context, tenant, cluster string,
 	return callJSON[SecuredSettings](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/securedSettings", tenant, cluster), nil, opts)
 }
 
+// AcceptPort: Accept an open or unexamined port; no node changes.
+func (m Methods) AcceptPort(ctx context.Context, tenant, cluster string, body PortToAccept, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:acceptPort", tenant, cluster), body, opts)
+}
+
 // AskClusterHealth: Let every agent of the cluster check its ring and clients now.
 func (m Methods) AskClusterHealth(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Asked, error) {
 	return callJSON[Asked](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:askHealth", tenant, cluster), nil, opts)
@@ -1862,6 +1867,11 @@ func (m Methods) UnfreezeCluster(ctx context.Context, tenant, cluster string, bo
 // UpdateCluster: Change the Cassandra name or the region of a cluster.
 func (m Methods) UpdateCluster(ctx context.Context, tenant, cluster string, body ClusterChange, opts ...option.Option) (*Cluster, error) {
 	return callJSON[Cluster](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:update", tenant, cluster), body, opts)
+}
+
+// WithdrawPort: Withdraw the acceptance of a port.
+func (m Methods) WithdrawPort(ctx context.Context, tenant, cluster string, body PortToWithdraw, opts ...option.Option) (*ClusterProtections, error) {
+	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:withdrawPort", tenant, cluster), body, opts)
 }
 
 // ListComplianceProfiles: List the built-in profiles and the tenant's own.

@@ -27,6 +27,15 @@ type AbortRolloutRequest struct {
 	Reason string `json:"reason"`
 }
 
+type AcceptedPort struct {
+	Actor    string    `json:"actor"`
+	Open     bool      `json:"open"` // it gave control without a login then
+	Port     int64     `json:"port"`
+	Reason   string    `json:"reason"`
+	Services []string  `json:"services"` // what served it then; an empty text is an unknown service
+	Time     time.Time `json:"time"`
+}
+
 type AccessCheck struct {
 	Name       string `json:"name"` // full name of a resource, a collection or a scope
 	Permission string `json:"permission"`
@@ -902,19 +911,32 @@ type ClusterChange struct {
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
 }
 
+type ClusterPort struct {
+	Accepted bool     `json:"accepted"`      // an operator has accepted it, so it raises no condition
+	Access   string   `json:"access"`        // what a client without a login gets: open, unknown, read-only, guarded, main or local
+	File     string   `json:"file,omitzero"` // the port is not open yet; this file opens it at the next start
+	Message  string   `json:"message"`
+	Nodes    []string `json:"nodes"`
+	Port     int64    `json:"port"`             // 0 if the option that would open it gives no number
+	Remedy   string   `json:"remedy,omitzero"`  // what to change on the nodes; absent if the port needs no attention
+	Service  string   `json:"service,omitzero"` // absent if it is not known
+}
+
 type ClusterProtections struct {
-	Actor        string        `json:"actor,omitzero"`
-	Cluster      string        `json:"cluster"`
-	Conditions   []Condition   `json:"conditions"` // what differs, with its remedy
-	DeclareTime  time.Time     `json:"declareTime,omitzero"`
-	KeyExchanges []KeyExchange `json:"keyExchanges"`
-	Nodes        int64         `json:"nodes"`
-	OpenDoors    []OpenDoor    `json:"openDoors"` // what stays open in an otherwise secured cluster
-	Protections  []Protection  `json:"protections"`
-	Proving      []string      `json:"proving"` // running nodes that have yet to answer the newest prove
-	Reason       string        `json:"reason,omitzero"`
-	Repairing    []string      `json:"repairing"` // connected nodes that have yet to answer the newest repair
-	WeakerFiles  []WeakerFile  `json:"weakerFiles"`
+	AcceptedPorts []AcceptedPort `json:"acceptedPorts,omitzero"`
+	Actor         string         `json:"actor,omitzero"`
+	Cluster       string         `json:"cluster"`
+	Conditions    []Condition    `json:"conditions"` // what differs, with its remedy
+	DeclareTime   time.Time      `json:"declareTime,omitzero"`
+	KeyExchanges  []KeyExchange  `json:"keyExchanges"`
+	Nodes         int64          `json:"nodes"`
+	OpenDoors     []OpenDoor     `json:"openDoors"`      // what stays open in an otherwise secured cluster
+	Ports         []ClusterPort  `json:"ports,omitzero"` // the ports that the agents have listed, the worst first
+	Protections   []Protection   `json:"protections"`
+	Proving       []string       `json:"proving"` // running nodes that have yet to answer the newest prove
+	Reason        string         `json:"reason,omitzero"`
+	Repairing     []string       `json:"repairing"` // connected nodes that have yet to answer the newest repair
+	WeakerFiles   []WeakerFile   `json:"weakerFiles"`
 }
 
 type ClusterSummary struct {
@@ -2794,6 +2816,16 @@ type Port struct {
 	Address string `json:"address"`
 	Kind    string `json:"kind"` // (known values: internode, cql)
 	Port    int64  `json:"port"`
+}
+
+type PortToAccept struct {
+	Port   int64  `json:"port"`
+	Reason string `json:"reason"`
+}
+
+type PortToWithdraw struct {
+	Port   int64   `json:"port"`
+	Reason *string `json:"reason,omitzero"`
 }
 
 type ProbeAnswer struct {

@@ -37,6 +37,7 @@ export function Protection({ cluster, nodes, idle }: { cluster: string; nodes: S
       actions={
         <>
           {data && <ProtectionActions status={data} />}
+          {data && <PortActions status={data} />}
           {idle && <StartMigration cluster={cluster} small />}
           {idle && <Secure cluster={cluster} />}
         </>
@@ -131,6 +132,42 @@ function ProtectionActions({
           ['--reason', reason],
         ]}
         doneText="Lowered"
+      />
+    </>
+  )
+}
+
+function PortActions({ status: { cluster, ports, acceptedPorts } }: { status: Schemas['ClusterProtections'] }) {
+  const reported = ports?.filter(({ port, access, accepted }) => port && !accepted && /^(open|unknown)$/.test(access))
+  const open = [...new Set(reported?.map(({ port }) => String(port)))]
+  const accepted = acceptedPorts?.map(({ port }) => String(port)) ?? []
+  const id = lastId(cluster)
+  return (
+    <>
+      <Action
+        operation={api.acceptPort}
+        name={cluster}
+        label="Accept a port"
+        title={`Accept a port of ${id}`}
+        small
+        danger
+        hidden={open.length === 0}
+        fields={[{ key: 'port', label: 'Port', choices: open, required: true }, reasonField]}
+        body={({ port, reason = '' }) => ({ port: Number(port), reason })}
+        command={({ port, reason }) => ['protection', 'accept', id, ['--port', port], ['--reason', reason]]}
+        doneText="Accepted"
+      />
+      <Action
+        operation={api.withdrawPort}
+        name={cluster}
+        label="Withdraw a port"
+        description="CSM reports the port again while it is open or unexamined."
+        small
+        hidden={accepted.length === 0}
+        fields={[{ key: 'port', label: 'Port', choices: accepted, required: true }]}
+        body={({ port }) => ({ port: Number(port) })}
+        command={({ port }) => ['protection', 'accept', id, ['--port', port], '--withdraw']}
+        doneText="Withdrawn"
       />
     </>
   )

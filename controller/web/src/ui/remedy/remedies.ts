@@ -20,6 +20,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['cluster secure', 'Secure the cluster', api.secureMigration, 'cluster'],
   ['protection repair', 'Repair the files', api.repairProtections, 'cluster'],
   ['protection keep', 'Keep the protections', api.keepProtections, 'cluster'],
+  ['protection accept', 'Accept the port', api.acceptPort, 'cluster'],
   ['protection prove', 'Try now', api.proveProtections, 'cluster'],
   ['cluster join-command', 'Add nodes', api.createJoinToken, 'cluster'],
   ['cluster unfreeze', 'Unfreeze the cluster', api.unfreezeCluster, 'cluster'],
