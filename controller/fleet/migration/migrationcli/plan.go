@@ -181,10 +181,11 @@ func startCommand(a *cli.App) *cobra.Command {
 		case err != nil || blockedError(p) != nil:
 			return cmp.Or(err, blockedError(p))
 		case s.Plan == "":
-			return fault.New(fault.Refused, "plan-needed", "a migration needs the hash of its plan").Do("see `csm migration plan`")
+			return fault.New(fault.Refused, "plan-needed", "a migration needs the hash of its plan").
+				Do("see `csm migration plan -c %s`", resource.Last(p.Cluster))
 		case len(s.Plan) < 12 || !strings.HasPrefix(p.PlanHash, s.Plan):
 			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).
-				Do("check it again with `csm migration plan`")
+				Do("check it again with `csm migration plan -c %s`", resource.Last(p.Cluster))
 		}
 		m, raw, err := cli.Send(s, op.StartMigration(p.Cluster, api.MigrationStart{PlanHash: p.PlanHash, Reason: s.Reason,
 			Goal: r.Goal, Quiet: r.Quiet, VerifyEndpoints: r.VerifyEndpoints, ByRack: r.ByRack, Windows: r.Windows}))

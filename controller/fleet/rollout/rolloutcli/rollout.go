@@ -172,10 +172,10 @@ func rolloutStart(a *cli.App) *cobra.Command {
 		switch {
 		case s.Plan == "":
 			return fault.New(fault.Refused, "plan-needed", "a rollout needs the hash of its plan").
-				Do("check it with `csm rollout plan`, then %s", again(c, cluster, "HASH"))
+				Do("check it with `csm rollout plan -c %s`, then %s", resource.Last(cluster), again(c, cluster, "HASH"))
 		case len(s.Plan) < 12 || !strings.HasPrefix(p.PlanHash, s.Plan):
 			return fault.New(fault.Stale, "plan-hash", "the plan %s is not what would be done now (%s)", s.Plan, p.PlanHash[:16]).
-				Do("check it again with `csm rollout plan`")
+				Do("check it again with `csm rollout plan -c %s`", resource.Last(cluster))
 		}
 		r, raw, err := cli.Send(s, op.StartRollout(cluster, api.RolloutStart{PlanHash: p.PlanHash, Reason: s.Reason, Kind: f.Kind,
 			Nodes: f.Nodes, Width: f.Width, Canary: f.Canary, Bake: f.Bake, MaxUnavailable: f.MaxUnavailable,
