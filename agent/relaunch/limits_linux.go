@@ -1,19 +1,17 @@
 package relaunch
 
 import (
-	"fmt"
-	"os"
-	"regexp"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 )
 
 // resources are the limits that Cassandra's manual has an operator raise.
 var resources = []int{unix.RLIMIT_NOFILE, unix.RLIMIT_NPROC, unix.RLIMIT_MEMLOCK, unix.RLIMIT_AS}
-
-var umaskLine = regexp.MustCompile(`\nUmask:\t([0-7]+)\n`)
 
 // limits are what a process has inherited from the shell or init script that started it. They lack what could not be read.
 type limits struct {
@@ -31,10 +29,7 @@ func limitsOf(pid int) limits {
 		}
 	}
 
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // the process may have ended
-	if found := umaskLine.FindSubmatch(status); found != nil {
-		l.Umask = string(found[1])
-	}
+	l.Umask = strings.Join(procfs.Host.Process(pid).Status()["Umask"], "")
 	return l
 }
 
