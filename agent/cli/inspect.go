@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/node"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -41,6 +42,8 @@ type inspection struct {
 	Findings    []cassandra.Finding `json:"findings"`
 	// Report is what the controllers would say of this node alone.
 	Report readiness.NodeReport `json:"report"`
+	// Safety is the verdict on its files. They can show a weakness, but not that there is none.
+	Safety safety.Verdict `json:"safety"`
 }
 
 type inspectedStore struct {
@@ -83,7 +86,7 @@ func inspectCommand() *cobra.Command {
 					return err
 				}
 				x := inspect(cmd, inst, g)
-				if x.Report, err = report(cmd.Context(), conf, in, inst, g.Now()); err != nil {
+				if x.Report, x.Safety, err = report(cmd.Context(), conf, in, inst, g.Now()); err != nil {
 					return err
 				}
 				bad += x.wrong()
@@ -255,4 +258,5 @@ func (x inspection) write(b *strings.Builder) {
 	for _, u := range x.Report.Unseen {
 		fmt.Fprintf(b, "unseen   %s: %s\n", u.What, u.Why)
 	}
+	fmt.Fprintf(b, "\n%s\n", x.Safety.Text)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/scan"
@@ -18,11 +19,11 @@ import (
 
 // report rates this node alone, with the same facts and wording that the controllers use for a whole ring.
 func report(ctx context.Context, conf config.Config, in config.Instance, inst *cassandra.Instance,
-	now time.Time) (readiness.NodeReport, error) {
+	now time.Time) (readiness.NodeReport, safety.Verdict, error) {
 	installer, err := install.New(install.Options{StateDir: filepath.Join(conf.Folder(in), "install"), Hold: conf.HoldFile,
 		Reloader: noReload{}, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
-		return readiness.NodeReport{}, err
+		return readiness.NodeReport{}, safety.Verdict{}, err
 	}
 	n := readiness.Node{Name: in.StateName(), Scanned: true, Agent: &agentv1.AgentFacts{Mode: conf.AgentMode()},
 		Instance: inst.Facts(!node.Detect(ctx, inst).Down()), File: inst.Security.Proto()}
@@ -33,7 +34,7 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 	n.Instance.Findings = append(n.Instance.Findings, node.PasswordFindings(installer, inst)...)
 	found, err := scan.Files(ctx, node.ScanRoots(conf, in, inst), node.ScanOptions(conf, inst, now))
 	if err != nil {
-		return readiness.NodeReport{}, err
+		return readiness.NodeReport{}, safety.Verdict{}, err
 	}
 	for _, f := range found.Found {
 		if p, err := readiness.Parse(f.DER); err == nil {
@@ -51,5 +52,7 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 			}
 		}
 	}
-	return readiness.Judge([]readiness.Node{n}, now).Nodes[0], nil
+
+	verdict, _ := safety.Cluster{Name: "This node", Nodes: []safety.Node{safety.OfNode(n.Instance, now)}}.Judge()
+	return readiness.Judge([]readiness.Node{n}, now).Nodes[0], verdict, nil
 }

@@ -41,7 +41,7 @@ var commandTypes = []commandType{
 
 	plain(&v1.CreateCluster{}, "cluster.create", info, "A cluster was created."),
 	plain(&v1.OnboardCluster{}, "cluster.onboard", low, "CSM began to manage a cluster."),
-	plain(&v1.ReleaseCluster{}, "cluster.release", low, "CSM stopped managing a cluster."),
+	plain(&v1.ReleaseCluster{}, "cluster.release", low, ""), // trust.Released replaces it
 	plain(&v1.Forget{}, "resource.forget", low, "A removed node or an empty cluster was deleted."),
 	plain(&v1.SetFreeze{}, "freeze.set", medium, "The system, a tenant or a cluster was frozen or unfrozen."),
 	plain(&v1.AlarmFreeze{}, "freeze.alarm", medium, "A freeze holds back renewals that are due."),

@@ -6,6 +6,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -93,6 +94,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 		return err
 	}
 	if err := deleteRows(a, []string{"trust_anchors", "withdrawn_anchors"}, "trust_domain", trustDomain); err != nil {
+		return err
+	}
+	if err := reopening.Forget(a, name); err != nil {
 		return err
 	}
 	if err := protection.Forget(a, name); err != nil {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 )
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
@@ -20,6 +22,7 @@ type Outline struct {
 	// Stores and Frozen are empty if the cluster was released or the agent revoked, because no agent reports them any more.
 	Stores []StoreOutline
 	Frozen *freeze.Freeze
+	Safety safety.Node
 }
 
 // StoreOutline is the part of a Store that a diagnosis needs.
@@ -31,7 +34,7 @@ type StoreOutline struct {
 // expectsAgent is false once the cluster is released or the agent is revoked.
 func (n Node) expectsAgent() bool { return n.lifecycle.Released == 0 && n.State != record.Revoked }
 
-func outlineOf(n Node) Outline {
+func outlineOf(n Node, now time.Time) Outline {
 	o := Outline{Name: n.Name, Liveness: n.Liveness, Connected: n.Agent.Connected, Running: n.Instance.Running, Conditions: n.Conditions}
 	if !n.expectsAgent() {
 		o.Removed = n.State == record.Revoked
@@ -41,6 +44,9 @@ func outlineOf(n Node) Outline {
 		o.Stores = append(o.Stores, StoreOutline{s.Name, s.State, s.times()})
 	}
 	o.Frozen = n.Frozen
+	if n.Instance.Running || n.Instance.HostID != "" { // the files of a new node change before its first start
+		o.Safety = safety.OfNode(n.reported, now)
+	}
 	return o
 }
 

@@ -208,7 +208,7 @@ func scanNodeView(r state.Scanner) (n Node, err error) {
 	if err := proto.Unmarshal(instance, &c); err != nil {
 		return n, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", n.Name)
 	}
-	n.migration = c.Migration
+	n.reported = &c
 	n.Agent.Version, n.Agent.Protocol, n.Agent.OS, n.Agent.Arch, n.Agent.Mode, n.Agent.Hold = a.Version, a.Protocol, a.Os, a.Arch, record.ModeName(a.Mode), a.Hold
 	n.Agent.Region, n.Agent.RegionSource, n.Agent.chooses = a.GetChoice().GetRegion(), a.GetChoice().GetSource(), a.Choice != nil
 	n.Instance = Instance{ClusterName: c.ClusterName, HostID: c.HostId, ConfigPath: c.ConfigPath,

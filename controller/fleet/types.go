@@ -77,7 +77,7 @@ type Node struct {
 	UpdateTime time.Time `json:"updateTime"`
 	Revision   uint64    `json:"revision"`
 
-	migration *agentv1.MigrationFacts
+	reported  *agentv1.InstanceFacts
 	lifecycle trust.Lifecycle
 	// last is the newest move, if it ended without success. failures is the number of recent failed moves of its store.
 	last     *Move

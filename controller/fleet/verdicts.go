@@ -45,7 +45,7 @@ type verdict struct {
 }
 
 func verdictOf(n Node, now time.Time) *verdict {
-	v := &verdict{Outline: outlineOf(n), orphaned: n.Agent.orphaned, made: now}
+	v := &verdict{Outline: outlineOf(n, now), orphaned: n.Agent.orphaned, made: now}
 	if n.expectsAgent() {
 		v.version = n.Agent.Version
 	}

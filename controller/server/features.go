@@ -39,6 +39,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectionapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/push"
+	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
+	"github.com/cassandra-security-manager/csm/controller/fleet/reopening/reopeningapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
@@ -112,6 +114,7 @@ var features = []struct {
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env) }},
+	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
 	{grace.Module(), nil},
 	{trustrule.Module(), func(s Services) feature.Feature { return trustruleapi.Feature(s.Env, s.Logins) }}, // before logins

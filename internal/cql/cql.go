@@ -53,6 +53,8 @@ type Conn struct {
 	stream uint16
 	// unpaged is set once the node has refused a page.
 	unpaged bool
+	// queryBytesLeft is what the running query may still read.
+	queryBytesLeft int
 	// Authenticator is the class that asked for a login; empty when none did.
 	Authenticator string
 	// Leaf is the node's certificate in DER; nil for plaintext.

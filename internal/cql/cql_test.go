@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"testing"
 	"time"
 
@@ -207,5 +208,19 @@ func TestAGuardrailOnPagesIsViolatedOnlyOnce(t *testing.T) {
 	}
 	if got := len(s.Asked()); got != 3 {
 		t.Errorf("got %d queries, want 3", got)
+	}
+}
+
+func TestLargePagesEndAQueryBeforeItsLimitOfRows(t *testing.T) {
+	large := slices.Repeat([][][]byte{{make([]byte, 1<<20)}}, 100)
+	c, err := open(t, &cqltest.Server{PageSize: 1, Answer: func(string, uint16) cqltest.Answer {
+		return cqltest.Answer{Columns: oneColumn, Rows: large}
+	}}, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, _, err := c.Query(t.Context(), "SELECT", cql.One, 1000); !errors.Is(err, cql.ErrTooLarge) {
+		t.Errorf("got %v, want %v", err, cql.ErrTooLarge)
 	}
 }

@@ -33,12 +33,20 @@ const noPages = -1
 // maxDepth bounds types within types.
 const maxDepth = 8
 
+// A query may hold bytesPerRow for each row that its caller allows, and at most maxQueryBytes. A value costs valueOverhead beside
+// its bytes, so that a server cannot fill the memory with empty ones.
+const bytesPerRow, maxQueryBytes, valueOverhead = 2 << 10, 96 << 20, 48
+
+// ErrTooLarge means that the pages of a query exceed its share of memory.
+var ErrTooLarge = errors.New("the answer is too large")
+
 // Query reads up to limit rows of a SELECT. more is true if there were more. The connection stays usable after an error
 // for which Answered is true.
 func (c *Conn) Query(ctx context.Context, statement string, level Consistency, limit int) (rows []Row, more bool, err error) {
 	stop := c.bound(ctx)
 	defer stop()
 	var state []byte
+	c.queryBytesLeft = min(2*maxAnswer+min(limit, maxQueryBytes/bytesPerRow)*bytesPerRow, maxQueryBytes)
 	for {
 		page, next, err := c.allowedPage(statement, level, state, min(pageRows, limit-len(rows)+1))
 		if err != nil {
@@ -90,7 +98,16 @@ func (c *Conn) page(statement string, level Consistency, state []byte, size int)
 	if op != opResult {
 		return nil, nil, fmt.Errorf("QUERY was answered by opcode %#02x", op)
 	}
-	return parseRows(answer)
+
+	rows, next, err := parseRows(answer)
+	c.queryBytesLeft -= len(answer)
+	for _, row := range rows {
+		c.queryBytesLeft -= len(row) * valueOverhead
+	}
+	if c.queryBytesLeft < 0 {
+		return nil, nil, ErrTooLarge
+	}
+	return rows, next, err
 }
 
 // Row maps column names to undecoded values.

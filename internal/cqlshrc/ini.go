@@ -26,6 +26,39 @@ var connectionKeys = strings.Fields("hostname port username password credentials
 // section holds values by their keys in lower case.
 type section map[string]string
 
+// maxReferences bounds the references that one value may resolve, because they can form a cycle.
+const maxReferences = 10
+
+var reference = regexp.MustCompile(`%%|%\([^)]+\)s`)
+
+// expanded returns a copy in which %% is % and %(key)s is the value of that key, as in configparser's BasicInterpolation.
+// cqlsh reads some passwords raw. A lone %, which it cannot read, stays.
+func (s section) expanded(raw ...string) section {
+	out := section{}
+	for key, value := range s {
+		if !slices.Contains(raw, key) {
+			value = s.expand(value, new(maxReferences))
+		}
+		out[key] = value
+	}
+	return out
+}
+
+func (s section) expand(value string, referencesLeft *int) string {
+	return reference.ReplaceAllStringFunc(value, func(match string) string {
+		if match == "%%" {
+			return "%"
+		}
+
+		other, exists := s[strings.ToLower(match[2:len(match)-2])]
+		if !exists || *referencesLeft == 0 {
+			return match
+		}
+		*referencesLeft--
+		return s.expand(other, referencesLeft)
+	})
+}
+
 func invalid(place, problem, remedy string) error {
 	return fault.New(fault.Invalid, "bad-cqlshrc", "%s: %s", place, problem).Do("%s", remedy)
 }

@@ -44,13 +44,19 @@ type prober struct {
 // Probe examines a port. It returns the error of Dial if the first connection fails, and no other error.
 func Probe(ctx context.Context, t Target) (Result, error) {
 	p := &prober{Target: t, Result: Result{Service: t.Service, Encryption: Unknown}}
-	var speaksTLS bool
+	var speaksTLS, answered bool
 	var failure error
-	if err := p.connect(ctx, func(c *conn) { speaksTLS, failure = p.handshake(c) }); err != nil {
+	first := func(c *conn) {
+		speaksTLS, failure = p.handshake(c)
+		answered = c.received > 0
+	}
+	if err := p.connect(ctx, first); err != nil {
 		return Result{}, err
 	}
 	cassandra := p.Result.Service == CQL || p.Result.Service == Internode
 	switch {
+	case !speaksTLS && answered && t.Service == Internode:
+		// Cassandra closes such a connection in silence, so this is another program.
 	case !speaksTLS:
 		p.tryPlaintext(ctx)
 	case p.version == 0:

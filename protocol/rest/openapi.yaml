@@ -4149,6 +4149,42 @@ components:
           type: string
           x-csm-zero-differs: true
       type: object
+    ClusterExpiries:
+      additionalProperties: false
+      properties:
+        expiries:
+          description: the first to expire comes first
+          items:
+            $ref: '#/components/schemas/ClusterExpiry'
+          type:
+            - array
+            - "null"
+      required:
+        - expiries
+      type: object
+    ClusterExpiry:
+      additionalProperties: false
+      properties:
+        kind:
+          enum:
+            - root
+            - intermediate
+            - issuing
+            - peer
+            - bundle
+          type: string
+        name:
+          examples:
+            - tenants/default/bundles/orders
+          type: string
+        notAfter:
+          format: date-time
+          type: string
+      required:
+        - kind
+        - name
+        - notAfter
+      type: object
     ClusterProtections:
       additionalProperties: false
       properties:
@@ -4224,6 +4260,13 @@ components:
     ClusterSummary:
       additionalProperties: false
       properties:
+        authorities:
+          description: the CAs of the verified certificates; only if the request names the cluster
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         cluster:
           type: string
         findings:
@@ -4264,6 +4307,9 @@ components:
           description: nodes whose Cassandra is known to run
           format: int64
           type: integer
+        safety:
+          $ref: '#/components/schemas/SafetyVerdict'
+          description: absent if the cluster has no nodes, or was released
         status:
           description: the first that applies
           enum:
@@ -5856,6 +5902,17 @@ components:
         - disabled
         - groups
       type: object
+    Dismissal:
+      additionalProperties: false
+      properties:
+        cluster:
+          type: string
+        notice:
+          description: the message that was dismissed; absent if there was none
+          type: string
+      required:
+        - cluster
+      type: object
     DoctorFinding:
       additionalProperties: false
       properties:
@@ -6392,7 +6449,7 @@ components:
       additionalProperties: false
       properties:
         applications:
-          description: other certificates that are not revoked, without CAs
+          description: other certificates that are not revoked, without CAs and CSM's own
           examples:
             - 3
           format: int64
@@ -16980,6 +17037,38 @@ components:
       required:
         - address
         - keys
+      type: object
+    SafetyVerdict:
+      additionalProperties: false
+      properties:
+        failed:
+          description: IDs of the compliance rules that are not met, worst first
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        level:
+          enum:
+            - not-safe
+            - at-risk
+            - unknown
+            - no-serious-problem
+          type: string
+        text:
+          examples:
+            - 'prod is at risk: a node accepts plaintext CQL.'
+          type: string
+        unknown:
+          description: what CSM cannot tell
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - level
+        - text
       type: object
     Scan:
       additionalProperties: false
@@ -34447,6 +34536,41 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:plan
+  /v1/tenants/{tenant}/clusters/{cluster}/expiries:
+    get:
+      operationId: getClusterExpiries
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ClusterExpiries'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get when the CAs and bundles of a cluster expire
+      tags:
+        - clusters
+      x-csm-permission: cluster:get
   /v1/tenants/{tenant}/clusters/{cluster}/gateways:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -37997,6 +38121,59 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:checkReadiness
+  /v1/tenants/{tenant}/clusters/{cluster}:dismissReopenings:
+    post:
+      operationId: dismissReopenings
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/Why'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Dismissal'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Dismiss the notice that a cluster ran without required protections
+      tags:
+        - protections
+      x-csm-permission: protection:dismiss
   /v1/tenants/{tenant}/clusters/{cluster}:forget:
     post:
       operationId: forgetCluster

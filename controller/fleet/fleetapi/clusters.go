@@ -145,7 +145,33 @@ func (s *api) clusters() {
 		func(ctx context.Context, name string, w rest.Why) error {
 			return s.Fleet.Release(ctx, name, w.Reason, rest.Actor(ctx))
 		})
+	s.clusterExpiries()
 	s.joinTokens()
+}
+
+// ClusterExpiries is what the next owner of a cluster must renew, beside the certificates of its nodes.
+type ClusterExpiries struct {
+	Expiries []fleet.ClusterExpiry `json:"expiries" doc:"the first to expire comes first"`
+}
+
+func (s *api) clusterExpiries() {
+	rest.Handle(s.API, huma.Operation{OperationID: "getClusterExpiries", Method: http.MethodGet,
+		Path: "/v1/tenants/{tenant}/clusters/{cluster}/expiries", Tags: []string{"clusters"},
+		Summary: "Get when the CAs and bundles of a cluster expire"}, "cluster:get",
+		func(ctx context.Context, in *struct {
+			rest.ClusterPath
+			rest.Read
+		}) (*rest.Body[ClusterExpiries], error) {
+			if _, err := s.Fleet.GetCluster(ctx, in.Name()); err != nil {
+				return nil, err
+			}
+
+			all, err := s.Fleet.Expiries(ctx, in.Name())
+			if err != nil {
+				return nil, err
+			}
+			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]fleet.ClusterExpiry{}, all...)}}, nil
+		})
 }
 
 func (s *api) clusterVerb(id, verb, summary string, do func(ctx context.Context, name string, w rest.Why) error) {

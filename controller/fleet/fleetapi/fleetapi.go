@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -37,7 +38,7 @@ type api struct {
 // Feature returns the package's routes, metrics and loops.
 func Feature(d Deps) feature.Feature {
 	return feature.Feature{Conditions: d.conditions, Diagnose: d.Joining.Waits,
-		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated},
+		Events:      []events.Type{fleet.ClusterUpdated, record.AlarmRaised, agentapi.Denied, joining.NetworkTokenCreated, trust.Released},
 		Permissions: permissions, Routes: d.routes, Metrics: d.metrics(),
 		Loops: []feature.Loop{d.replaceCompromisedLoop(),
 			{Name: "tell what expires under a freeze", AfterRestore: feature.Local, Leader: true, Every: time.Minute,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -159,11 +160,28 @@ func (s *api) describeOnboard(ctx context.Context, c *rest.Call, p *plan.Plan) e
 
 func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	p.Add("agents make no more changes, join tokens are revoked, and its nodes get no more certificates")
+	p.Add("CSM no longer tries, repairs or reports any protection of the cluster")
+
+	expiries, err := s.Fleet.Expiries(ctx, c.Name)
+	if err != nil {
+		return err
+	}
+	for _, e := range expiries {
+		p.Add("%s %s expires %s", nounOf(e), resource.Last(e.Name), e.NotAfter.UTC().Format(time.RFC3339))
+	}
+
 	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
-		if !store.NotAfter.IsZero() {
+		if !store.NotAfter.IsZero() && n.State != record.Revoked {
 			p.Add("%s/%s expires %s", resource.Short(n.Name), resource.Last(store.Name), store.NotAfter.UTC().Format(time.RFC3339))
 		}
 	})
+}
+
+func nounOf(e fleet.ClusterExpiry) string {
+	if e.Kind == "bundle" {
+		return "the bundle"
+	}
+	return "the " + e.Kind + " CA"
 }
 
 func (s *api) describeAnchorRemoval(ctx context.Context, c *rest.Call, p *plan.Plan) error {

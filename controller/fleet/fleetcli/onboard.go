@@ -50,7 +50,9 @@ type handover struct {
 	Nodes    []json.RawMessage `json:"nodes"`
 	Anchors  []handoverAnchor  `json:"anchors"`
 	Expiries []handoverExpiry  `json:"expiries"`
-	Next     []string          `json:"next"`
+	// OtherExpiries are those of the CAs and bundles.
+	OtherExpiries []api.ClusterExpiry `json:"otherExpiries"`
+	Next          []string            `json:"next"`
 }
 
 // handoverAnchor is an api.Anchor with the keys that hand-over files have, which begin with capitals.
@@ -114,7 +116,9 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 		Expiries: []handoverExpiry{}, Next: []string{
 			"renew each certificate before its notAfter: CSM no longer does",
 			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
-			"keep the anchors in every truststore until no certificate chains to them"}}
+			"keep the anchors in every truststore until no certificate chains to them",
+			"give each application a certificate from the new owner before its bundle or its own certificate expires; " +
+				"`csm inventory expiries` lists those that belong to no single cluster"}}
 	nodes, raws, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	if err != nil {
 		return h, err
@@ -122,12 +126,21 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 	for i, n := range nodes {
 		h.Nodes = append(h.Nodes, raws[i].(json.RawMessage))
 		for _, st := range n.Stores {
-			if !st.NotAfter.IsZero() {
+			if !st.NotAfter.IsZero() && n.State != "revoked" {
 				h.Expiries = append(h.Expiries,
 					handoverExpiry{st.NotAfter, n.Name, resource.Last(st.Name), st.State, st.LeafSHA256, st.KeystorePath})
 			}
 		}
 	}
+
+	others, _, err := cli.Get(s, op.GetClusterExpiries(cluster))
+	if fault.Is(err, fault.NotFound) {
+		s.Say("note: the controller runs an older release, so the hand-over lacks the expiries of CAs and bundles")
+	} else if err != nil {
+		return h, err
+	}
+	h.OtherExpiries = append([]api.ClusterExpiry{}, others.Expiries...)
+
 	d, _, err := cli.Get(s, op.As[struct{ Anchors []handoverAnchor }](op.GetTrustDomain(trustDomainOf(cluster))))
 	h.Anchors = d.Anchors
 	return h, err

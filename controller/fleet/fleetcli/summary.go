@@ -50,6 +50,37 @@ func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
 	return t
 }
 
+// SafetyWarnings has one line for each cluster that is at risk or not safe.
+func SafetyWarnings(all []api.ClusterSummary) (text string) {
+	for _, c := range all {
+		if c.Safety != nil && len(c.Safety.Failed) > 0 {
+			text += ui.OneLine(c.Safety.Text) + "\n"
+		}
+	}
+	return text
+}
+
+func describeSafety(v *api.SafetyVerdict) string {
+	if len(v.Unknown) == 0 || len(v.Failed) > 0 {
+		return v.Text
+	}
+	return v.Text + " Unknown: " + strings.Join(v.Unknown, ", ")
+}
+
+// describeVerified names the CAs that the nodes serve. The cluster's own is that of their next certificates.
+func describeVerified(sum api.ClusterSummary) string {
+	text := fmt.Sprintf("verified on %d of %d nodes", sum.Verified, sum.Nodes)
+
+	var ids []string
+	for _, name := range sum.Authorities {
+		ids = append(ids, resource.Last(name))
+	}
+	if len(ids) == 0 {
+		return text
+	}
+	return text + " (CA " + strings.Join(ids, " and ") + ")"
+}
+
 func statusStyle(status string) ui.Style {
 	return map[string]ui.Style{"ok": ui.Good, "critical": ui.Bad, "warning": ui.Warn, "waiting": ui.Warn, "frozen": ui.Warn,
 		"unknown": ui.Warn}[status]
@@ -86,6 +117,9 @@ func showCluster(s *cli.Session, name string) error {
 func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.Pairs) {
 	p.Add("cluster", "%s", resource.Last(c.Name))
 	p.Add("status", "%s", sum.Status)
+	if sum.Safety != nil {
+		p.Add("safety", "%s", describeSafety(sum.Safety))
+	}
 	if c.Frozen != nil {
 		p.Add("frozen", "%s", s.FreezeText(*c.Frozen))
 	}
@@ -96,7 +130,7 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 	}
 	p.Add("nodes", "%s", nodes)
 
-	p.Add("certificates", "verified on %d of %d nodes (CA %s)", sum.Verified, sum.Nodes, resource.Last(c.Authority))
+	p.Add("certificates", "%s", describeVerified(sum))
 	if !sum.NextExpiry.IsZero() {
 		p.Add("next expiry", "%s on %s", s.At(sum.NextExpiry), resource.Last(sum.NextExpiryNode))
 	}
@@ -153,10 +187,19 @@ func describeProblems(s *cli.Session, sum api.ClusterSummary) string {
 		return "\nto see why a node is not known to run: " + health.NewCommand(sum.Cluster, "csm node list").Line + "\n"
 	}
 	if len(causes)+len(waits) == 0 {
-		return ""
+		return adviseOnUnknown(sum)
 	}
 	if more := len(causes) - maxCauses; more > 0 && ui.Terminal(s.Out) {
 		causes = append(causes[:maxCauses], fmt.Sprintf("%d more: %s\n", more, health.NewCommand(sum.Cluster, "csm doctor").Line))
 	}
 	return "\n" + strings.Join(append(causes, cli.CauseParagraphs(waits)...), "")
+}
+
+func adviseOnUnknown(sum api.ClusterSummary) string {
+	for _, f := range sum.Findings {
+		if f.Check == health.CheckSafety {
+			return "\nfor a verdict: " + f.Next + "\n"
+		}
+	}
+	return ""
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -21,7 +22,7 @@ func readOwnRetentions(ctx context.Context, q state.Querier, cluster string) (ow
 	own := ownRetentions{}
 	for _, n := range nodes {
 		for _, f := range n.GetFindings() {
-			if f.Code == "audit-retention" && f.Message != tlschange.DailyRetention {
+			if f.Code == "audit-retention" && !older.KeepsDailyAuditFiles(f.Message) {
 				own[n.name] = true
 			}
 		}

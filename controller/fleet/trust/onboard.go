@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -57,6 +58,10 @@ func applyOnboardCluster(a *state.Apply, c *clusterv1.OnboardCluster) (*clusterv
 	return &clusterv1.Empty{}, SignalCluster(a, c.Cluster)
 }
 
+// Released is as loud as a lowered protection, because a release ends them all.
+var Released = events.Type{Name: "cluster.release", Severity: events.High, Security: true,
+	Doc: "CSM stopped managing a cluster, and keeps none of its protections."}
+
 func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv1.Empty, error) {
 	l, err := LifecycleOf(a.Context(), a.Querier(), c.Cluster)
 	if err != nil || l.Released > 0 {
@@ -72,6 +77,12 @@ func applyReleaseCluster(a *state.Apply, c *clusterv1.ReleaseCluster) (*clusterv
 	}
 	if _, err := a.Exec(`UPDATE node_tokens SET revoked = 1, revision = ? WHERE cluster = ?`, a.Index, c.Cluster); err != nil {
 		return nil, err
+	}
+
+	if a.InForce(record.ReopeningsSchema) {
+		e := Released.On(c.Cluster)
+		e.Reason = c.Reason
+		a.Record(e)
 	}
 	return &clusterv1.Empty{}, SignalCluster(a, c.Cluster)
 }

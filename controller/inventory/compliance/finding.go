@@ -157,3 +157,8 @@ func CountOpen(ctx context.Context, q state.Querier, now time.Time) (map[[2]stri
 	}, `SELECT tenant, body FROM compliance_results WHERE CAST(body AS TEXT) ->> 'unlisted' > 0`)
 	return counts, err
 }
+
+// ResourcesFailing returns the resources of all tenants that have a finding of a rule, with or without an exception.
+func ResourcesFailing(ctx context.Context, store *state.Store, rule string) ([]string, error) {
+	return state.Select(ctx, store, state.Text, `SELECT resource FROM compliance_findings WHERE rule = ?`, rule)
+}

@@ -77,6 +77,7 @@ var certificateKinds = []Kind{
 		Remedy: "issue it again, unless a program does; `csm inventory list -T {tenant}` lists them all",
 		Query: `SELECT 'tenants/' || tenant || '/certificates/' || lower(hex(sha256)),
 		subject, 0, not_after, 0, '' FROM ` + newestIssued + ` c WHERE actor NOT LIKE 'spiffe://%/controller/%'
+		AND template <> 'probe' AND NOT (template = 'application' AND actor = 'system')
 		AND substr(subject, 1, instr(subject || ',', ',') - 1) NOT IN (SELECT 'CN=' || role FROM bundle_versions)
 		AND NOT EXISTS (SELECT 1 FROM gateways g WHERE ` + ofGateway + `) ORDER BY not_after, sha256`, read: (*Catalog).applications},
 	{Name: holderKind, Permission: "holder:list", Columns: "holders.not_after_ms", read: (*Catalog).applicationHolders},

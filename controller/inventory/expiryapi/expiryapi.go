@@ -36,7 +36,7 @@ const (
 type ExpiryWeek struct {
 	StartTime    time.Time `json:"startTime"`
 	Nodes        int64     `json:"nodes" example:"12" doc:"certificates that are in the stores of nodes"`
-	Applications int64     `json:"applications" example:"3" doc:"other certificates that are not revoked, without CAs"`
+	Applications int64     `json:"applications" example:"3" doc:"other certificates that are not revoked, without CAs and CSM's own"`
 }
 
 // Expiries is the forecast.
@@ -108,7 +108,7 @@ func (s *api) countApplications(ctx context.Context, tenant string, now time.Tim
 	if kept, ok := s.slow.Load(tenant); ok && now.Before(kept.(slowResult).until) {
 		return kept.(slowResult).counts, nil
 	}
-	f := ledger.Filter{State: ledger.Active, Leaves: true, OfApplications: true}
+	f := ledger.Filter{State: ledger.Active, Leaves: true, OfApplications: true, NoInternal: true}
 	if tenant != "-" {
 		f.Tenant = tenant
 	}

@@ -2,6 +2,7 @@ package examine
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -29,7 +30,7 @@ func (r *Report) Document() *document.Document {
 	}
 
 	t := r.CIS.Tally
-	summary := document.ReportSection{Text: []string{r.Verdict, r.Scope(), verdict.Disclaimer}, Table: sections.ControlData(a),
+	summary := document.ReportSection{Text: []string{r.Verdict, r.Scope(), verdict.Disclaimer}, Table: r.data(a),
 		Figures: []document.ReportFigure{sections.Figure("Problems", len(r.Problems), document.Bad),
 			sections.Figure("CIS controls met", t.Met, document.Good), sections.Figure("Not met", t.NotMet, document.Bad),
 			sections.Figure("Unknown", t.Unknown, document.Idle)}}
@@ -37,6 +38,19 @@ func (r *Report) Document() *document.Document {
 
 	return &document.Document{Title: "Examination of " + cmp.Or(r.Cluster.Name, r.Cluster.reached()[0].Name), Subtitle: r.CIS.Title,
 		Actor: source, Time: r.Time, Sections: slices.Concat(opening, sections.Ports(ports), sections.Evidence(a, evidence, ""))}
+}
+
+// data returns the table of the CSV file: the CIS controls, and then the problems as the profile "problems".
+func (r *Report) data(a verdict.Assessment) *document.ReportTable {
+	t := sections.ControlData(a)
+	for _, p := range r.Problems {
+		basis := fmt.Sprintf("severity: %s; seen: %s; fix: %s", p.Severity, strings.Join(p.Evidence, "; "), p.Fix)
+		if len(p.Nodes) > 0 {
+			basis += "; nodes: " + strings.Join(p.Nodes, ", ")
+		}
+		t.Add("problems", p.ID, p.Title, string(verdict.NotMet), basis)
+	}
+	return t
 }
 
 func (r *Report) problemSection() document.ReportSection {

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -71,6 +72,17 @@ type Node struct {
 	// member says that the cluster lists the node.
 	member bool
 	jmx    *agentv1.JMXFacts
+	// otherAddresses are those of the given name that were not contacted.
+	otherAddresses []netip.Addr
+	// ownAddresses and nativePort are where the node says that it serves. tlsOnlyPort is its second CQL port, or zero.
+	ownAddresses            []netip.Addr
+	nativePort, tlsOnlyPort uint16
+	// logsNothing says that the audit log has a logger that discards its entries.
+	logsNothing bool
+	// partlyHidden says that a port was left alone, because a port forward does not lead to it.
+	partlyHidden bool
+	// letsAnyoneIn is set by Judge.
+	letsAnyoneIn bool
 	// obstacles say what kept the node from being examined in full. The why fields explain facts that it lacks.
 	obstacles                                             []string
 	whyNoSession, whyNoSettings, whyNoInternode, whyNoJMX string
@@ -115,7 +127,10 @@ func Observe(ctx context.Context, o Options) (*Cluster, error) {
 		given = append(given, newNode(t))
 	}
 	x.announce(o.Targets)
-	forEach(given, func(n *Node) { x.examineCQL(ctx, n) })
+	forEach(given, func(n *Node) {
+		x.examineCQL(ctx, n)
+		x.findOtherAddresses(ctx, n)
+	})
 
 	if err := c.addGiven(given); err != nil {
 		return nil, cmp.Or(ctx.Err(), err)
@@ -130,15 +145,16 @@ func Observe(ctx context.Context, o Options) (*Cluster, error) {
 func (x *observer) examineAll(ctx context.Context, peers []*Node) {
 	var nodes []*Node
 	var targets []Target
-	internode := map[*Node][]Target{}
+	internode, jmx := map[*Node][]Target{}, map[*Node][]Target{}
 	for _, n := range x.cluster.Nodes {
 		if slices.Contains(peers, n) {
 			targets = append(targets, n.cql)
 		} else if len(n.Ports) == 0 {
 			continue
 		}
-		nodes, internode[n] = append(nodes, n), x.internodeTargets(n)
-		targets = append(append(targets, internode[n]...), Target{n.cql.Host, x.JMXPort})
+		internode[n], jmx[n] = x.otherPorts(n)
+		nodes = append(nodes, n)
+		targets = append(append(targets, internode[n]...), jmx[n]...)
 	}
 	x.announce(targets)
 
@@ -146,8 +162,12 @@ func (x *observer) examineAll(ctx context.Context, peers []*Node) {
 	forEach(nodes, func(n *Node) {
 		var storage, management []Port
 		var wg sync.WaitGroup
-		wg.Go(func() { storage, n.whyNoInternode = x.examineInternode(ctx, internode[n]) })
-		wg.Go(func() { management, n.jmx, n.whyNoJMX = x.examineJMX(ctx, Target{n.cql.Host, x.JMXPort}) })
+		if len(internode[n]) > 0 {
+			wg.Go(func() { storage, n.whyNoInternode = x.examineInternode(ctx, internode[n]) })
+		}
+		if len(jmx[n]) > 0 {
+			wg.Go(func() { management, n.jmx, n.whyNoJMX = x.examineJMX(ctx, jmx[n][0]) })
+		}
 		if len(n.Ports) == 0 {
 			x.examineCQL(ctx, n)
 		}
@@ -167,7 +187,9 @@ func (x *observer) announce(targets []Target) {
 	for _, t := range targets {
 		hosts, ports = appendNew(hosts, t.Host), appendNew(ports, t.Port)
 	}
-	x.Announce(hosts, ports)
+	if len(hosts) > 0 {
+		x.Announce(hosts, ports)
+	}
 }
 
 func forEach(nodes []*Node, work func(*Node)) {

@@ -5,12 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 )
 
 const (
@@ -20,8 +20,10 @@ const (
 
 // Report is the result of an examination. Its JSON form is the output of `csm examine -o json`.
 type Report struct {
-	Verdict string    `json:"verdict"`
-	Time    time.Time `json:"time"`
+	Verdict string `json:"verdict"`
+	// Level is that of package safety.
+	Level string    `json:"level"`
+	Time  time.Time `json:"time"`
 	// Problems are sorted worst first.
 	Problems []*Problem `json:"problems"`
 	// Obstacles say which nodes could not be examined in full.
@@ -31,6 +33,9 @@ type Report struct {
 	// Rules holds the result of every subject as evidence.
 	Rules   []verdict.RuleResult `json:"rules"`
 	Cluster *Cluster             `json:"cluster"`
+
+	// undecided means that a rule which decides the verdict is unknown.
+	undecided bool
 }
 
 // Unknown lists what could not be seen for one reason.
@@ -54,7 +59,7 @@ func Judge(ctx context.Context, c *Cluster, now time.Time) *Report {
 	var failures []failure
 	subjects, profiles := c.subjects(ctx, now), catalog.BuiltIn()
 	for _, rule := range profiles[0].Rules {
-		if _, reported := adviceByRule[rule.ID]; reported {
+		if rule.Examine != nil {
 			failures = append(failures, r.apply(ctx, &rule, subjects)...)
 		}
 	}
@@ -64,7 +69,8 @@ func Judge(ctx context.Context, c *Cluster, now time.Time) *Report {
 	slices.SortStableFunc(r.Problems, func(a, b *Problem) int {
 		return cmp.Or(Rank(b.Severity)-Rank(a.Severity), len(b.Includes)-len(a.Includes))
 	})
-	r.Verdict = r.summarize()
+	v := r.decide()
+	r.Verdict, r.Level = v.Text, v.Level
 	return r
 }
 
@@ -74,6 +80,13 @@ func Rank(severity string) int { return slices.Index(verdict.Levels, severity) }
 // Complete reports whether every node in scope was found, and nothing stood in the way of examining it.
 func (r *Report) Complete() bool {
 	return len(r.Obstacles) == 0 && (r.Cluster.datacenters != nil || r.Cluster.confined)
+}
+
+// Conclusive reports whether all that a good verdict needs was seen, on every node of the cluster.
+func (r *Report) Conclusive() bool {
+	isPartlyHidden := slices.ContainsFunc(r.Cluster.Nodes, func(n *Node) bool { return n.partlyHidden })
+	sawAll := r.Complete() && r.Cluster.Roles != nil
+	return sawAll && !r.undecided && !isPartlyHidden
 }
 
 // apply records the result of one rule, and returns its failures.
@@ -98,8 +111,9 @@ func (r *Report) apply(ctx context.Context, rule *catalog.Rule, subjects []subje
 		case verdict.Unknown:
 			e.Detail, e.ObserveTime = cmp.Or(rule.WhyMissing(s.facts, s.missing), s.otherwise), time.Time{}
 			if out.Reason = cmp.Or(out.Reason, e.Detail); !s.gap {
-				r.addUnknown(adviceByRule[rule.ID].topic, e.Detail)
+				r.addUnknown(rule.Examine.Topic, e.Detail)
 			}
+			r.undecided = r.undecided || decidesVerdict(rule, s)
 		}
 
 		out.Tally.Add(result)
@@ -134,6 +148,12 @@ func (r *Report) noteUnexamined() {
 		if n.whyNoInternode != "" {
 			r.addUnknown("internode port", n.whyNoInternode)
 		}
+		if n.Settings[auditSetting] == "true" && !n.logsNothing {
+			r.addUnknown("audit log", "it is on in the settings, but `nodetool disableauditlog` leaves no trace there")
+		}
+		if others := c.unexamined(n.otherAddresses); len(others) > 0 {
+			r.addUnknown("other addresses", n.cql.Host+" also stands for "+Few(others, shownNodes)+"; give each as a host")
+		}
 	}
 }
 
@@ -161,26 +181,37 @@ func (c *Cluster) nodeObstacles() []string {
 	return lines
 }
 
-// summarize returns the verdict. It never calls a cluster safe, because the network does not show everything.
-func (r *Report) summarize() string {
+// decidesVerdict reports whether a good verdict needs this result. A port that is closed from here lets no stranger in from here.
+func decidesVerdict(rule *catalog.Rule, s subject) bool {
+	if !slices.ContainsFunc(safety.Rules, func(r *safety.Rule) bool { return r.ID == rule.ID }) {
+		return false
+	}
+	if s.gap {
+		return s.kind == catalog.Node
+	}
+
+	needsAgent := s.kind == catalog.Node && rule.WhyMissing(s.facts, s.missing) == ""
+	isClosedJMX := rule.ID == "node-jmx-protected" && s.node.port(probe.JMX).Address == ""
+	return !needsAgent && !isClosedJMX
+}
+
+func (r *Report) decide() safety.Verdict {
 	c := r.Cluster
 	name := cmp.Or(c.Name, "The cluster at "+c.reached()[0].Name)
-	wideOpen := slices.ContainsFunc(c.Nodes, func(n *Node) bool {
-		p := n.port(probe.CQL)
-		return n.isAnonymous() && (p.Encryption != probe.TLS || p.ClientAuth == "")
-	})
 
-	switch {
-	case wideOpen:
-		return name + " is not safe: anyone who can reach it can read and change all its data."
-	case len(r.Problems) > 0 && Rank(r.Problems[0].Severity) >= Rank("high"):
-		title := r.Problems[0].Title
-		return fmt.Sprintf("%s is %s: %s.", name, map[string]string{"critical": "not safe", "high": "at risk"}[r.Problems[0].Severity],
-			strings.ToLower(title[:1])+title[1:])
-	case !r.Complete() || c.Roles == nil:
-		return name + " shows no serious problem, but too much is unknown for a verdict."
-	case len(r.Problems) > 0:
-		return fmt.Sprintf("%s shows no serious problem from the network, and %s.", name, count(len(r.Problems), "lesser one"))
+	e := safety.Evidence{LetsAnyoneIn: slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.letsAnyoneIn })}
+	e.Incomplete = !r.Conclusive()
+	if len(r.Problems) > 0 {
+		e.Severity, e.Problem = r.Problems[0].Severity, r.Problems[0].Title
 	}
-	return name + " shows no problem from the network."
+
+	v := safety.Decide(name, e)
+	switch {
+	case v.Level != safety.NoSeriousProblem:
+	case len(r.Problems) > 0:
+		v.Text = fmt.Sprintf("%s shows no serious problem from the network, and %s.", name, count(len(r.Problems), "lesser one"))
+	default:
+		v.Text = name + " shows no problem from the network."
+	}
+	return v
 }

@@ -12,20 +12,45 @@ import (
 	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
-func TestAdviceNamesRealRulesAndEveryCauseIsShown(t *testing.T) {
-	for id, a := range adviceByRule {
-		if !slices.ContainsFunc(catalog.BuiltIn()[0].Rules, func(r catalog.Rule) bool { return r.ID == id }) {
-			t.Errorf("got advice for %s, want a rule of the catalog", id)
+func builtInRule(id string) *catalog.Rule {
+	rules := catalog.BuiltIn()[0].Rules
+	return &rules[slices.IndexFunc(rules, func(r catalog.Rule) bool { return r.ID == id })]
+}
+
+func TestEveryCauseIsShown(t *testing.T) {
+	for _, r := range catalog.BuiltIn()[0].Rules {
+		if r.Examine == nil {
+			continue
 		}
 
-		causes := strings.Fields(a.causes)
+		causes := r.Examine.Follows
 		for i, cause := range causes {
-			for deeper := range strings.FieldsSeq(adviceByRule[cause].causes) {
+			for _, deeper := range builtInRule(cause).Examine.Follows {
 				if !slices.Contains(causes[:i], deeper) {
-					t.Errorf("%s: got the causes %v, want %s before %s", id, causes, deeper, cause)
+					t.Errorf("%s: got the causes %v, want %s before %s", r.ID, causes, deeper, cause)
 				}
 			}
 		}
+	}
+}
+
+func TestNoRuleOfTheBaselineIsLeftOutByMistake(t *testing.T) {
+	needsCSM := strings.Fields("ring-renewed authority-not-expiring certificate-key-age key-age node-restarted node-tls-settings node-private-ca")
+	for _, control := range catalog.BuiltIn()[0].Controls {
+		for _, id := range control.Rules {
+			if got, want := builtInRule(id).Examine != nil, !slices.Contains(needsCSM, id); got != want {
+				t.Errorf("%s has the key examine: got %t, want %t", id, got, want)
+			}
+		}
+	}
+}
+
+func TestTheOtherAddressesOfANameAreUnknownUnlessTheyWereExamined(t *testing.T) {
+	first, second := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2")
+	c := Cluster{Nodes: []*Node{{Ports: []Port{{Result: probe.Result{Service: probe.CQL}, ip: first}}}}}
+
+	if got, want := c.unexamined([]netip.Addr{first, second}), []string{second.String()}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
 

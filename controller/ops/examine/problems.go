@@ -1,6 +1,7 @@
 package examine
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -25,12 +26,12 @@ type Problem struct {
 	Command string `json:"command,omitempty"`
 	// Includes lists further failed rules that the same fix cures. The problem has the worst severity of all.
 	Includes []string `json:"includes,omitempty"`
+
+	staged bool
 }
 
 // NeedsStages reports whether applying the fix in one rolling restart would cut off nodes or clients.
-func (p *Problem) NeedsStages() bool {
-	return p.ID == "node-internode-encrypted" || p.ID == "node-client-encrypted" || p.ID == "node-authentication"
-}
+func (p *Problem) NeedsStages() bool { return p.staged }
 
 // groupByCause makes one problem of each failed rule, except where a failure follows from another one on the same node.
 func (c *Cluster) groupByCause(failures []failure) []*Problem {
@@ -51,7 +52,7 @@ func (c *Cluster) groupByCause(failures []failure) []*Problem {
 	var order []string
 	own, following := map[string][]failure{}, map[string][]failure{}
 	for _, f := range failures {
-		causes := strings.Fields(adviceByRule[f.rule.ID].causes)
+		causes := f.rule.Examine.Follows
 		if i := slices.IndexFunc(causes, func(id string) bool { return failed[place{id, f.node}] }); i >= 0 {
 			following[causes[i]] = append(following[causes[i]], f)
 		} else {
@@ -66,9 +67,9 @@ func (c *Cluster) groupByCause(failures []failure) []*Problem {
 			if p.Includes = appendNew(p.Includes, f.rule.ID); Rank(f.rule.Severity) > Rank(p.Severity) {
 				p.Severity = f.rule.Severity
 			}
-		}
-		if len(p.Nodes) == 0 && slices.Contains(p.Includes, "ring-own-superuser") {
-			p.Fix = adviceByRule["ring-own-superuser"].fix + "; then, " + p.Fix
+			if len(p.Nodes) == 0 && f.rule.ID == "ring-own-superuser" { // the other fix needs that superuser
+				p.Fix = f.rule.Examine.Fix + "; then, " + p.Fix
+			}
 		}
 		problems = append(problems, p)
 	}
@@ -78,18 +79,8 @@ func (c *Cluster) groupByCause(failures []failure) []*Problem {
 // newProblem merges the failures of one rule. Evidence names its nodes only if it does not hold for all of them.
 func newProblem(failures []failure) *Problem {
 	rule := failures[0].rule
-	p := &Problem{ID: rule.ID, Severity: rule.Severity, Title: rule.Problem, Fix: adviceByRule[rule.ID].fix, Command: adviceByRule[rule.ID].command}
-
-	if n := failures[0].node; n != nil && n.before(4) && rule.ID == "node-internode-encrypted" {
-		p.Fix = strings.Replace(p.Fix, " optional: false,", "", 1) // the node would not start with that option
-	}
-
-	switch others := slices.DeleteFunc(slices.Clone(failures), func(f failure) bool { return f.port.Service == probe.JMX }); {
-	case len(others) == 0:
-		p.Fix, p.Command = jmxFix(rule.ID), ""
-	case len(others) < len(failures):
-		p.Fix += "; for JMX, " + jmxFix(rule.ID)
-	}
+	p := &Problem{ID: rule.ID, Severity: rule.Severity, Title: rule.Problem, staged: rule.Examine.Staged}
+	p.Fix, p.Command = mergeFixes(failures)
 
 	var byEvidence groups
 	ports := map[string][]string{}
@@ -118,8 +109,32 @@ func newProblem(failures []failure) *Problem {
 	return p
 }
 
+// mergeFixes names each different fix once, and the rule's command if it replaces one of them.
+func mergeFixes(failures []failure) (fix, command string) {
+	var fixes []string
+	var ofJMX string
+	for _, f := range failures {
+		text, byHand := fixFor(f)
+		if !byHand {
+			command = f.rule.Examine.Command
+		}
+
+		if f.port.Service == probe.JMX {
+			ofJMX = text
+		} else {
+			fixes = appendNew(fixes, text)
+		}
+	}
+
+	fix = strings.Join(fixes, "; on other nodes, ")
+	if fix != "" && ofJMX != "" {
+		return fix + "; for JMX, " + ofJMX, command
+	}
+	return cmp.Or(fix, ofJMX), command
+}
+
 func (c *Cluster) replicationProblems() []*Problem {
-	p := &Problem{ID: "auth-replication-weak", Severity: "medium", Title: "One node that is down can stop logins", Command: secure,
+	p := &Problem{ID: "auth-replication-weak", Severity: "medium", Title: "One node that is down can stop logins", Command: "csm cluster secure",
 		Fix: "ALTER KEYSPACE system_auth: NetworkTopologyStrategy, up to 3 replicas; add one at a time, and repair"}
 
 	l := replicas.Layout{Options: c.AuthReplication, Nodes: c.datacenters}

@@ -5,12 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/internal/probe"
 )
 
 func failureOf(rule string, n *Node, service probe.Service) failure {
-	return failure{subject: subject{node: n, port: Port{Result: probe.Result{Service: service}}}, rule: &catalog.Rule{ID: rule}}
+	return failure{subject: subject{node: n, port: Port{Result: probe.Result{Service: service}}}, rule: builtInRule(rule)}
 }
 
 func TestOneOpenNodeDoesNotHideTheDefaultPasswordOfTheOthers(t *testing.T) {
@@ -36,7 +35,8 @@ func TestAFixFitsWhatFailed(t *testing.T) {
 		"CREATE ROLE":                {password, failureOf("ring-own-superuser", nil, "")},
 		"replace the certificate in": {failureOf("certificate-not-expired", n, probe.JMX)},
 
-		adviceByRule["endpoint-suites"].fix + "; for JMX, in cassandra-env.sh": {onCQL, onJMX},
+		"server_encryption_options: {internode_encryption: all, require":              {failureOf("node-internode-encrypted", &Node{Version: "3.11.19"}, "")},
+		builtInRule("endpoint-suites").Examine.Fix + "; for JMX, in cassandra-env.sh": {onCQL, onJMX},
 	} {
 		if got := new(Cluster).groupByCause(failures)[0].Fix; !strings.HasPrefix(got, want) {
 			t.Errorf("got the fix %q, want it to begin with %q", got, want)

@@ -3,7 +3,6 @@ package examine
 import (
 	"cmp"
 	"context"
-	"maps"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/internal/cql"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
@@ -74,7 +74,10 @@ func (c *Cluster) subjects(ctx context.Context, now time.Time) []subject {
 		}
 	}
 
-	if c.datacenters == nil && !c.confined {
+	for _, name := range c.Skipped {
+		addGap(name, "--no-peers leaves it out", catalog.Node)
+	}
+	if c.datacenters == nil {
 		addGap("further nodes", "no node listed the cluster's members", catalog.Node)
 	}
 	return all
@@ -96,7 +99,7 @@ func (c *Cluster) ringSubject() subject {
 	return s
 }
 
-// subject describes the node as its agent would. What the ports did overrides the settings.
+// subject describes the node as its agent would. Of a setting and a handshake that disagree, the worse one counts.
 func (n *Node) subject(now time.Time) subject {
 	s := subject{kind: catalog.Node, label: n.Name, node: n, facts: catalog.Facts{}, otherwise: needsHost,
 		missing: map[string]string{"jmx_protected": n.whyNoJMX, "login_required": n.whyNoSession, "major_version": n.whyNoSession}}
@@ -118,6 +121,18 @@ func (n *Node) subject(now time.Time) subject {
 		s.facts["authorizer"] = cql.DefaultClasses["authorizer"]
 	}
 
+	if n.logsNothing {
+		s.facts["audit_log"] = false
+	}
+
+	known := safety.Facts(s.facts)
+	if n.tlsOnlyPort != 0 {
+		known.Note("client_optional", true)
+	}
+	if class := n.Settings["authenticator"]; class != "" {
+		known.Note("login_required", class != cql.DefaultClasses["authenticator"])
+	}
+
 	o := &agentv1.Observation{AnonymousSession: n.Anonymous}
 	for _, p := range n.Ports {
 		o.Ports = append(o.Ports, &agentv1.ObservedPort{Address: p.Address, Result: probe.Pack(p.Result)})
@@ -125,7 +140,11 @@ func (n *Node) subject(now time.Time) subject {
 	instance := &agentv1.InstanceFacts{CassandraVersion: n.Version, Jmx: n.jmx, Observation: o}
 	report := readiness.Judge([]readiness.Node{{Name: n.Name, Instance: instance}}, now).Nodes[0]
 	report.Unseen = append(report.Unseen, readiness.Unseen{What: "certificates", Why: needsHost})
-	maps.Copy(s.facts, facts.OfNode(instance, &report, now))
+	for fact, value := range facts.OfNode(instance, &report, now) {
+		known.Note(fact, value)
+	}
+
+	n.letsAnyoneIn = known.LetsAnyoneIn()
 	return s
 }
 
@@ -151,6 +170,10 @@ func (c *Cluster) portSubjects(ctx context.Context, v *served.Validator, n *Node
 	// A private CA is no fault. The CAs that a user gives are those of clients, and the other ports may have their own.
 	if len(result.Untrusted) > 0 && (len(c.anchors) == 0 || p.Service != probe.CQL) {
 		delete(s.facts, "trust_problems")
+	}
+	if n.isForwarded() {
+		delete(s.facts, "name_problems")
+		s.missing["name_problems"] = "behind a port forward, the name that clients use is not known"
 	}
 	all = append(all, s)
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
 
 // shownNodes is how many nodes a line names.
@@ -69,6 +70,28 @@ func (r *Report) TLSLines() (lines []string) {
 			line += " (" + Few(g.members, shownNodes) + ")"
 		}
 		lines = append(lines, line)
+	}
+	return lines
+}
+
+// CertificateLines describes each served certificate once, with its ports.
+func (r *Report) CertificateLines() (lines []string) {
+	var byCertificate groups
+	described := map[string]certificate.Description{}
+	for _, n := range r.Cluster.Nodes {
+		for _, p := range n.Ports {
+			for _, d := range p.Certificates {
+				described[d.SHA256] = d
+				byCertificate.add(d.SHA256, p.target.String())
+			}
+		}
+	}
+
+	for _, g := range byCertificate {
+		d := described[g.key]
+		names := cmp.Or(Few(slices.Concat(d.DNS, d.IPs), 10), "no names")
+		lines = append(lines, fmt.Sprintf("%s: %s, issued by %s; %s, for %s, valid until %s", Few(g.members, shownNodes), d.Subject, d.Issuer,
+			d.KeyAlgorithm, names, d.NotAfter.Format(time.DateOnly)))
 	}
 	return lines
 }

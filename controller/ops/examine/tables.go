@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -19,6 +20,7 @@ const (
 	maxText = 120
 
 	auditSetting = "audit_logging_options.enabled"
+	noOpLogger   = "NoOpAuditLogger"
 )
 
 // readNode reads the node's own tables, and those of the cluster unless another node has shown them.
@@ -48,6 +50,13 @@ func (n *Node) readLocal(ctx context.Context, conn *cql.Conn) error {
 	for _, r := range rows {
 		n.describe(r)
 		n.cluster = clip.Runes(r.Text("cluster_name"), maxText)
+		n.nativePort = uint16(r.Int("rpc_port"))
+		for _, column := range []string{"rpc_address", "listen_address", "broadcast_address"} {
+			if a := r.Address(column); a.IsValid() {
+				n.ownAddresses = append(n.ownAddresses, a)
+			}
+		}
+
 		n.internode.Port = cmp.Or(uint16(r.Int("broadcast_port")), n.internode.Port)
 		if a := r.Address("broadcast_address"); n.mayName(a) && a != n.port(probe.CQL).ip {
 			n.internode.Host = a.String()
@@ -80,6 +89,23 @@ func (n *Node) readSettings(ctx context.Context, conn *cql.Conn) {
 		if value := all.Switch(name); value != "" {
 			n.Settings[name] = clip.Runes(value, maxText)
 		}
+	}
+
+	logger := cmp.Or(all.Switch("audit_logging_options.logger.class_name"), all.Switch("audit_logging_options.logger"))
+	n.logsNothing = n.Settings[auditSetting] == "true" && strings.Contains(logger, strings.ToLower(noOpLogger))
+	n.readCQLPorts(all)
+}
+
+// readCQLPorts notes a second CQL port. Cassandra then serves the first without TLS, whatever client_encryption_options says.
+func (n *Node) readCQLPorts(all cql.Settings) {
+	number := func(setting string) uint16 {
+		port, _ := strconv.ParseUint(all[setting], 10, 16) // 0 if it is not set
+		return uint16(port)
+	}
+
+	n.nativePort = cmp.Or(number("native_transport_port"), n.nativePort)
+	if second := number("native_transport_port_ssl"); second != n.nativePort {
+		n.tlsOnlyPort = second
 	}
 }
 

@@ -902,6 +902,16 @@ type ClusterChange struct {
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
 }
 
+type ClusterExpiries struct {
+	Expiries []ClusterExpiry `json:"expiries"` // the first to expire comes first
+}
+
+type ClusterExpiry struct {
+	Kind     string    `json:"kind"` // (known values: root, intermediate, issuing, peer, bundle)
+	Name     string    `json:"name"`
+	NotAfter time.Time `json:"notAfter"`
+}
+
 type ClusterProtections struct {
 	Actor        string        `json:"actor,omitzero"`
 	Cluster      string        `json:"cluster"`
@@ -918,6 +928,7 @@ type ClusterProtections struct {
 }
 
 type ClusterSummary struct {
+	Authorities    []string        `json:"authorities,omitzero"` // the CAs of the verified certificates; only if the request names the cluster
 	Cluster        string          `json:"cluster"`
 	Findings       []DoctorFinding `json:"findings,omitzero"`   // of the cluster and its CA; only if the request names the cluster
 	NextExpiry     time.Time       `json:"nextExpiry,omitzero"` // of the certificates in the nodes' stores
@@ -927,6 +938,7 @@ type ClusterSummary struct {
 	Problems       int             `json:"problems"`             // root causes of warnings and critical findings; each counts once for all nodes
 	Protections    []Protection    `json:"protections,omitzero"` // only if the request names the cluster
 	Running        int             `json:"running"`              // nodes whose Cassandra is known to run
+	Safety         *SafetyVerdict  `json:"safety,omitzero"`      // absent if the cluster has no nodes, or was released
 	Status         string          `json:"status"`               // the first that applies (known values: critical, released, frozen, warning, waiting, changing, empty, unknown, ok)
 	Verified       int             `json:"verified"`             // running nodes whose certificates from CSM were all verified by a handshake
 	Work           []ClusterWork   `json:"work,omitzero"`
@@ -1336,6 +1348,11 @@ type DirectoryUser struct {
 	Subject     string   `json:"subject"` // how role bindings name the user
 }
 
+type Dismissal struct {
+	Cluster string `json:"cluster"`
+	Notice  string `json:"notice,omitzero"` // the message that was dismissed; absent if there was none
+}
+
 type DoctorFinding struct {
 	Advice   bool           `json:"advice,omitzero"`   // it does not make the system degraded
 	CausedBy string         `json:"causedBy,omitzero"` // type of its root cause, on the same node or on the cluster's nodes
@@ -1486,7 +1503,7 @@ type ExpiryDay struct {
 }
 
 type ExpiryWeek struct {
-	Applications int       `json:"applications"` // other certificates that are not revoked, without CAs
+	Applications int       `json:"applications"` // other certificates that are not revoked, without CAs and CSM's own
 	Nodes        int       `json:"nodes"`        // certificates that are in the stores of nodes
 	StartTime    time.Time `json:"startTime"`
 }
@@ -3741,6 +3758,13 @@ type SSHHost struct {
 	Address string   `json:"address"`
 	Keys    []string `json:"keys"`          // lines of known_hosts without the host names; @cert-authority and @revoked work
 	User    string   `json:"user,omitzero"` // default: the user of the push settings
+}
+
+type SafetyVerdict struct {
+	Failed  []string `json:"failed,omitzero"` // IDs of the compliance rules that are not met, worst first
+	Level   string   `json:"level"`           // (known values: not-safe, at-risk, unknown, no-serious-problem)
+	Text    string   `json:"text"`
+	Unknown []string `json:"unknown,omitzero"` // what CSM cannot tell
 }
 
 type Scan struct {

@@ -69,10 +69,13 @@ const (
 	CheckFreeze      = "freeze"
 	CheckAddresses   = "addresses"
 	CheckRules       = "rules"
+	// CheckSafety came after the exit codes were released, so it changes only that of `csm check safety`.
+	CheckSafety = "safety"
 )
 
 // Checks lists the parts of `csm check`, the most urgent first.
-var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckCassandra, CheckFreeze, CheckAddresses, CheckRules}
+var Checks = []string{CheckQuorum, CheckControllers, CheckExpiry, CheckAgents, CheckCassandra, CheckFreeze, CheckAddresses, CheckRules,
+	CheckSafety}
 
 // Alerting says how a condition becomes an alert.
 type Alerting int
@@ -86,6 +89,8 @@ const (
 	ByThreshold
 	// WithoutLeader lets each controller send a critical alert by itself.
 	WithoutLeader
+	// Never is for what another alert or an audit event announces.
+	Never
 )
 
 // Observer says which controller can see a condition.

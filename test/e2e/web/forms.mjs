@@ -347,6 +347,7 @@ const elsewhere = {
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
     deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,
   'journeys.mjs': 'updateBackupSettings',
+  'only as a command, in controller/cmd/csm/commands': 'dismissReopenings',
   'not forms': 'testPolicy testTemplate',
 }
 

@@ -26,7 +26,7 @@ const (
 // Command is the noun protection.
 func Command(a *cli.App) *cobra.Command {
 	c := cli.Group("protection", "Keep a secured cluster secured", listCommand(a), proveCommand(a), repairCommand(a), keepCommand(a),
-		lowerCommand(a))
+		lowerCommand(a), dismissCommand(a))
 	c.Example = "  csm protection list prod-eu\n  csm protection repair prod-eu"
 	return c
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/facts"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/readiness"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -69,7 +70,7 @@ func withPorts(node Subject, o *agentv1.Observation) []Subject {
 		s := node
 		s.Kind, s.Resource, s.Label = catalog.Endpoint, node.Resource+"/ports/"+string(service), string(service)+" port of "+node.Label
 		s.Facts, s.Missing = catalog.Facts{"service": string(service)}, nil
-		if address, r := facts.ObservedPort(o, service); address != "" {
+		if address, r := safety.ObservedPort(o, service); address != "" {
 			s.Facts = facts.OfEndpoint(address, r)
 		} else if s.Unknown == "" && !s.Gone {
 			s.Unknown = "the agent cannot connect to the port"

@@ -11,6 +11,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
@@ -40,7 +41,7 @@ var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 	Authority: {bools: "root publishes_revocations", strings: "name algorithm second_key", durations: "remaining"},
 	Node: {bools: "internode_optional internode_client_auth endpoint_verification client_encryption client_optional " +
 		"key_shared key_readable " +
-		"jmx_protected verifies_post_quantum login_required restart_pending public_client_certificate runs_as_root audit_log",
+		"verifies_post_quantum login_required restart_pending public_client_certificate runs_as_root audit_log",
 		strings: "name cluster version internode_encryption client_auth authenticator authorizer network_authorizer " +
 			"user group java_version log_level",
 		ints: "major_version", lists: "concerns weak_tls_settings privileges", durations: "java_age"},
@@ -60,6 +61,11 @@ var variables = sync.OnceValue(func() map[string]*cel.Type {
 			for name := range strings.FieldsSeq(names) {
 				all[kind+"."+name] = t
 			}
+		}
+	}
+	for _, r := range safety.Rules {
+		if r.Observe != nil {
+			all[r.Subject+"."+r.Fact()] = cel.BoolType
 		}
 	}
 	return all

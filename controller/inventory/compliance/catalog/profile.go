@@ -78,6 +78,9 @@ var BuiltIn = sync.OnceValue(func() (all []*Profile) {
 		if err != nil {
 			panic(err) // embedded
 		}
+		if id == BuiltInIDs[0] {
+			text = append(text, safetyRules()...)
+		}
 		p, err := parse(id, id+".yaml", text, shared, true)
 		if err != nil {
 			panic(err) // embedded

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/shared/config"
 )
 
@@ -29,6 +30,8 @@ type Rule struct {
 	Advice  string `yaml:"advice"`
 	// Actions are the remedies. A finding proposes the first one that is possible for its subject.
 	Actions []string `yaml:"actions"`
+	// Examine is nil for a rule that `csm examine` does not report. Only a built-in rule can have it.
+	Examine *safety.Guidance `yaml:"examine"`
 
 	when, require *policy.Condition
 }
@@ -98,6 +101,9 @@ func (r *Rule) compile(p *config.Problems, key string, trusted bool) {
 	r.Problem = cmp.Or(r.Problem, verdict.DefaultProblem(r.Title))
 	checkText(p, key+".advice", r.Advice, 0, maxNote)
 	checkChoice(p, key+".severity", r.Severity, verdict.Levels)
+	if r.Examine != nil && !trusted {
+		p.Add(key+".examine", "only a built-in rule can have this key", "remove it")
+	}
 	if !checkChoice(p, key+".subject", r.Subject, slices.Sorted(maps.Keys(schema))) {
 		return
 	}

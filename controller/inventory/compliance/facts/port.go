@@ -1,30 +1,15 @@
 package facts
 
 import (
-	"net/netip"
-	"slices"
-
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
 	"github.com/cassandra-security-manager/csm/controller/inventory/served"
 	"github.com/cassandra-security-manager/csm/internal/probe"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 )
 
-// OfEndpoint leaves out a list that shows no weakness unless the scan has tried every weak choice.
+// OfEndpoint returns the facts of a port.
 func OfEndpoint(address string, r probe.Result) catalog.Facts {
-	f := catalog.Facts{"address": address, "service": string(r.Service)}
-	if a, err := netip.ParseAddrPort(address); err == nil {
-		f["port"] = int(a.Port())
-	}
-	if e := string(r.Encryption); e != "unknown" {
-		f["tls"], f["plaintext"] = e != "plaintext", e != "tls"
-	}
-	if r.Exhaustive || slices.ContainsFunc(r.Protocols, func(p string) bool { return p != "TLS 1.2" && p != "TLS 1.3" }) {
-		f["protocols"] = r.Protocols
-	}
-	if r.Exhaustive || len(r.WeakSuites) > 0 {
-		f["weak_suites"] = r.WeakSuites
-	}
-	return f
+	return catalog.Facts(safety.OfPort(address, r))
 }
 
 // OfChain returns the facts of the chains that a port serves for host. v is nil if it serves none.

@@ -35,6 +35,8 @@ type fixture struct {
 	t *testing.T
 	// jmx is a closed port.
 	jmx int
+	// host is examined first.
+	host string
 }
 
 func must(t *testing.T, err error) {
@@ -64,7 +66,7 @@ func start(t *testing.T, change func(*standin.Cluster)) *fixture {
 
 	closed, err := port.Free()
 	must(t, err)
-	return &fixture{c, t, closed}
+	return &fixture{c, t, closed, c.Nodes[0].Address()}
 }
 
 func sound(*standin.Cluster) {}
@@ -79,7 +81,7 @@ func (f *fixture) expect(flags string, exit int, wanted ...string) string {
 
 	expand := strings.NewReplacer("$1", f.Nodes[0].Address(), "$2", f.Nodes[1].Address(), "$3", f.Nodes[2].Address(),
 		"$closed", strconv.Itoa(f.jmx)).Replace
-	if got := ui.Run(f.t.Context(), root, strings.Fields(expand("examine $1 --jmx-port $closed --probe-timeout 30s "+flags))); got != exit {
+	if got := ui.Run(f.t.Context(), root, strings.Fields(expand("examine "+f.host+" --jmx-port $closed --probe-timeout 30s "+flags))); got != exit {
 		f.t.Errorf("%s: got exit code %d, want %d\n%s%s", flags, got, exit, &progress, &out)
 	}
 
@@ -210,7 +212,8 @@ func TestMistakesAreRefusedBeforeAnyConnection(t *testing.T) {
 	for flags, want := range map[string]string{"--fail-on severe": "critical", "--out r.doc": ".pdf", "127.0.0.0/24": "not a host",
 		"127.0.0.1:99999": "not a host", "--user admin": "--password-file", "--password-file wrong": "--user", "--key wrong": "--cert",
 		"9042 --dry-run": "10.0.0.1:9042", "127.1 --dry-run": "not a host",
-		"--cert ca.pem": "unencrypted key", "--ca-file wrong": "PEM", "--cqlshrc password": "password:1"} {
+		"--cert ca.pem": "unencrypted key", "--ca-file wrong": "PEM", "--cqlshrc password": "password:1",
+		"--show ciphers": "certificates, cis"} {
 		f.expect(flags, 2, want, "!contacting")
 	}
 }

@@ -40,7 +40,8 @@ type command struct {
 	options examine.Options
 
 	cqlshrc, passwordFile, out, failOn string
-	insecure                           bool
+	insecure, failOnUnknown            bool
+	show                               []string
 }
 
 // Command returns the `csm examine` command.
@@ -66,6 +67,8 @@ func Command(a *cli.App) *cobra.Command {
 	f.Var(duration.Flag(&o.Timeout, 3*time.Second), "probe-timeout", "time limit of each connection")
 	f.StringVar(&c.out, "out", "", "also write a report with the CIS results: a .pdf, .html or .csv file")
 	f.StringVar(&c.failOn, "fail-on", "", "exit with 10 at a problem of this severity or above: low, medium, high or critical")
+	f.BoolVar(&c.failOnUnknown, "fail-on-unknown", false, "exit with 8 if too much is unknown for a verdict")
+	f.StringSliceVar(&c.show, "show", nil, "also list the served certificates or the CIS controls: certificates, cis")
 
 	c.cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c.Global = ui.Of(cmd)
@@ -94,6 +97,8 @@ func (c *command) checkFlags() error {
 		return usage(fmt.Sprintf("--fail-on cannot be %.40q", c.failOn), "use low, medium, high or critical")
 	case c.out != "" && writers[strings.ToLower(filepath.Ext(c.out))] == nil:
 		return usage("the name after --out does not show a format", "end it in .pdf, .html or .csv; for JSON, use -o json")
+	case slices.ContainsFunc(c.show, func(part string) bool { return part != showCertificates && part != showCIS }):
+		return usage(fmt.Sprintf("--show cannot be %.40q", strings.Join(c.show, ",")), "use certificates, cis or both")
 	case c.options.Timeout <= 0 || c.options.JMXPort == 0:
 		return usage("--probe-timeout and --jmx-port must be above zero", "leave the flag out to use its default")
 	}
@@ -126,7 +131,7 @@ func (c *command) run(ctx context.Context) error {
 	report := examine.Judge(ctx, cluster, c.Now())
 
 	if format := c.Format(); format == "table" || format == "wide" {
-		_, err = io.WriteString(c.Out, newScreen(c.Global).fit(report))
+		_, err = io.WriteString(c.Out, newScreen(c.Global, c.show).fit(report))
 	} else {
 		err = c.Print(ui.View{Object: report, Name: func(any) string { return ui.OneLine(cluster.Name) }})
 	}
@@ -174,13 +179,17 @@ func (c *command) writeReport(r *examine.Report) error {
 
 // checkThreshold also fails an incomplete examination, so that an expired password cannot turn a pipeline green.
 func (c *command) checkThreshold(r *examine.Report) error {
+	hasThreshold := c.failOn != ""
+	reachesThreshold := len(r.Problems) > 0 && examine.Rank(r.Problems[0].Severity) >= examine.Rank(c.failOn)
+
 	switch {
-	case c.failOn == "":
-		return nil
-	case len(r.Problems) > 0 && examine.Rank(r.Problems[0].Severity) >= examine.Rank(c.failOn):
+	case hasThreshold && reachesThreshold:
 		return fault.New(fault.Differs, "problems-found", "the cluster has problems of severity %s or above", c.failOn).
 			Do("apply the fixes in the report")
-	case !r.Complete():
+	case c.failOnUnknown && !r.Conclusive():
+		return fault.New(fault.Partial, "examination-incomplete", "too much is unknown for a verdict").
+			Do("examine all nodes, and add what the report asks for under unknown")
+	case hasThreshold && !r.Complete():
 		return fault.New(fault.Partial, "examination-incomplete", "not all nodes were found and examined").
 			Do("add a working login, or give the reachable hosts with --no-peers")
 	}

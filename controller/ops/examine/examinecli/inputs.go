@@ -22,7 +22,7 @@ import (
 func (c *command) readInputs(args []string) (err error) {
 	var rc cqlshrc.Config
 	if c.cqlshrc != "" {
-		if rc, err = cqlshrc.Read(c.cqlshrc, cmp.Or(c.Env("HOME"), c.Env("USERPROFILE"))); err != nil {
+		if rc, err = cqlshrc.Read(c.cqlshrc, c.Env); err != nil {
 			return err
 		}
 	}
@@ -52,13 +52,19 @@ func (c *command) readInputs(args []string) (err error) {
 func (c *command) globalFlag(name string) string { return c.cmd.Flag(name).Value.String() }
 
 func (c *command) readCAs(rc cqlshrc.Config) error {
+	var hosts []string
+	for _, t := range c.options.Targets {
+		hosts = append(hosts, t.Host)
+	}
+
+	paths := rc.CAFiles(hosts)
 	if path := c.globalFlag("ca-file"); path == "system" {
 		return nil
 	} else if path != "" {
-		rc.CAFiles = []string{path}
+		paths = []string{path}
 	}
 
-	for _, path := range rc.CAFiles {
+	for _, path := range paths {
 		data, err := cli.ReadInput(c.In, path)
 		if err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/verdict"
 	"github.com/cassandra-security-manager/csm/controller/ops/examine"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
@@ -22,6 +23,11 @@ const (
 	fullProblems, shownItems = 5, 3
 )
 
+// The values of --show.
+const showCertificates, showCIS = "certificates", "cis"
+
+var resultStyles = map[verdict.Result]ui.Style{verdict.Met: ui.Good, verdict.NotMet: ui.Bad, verdict.Unknown: ui.Dim}
+
 var severityStyles = map[string]ui.Style{"critical": ui.Bad, "high": ui.Bad, "medium": ui.Warn}
 
 // screen renders a report for people.
@@ -33,10 +39,12 @@ type screen struct {
 	height int
 	// shortened says that -o wide would show more.
 	shortened bool
+	// show holds the further parts that the user asked for.
+	show []string
 }
 
-func newScreen(g *ui.Global) *screen {
-	s := &screen{width: maxWidth, problems: fullProblems, items: shownItems, color: g.Color(g.Out)}
+func newScreen(g *ui.Global, show []string) *screen {
+	s := &screen{width: maxWidth, problems: fullProblems, items: shownItems, color: g.Color(g.Out), show: show}
 	if f, ok := g.Out.(*os.File); ok {
 		if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
 			s.width, s.height = min(max(width, minWidth), maxWidth), height
@@ -91,8 +99,36 @@ func (s *screen) render(r *examine.Report) string {
 	}
 	s.list("unknown", ui.Dim, unknown)
 
+	if slices.Contains(s.show, showCertificates) {
+		s.certificates(r)
+	}
+	if slices.Contains(s.show, showCIS) {
+		s.controls(r)
+	}
+
 	s.footer(r)
 	return s.String()
+}
+
+func (s *screen) certificates(r *examine.Report) {
+	lines := r.CertificateLines()
+	if len(lines) == 0 {
+		lines = []string{"no certificate"}
+	}
+
+	s.WriteString("\n")
+	s.list("served", ui.Dim, lines)
+}
+
+func (s *screen) controls(r *examine.Report) {
+	s.WriteString("\n")
+	for _, c := range r.CIS.Controls {
+		text := "CIS " + c.ID + " " + c.Title
+		if c.Reason != "" {
+			text += ": " + c.Reason
+		}
+		s.write(fmt.Sprintf("%-*s", margin, c.Result), resultStyles[c.Result], text, ui.Plain)
+	}
 }
 
 func (s *screen) problem(p *examine.Problem, nodes string, full bool) {

@@ -121,7 +121,7 @@ func groupConditions(seen health.Observation) map[string]conditionGroup {
 	groups := map[string]conditionGroup{}
 	add := func(c health.Condition, about string) {
 		// The ExpiryTracker announces expiries, and each controller its own loss of the quorum.
-		if name := nameOf(c.Type, about); !c.Kind().HasOwnAlerts() {
+		if name := nameOf(c.Type, about); !c.Kind().HasOwnAlerts() && c.Kind().Alerting != health.Never {
 			groups[name] = conditionGroup{about, append(groups[name].conditions, c)}
 		}
 	}

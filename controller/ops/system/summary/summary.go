@@ -1,7 +1,7 @@
 // Package summary answers "is this cluster fine?" for csm and the web interface alike.
 //
 // It reads nothing, and detects no problem itself: it counts the doctor's findings. A cluster is ok only while every node is
-// known to run.
+// known to run, and to have no serious weakness.
 package summary
 
 import (
@@ -14,6 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // unenrolled takes the place of a liveness for ring members that are not nodes of CSM.
@@ -26,6 +28,9 @@ type ClusterSummary struct {
 	Nodes    int    `json:"nodes" doc:"without removed nodes"`
 	Running  int    `json:"running" doc:"nodes whose Cassandra is known to run"`
 	Verified int    `json:"verified" doc:"running nodes whose certificates from CSM were all verified by a handshake"`
+
+	Safety      *safety.Verdict `json:"safety,omitempty" doc:"absent if the cluster has no nodes, or was released"`
+	Authorities []string        `json:"authorities,omitempty" doc:"the CAs of the verified certificates; only if the request names the cluster"`
 
 	NotRunning map[string]int `json:"notRunning,omitempty" doc:"the other nodes, by their liveness"`
 
@@ -58,6 +63,32 @@ type Facts struct {
 	Findings []doctor.Finding
 	// Current is false if the facts may be old or incomplete, such as without a quorum.
 	Current bool
+	// HasDefaultPassword means that the last assessment found it in the cluster's roles.
+	HasDefaultPassword bool
+}
+
+// Safety returns the verdict and the rule that decides it. The verdict is nil if CSM watches no node of the cluster.
+func (f Facts) Safety() (*safety.Verdict, *safety.Rule) {
+	c := safety.Cluster{Name: resource.Last(f.Cluster.Name)}
+	for _, n := range f.Nodes {
+		if !n.Removed {
+			n.Safety.Observed = n.Safety.Observed && f.Current && n.Liveness == nodehealth.Running
+			c.Nodes = append(c.Nodes, n.Safety)
+		}
+	}
+	if len(c.Nodes) == 0 || f.Cluster.Released != nil {
+		return nil, nil
+	}
+
+	if f.Members > len(c.Nodes) {
+		c.Nodes = append(c.Nodes, safety.Node{})
+	}
+	if f.HasDefaultPassword {
+		c.Failed = []string{safety.DefaultPassword}
+	}
+
+	verdict, worst := c.Judge()
+	return &verdict, worst
 }
 
 // Of summarises a cluster.
@@ -86,6 +117,7 @@ func Of(f Facts) ClusterSummary {
 	}
 
 	s.Problems = len(causes)
+	s.Safety, _ = f.Safety()
 	s.Status = s.judge(f)
 	return s
 }
@@ -100,6 +132,23 @@ func (s *ClusterSummary) AddProtections(all []protection.Protection) {
 	}
 }
 
+// AddAuthorities takes the CAs of each node's proven certificates. During a rotation they are not yet the cluster's CA.
+func (s *ClusterSummary) AddAuthorities(nodes []fleet.Outline, byNode map[string][]string) {
+	for _, n := range nodes {
+		if isVerified(n) {
+			s.Authorities = append(s.Authorities, byNode[n.Name]...)
+		}
+	}
+
+	slices.Sort(s.Authorities)
+	s.Authorities = slices.Compact(s.Authorities)
+}
+
+func isVerified(n fleet.Outline) bool {
+	isUnproven := func(s fleet.StoreOutline) bool { return s.State != "proven" }
+	return n.Liveness == nodehealth.Running && len(n.Stores) > 0 && !slices.ContainsFunc(n.Stores, isUnproven)
+}
+
 func isWithin(name, parent string) bool {
 	rest, found := strings.CutPrefix(name, parent)
 	return found && (rest == "" || rest[0] == '/')
@@ -108,9 +157,7 @@ func isWithin(name, parent string) bool {
 func (s *ClusterSummary) addNode(n fleet.Outline) {
 	s.Nodes++
 
-	verified := len(n.Stores) > 0
 	for _, store := range n.Stores {
-		verified = verified && store.State == "proven"
 		if !store.NotAfter.IsZero() && (s.NextExpiry.IsZero() || store.NotAfter.Before(s.NextExpiry)) {
 			s.NextExpiry, s.NextExpiryNode = store.NotAfter, n.Name
 		}
@@ -121,7 +168,7 @@ func (s *ClusterSummary) addNode(n fleet.Outline) {
 		return
 	}
 	s.Running++
-	if verified {
+	if isVerified(n) {
 		s.Verified++
 	}
 }
@@ -143,6 +190,8 @@ func (s ClusterSummary) judge(f Facts) string {
 	case s.Nodes == 0:
 		return "empty"
 	case !f.Current || s.Running < s.Nodes:
+		return "unknown"
+	case s.Safety == nil || s.Safety.Level != safety.NoSeriousProblem:
 		return "unknown"
 	}
 	return "ok"

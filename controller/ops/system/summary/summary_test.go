@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,14 +9,18 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 const prod = "tenants/a/clusters/prod"
 
 func healthyFacts() Facts {
+	sound := safety.OfNode(safetytest.MakeSound(&agentv1.InstanceFacts{}, time.Time{}), time.Time{})
 	return Facts{Current: true,
 		Cluster: fleet.Cluster{Name: prod, TrustDomain: "tenants/a/trustDomains/prod", Authority: "tenants/a/authorities/root"},
-		Nodes:   []fleet.Outline{{Liveness: nodehealth.Running}, {Liveness: nodehealth.Unknown, Removed: true}}}
+		Nodes:   []fleet.Outline{{Liveness: nodehealth.Running, Safety: sound}, {Liveness: nodehealth.Unknown, Removed: true}}}
 }
 
 func TestStatus(t *testing.T) {
@@ -31,6 +36,7 @@ func TestStatus(t *testing.T) {
 		"a silent node":             {func(f *Facts) { f.Nodes[0].Liveness = nodehealth.Unreachable }, "unknown"},
 		"a member without an agent": {func(f *Facts) { f.Members = 2 }, "unknown"},
 		"all members enrolled":      {func(f *Facts) { f.Members = 1 }, "ok"},
+		"an unobserved node":        {func(f *Facts) { f.Nodes[0].Safety = safety.Node{} }, "unknown"},
 		"no quorum":                 {func(f *Facts) { f.Current = false }, "unknown"},
 		"no nodes":                  {func(f *Facts) { f.Nodes = nil }, "empty"},
 		"a rollout":                 {func(f *Facts) { f.Work = []ClusterWork{{}} }, "changing"},
@@ -67,5 +73,29 @@ func TestMembersWithoutAnAgentCountAndAreNotKnownToBeProtected(t *testing.T) {
 	}
 	if got := s.Protections[0]; got.State != "unknown" || !got.TestTime.IsZero() {
 		t.Errorf("got %+v, want it unknown and not tested", got)
+	}
+}
+
+func TestOnlyTheCAsOfVerifiedNodesAreNamed(t *testing.T) {
+	proven := []fleet.StoreOutline{{State: "proven"}}
+	nodes := []fleet.Outline{{Name: "n1", Liveness: nodehealth.Running, Stores: proven}, {Name: "n2", Liveness: nodehealth.Stopped, Stores: proven}}
+
+	var s ClusterSummary
+	s.AddAuthorities(nodes, map[string][]string{"n1": {"root", "root"}, "n2": {"root-2"}})
+	if want := []string{"root"}; !slices.Equal(s.Authorities, want) {
+		t.Errorf("got %v, want %v", s.Authorities, want)
+	}
+}
+
+func TestTheRolesShowADefaultPasswordThatNoAgentHasTried(t *testing.T) {
+	f := healthyFacts()
+	f.HasDefaultPassword = true
+	if got := Of(f).Safety; got.Level != safety.NoSeriousProblem {
+		t.Errorf("after a refused attempt: got %+v, want no serious problem", got)
+	}
+
+	f.Nodes[0].Safety = safety.Node{}
+	if got := Of(f).Safety; got.Level != safety.NotSafe {
+		t.Errorf("without an attempt: got %+v, want not safe", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	wire "github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
@@ -90,13 +91,27 @@ func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Di
 	diagnosed, _ := s.slowConditions(ctx, status.control.Members, status.Conditions)
 	current := status.Quorum && !in.SkipNodes && !anyCheckFailed(slices.Concat(diagnosed, status.Conditions))
 	diagnosed = slices.DeleteFunc(diagnosed, func(c health.Condition) bool { return !reach.Covers(c.Resource) || !in.asksFor(c) })
+
+	var clusters []summary.Facts
+	if in.Summary || !in.SkipNodes {
+		if clusters, err = s.clusterFacts(ctx, in, reach, current); err != nil {
+			return nil, err
+		}
+	}
+	if !in.SkipNodes {
+		diagnosed = append(diagnosed, safetyConditions(clusters)...)
+	}
+
 	visible, now := status.within(reach), s.Clock.Now()
+	if cmp.Or(in.Cluster, "-") != "-" && in.Tenant != "-" {
+		visible = visible.withoutOtherTenants(in.Tenant)
+	}
 	facts := doctor.Facts{Now: now, Status: statusFacts(visible), Problems: visible.typedProblems(now), Nodes: nodes,
 		Diagnosed: conditionFacts(diagnosed)}
 
 	d := Diagnosis{Diagnosis: doctor.Diagnose(facts, limits)}
 	if in.Summary {
-		if err := s.summarise(ctx, in, reach, &d, current); err != nil {
+		if err := s.summarise(ctx, in, clusters, &d); err != nil {
 			return nil, err
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
-	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -27,51 +26,39 @@ type Diagnosis struct {
 }
 
 // summarise takes the whole diagnosis, before it is made brief.
-func (s *api) summarise(ctx context.Context, in *diagnosisRequest, reach rest.Reach, d *Diagnosis, current bool) error {
+func (s *api) summarise(ctx context.Context, in *diagnosisRequest, clusters []summary.Facts, d *Diagnosis) error {
 	d.Waits = distinctWaits(d.Findings)
 
-	clusters, err := s.selectedClusters(ctx, in)
-	if err != nil {
-		return fmt.Errorf("list clusters: %w", err)
-	}
 	work, err := s.workByCluster(ctx)
 	if err != nil {
 		return err
 	}
-	outlines, err := s.Fleet.Outlines(ctx, reach.Covers)
-	if err != nil {
-		return fmt.Errorf("read nodes: %w", err)
-	}
 
-	nodes := map[string][]fleet.Outline{}
-	for _, n := range outlines {
-		cluster := resource.Parent(n.Name)
-		nodes[cluster] = append(nodes[cluster], n)
-	}
-
-	for _, c := range clusters {
-		if !reach.Covers(c.Name) {
-			continue
-		}
-
-		ring, err := s.Fleet.Members(ctx, c.Name)
-		if err != nil {
-			return fmt.Errorf("read the members of %s: %w", c.Name, err)
-		}
-
-		sum := summary.Of(summary.Facts{Cluster: c, Nodes: nodes[c.Name], Members: len(ring.Members), Work: work[c.Name],
-			Findings: d.Findings, Current: current})
-		if resource.Last(c.Name) == in.Cluster {
-			protections, err := s.protections(ctx, c.Name, current)
-			if err != nil {
-				return err
-			}
-			sum.AddProtections(protections)
-		} else {
+	for _, f := range clusters {
+		f.Work, f.Findings = work[f.Cluster.Name], d.Findings
+		sum := summary.Of(f)
+		if resource.Last(f.Cluster.Name) != in.Cluster {
 			sum.Findings = nil
+		} else if err := s.addDetails(ctx, f, &sum); err != nil {
+			return err
 		}
 		d.Clusters = append(d.Clusters, sum)
 	}
+	return nil
+}
+
+func (s *api) addDetails(ctx context.Context, f summary.Facts, sum *summary.ClusterSummary) error {
+	protections, err := s.protections(ctx, f.Cluster.Name, f.Current)
+	if err != nil {
+		return err
+	}
+	sum.AddProtections(protections)
+
+	authorities, err := s.Fleet.ServedAuthorities(ctx, f.Cluster.Name)
+	if err != nil {
+		return fmt.Errorf("read the CAs that %s serves: %w", f.Cluster.Name, err)
+	}
+	sum.AddAuthorities(f.Nodes, authorities)
 	return nil
 }
 

@@ -1,12 +1,14 @@
 package systemapi
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // within returns the status for a caller whose role covers only some tenants or clusters. It says whether the
@@ -32,4 +34,18 @@ func (s Status) within(reach rest.Reach) Status {
 	}
 	out.State = stateOf(out)
 	return out
+}
+
+// withoutOtherTenants keeps what concerns the system or one tenant, also for a caller who may see more.
+func (s Status) withoutOtherTenants(tenant string) Status {
+	isOther := func(name string) bool { return cmp.Or(resource.Segment(name, "tenants"), tenant) != tenant }
+
+	for _, f := range s.Freezes {
+		if isOther(f.Scope) {
+			s.Problems = slices.DeleteFunc(s.Problems, func(problem string) bool { return problem == f.Alarm })
+		}
+	}
+	s.Conditions = slices.DeleteFunc(s.Conditions, func(c health.Condition) bool { return isOther(c.Resource) })
+	s.Freezes = slices.DeleteFunc(s.Freezes, func(f freeze.Freeze) bool { return isOther(f.Scope) })
+	return s
 }

@@ -22,17 +22,19 @@ const (
 
 var nagiosNames = []string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 
-// defaultChecks omits addresses, whose findings are advice.
-var defaultChecks = slices.DeleteFunc(slices.Clone(health.Checks), func(name string) bool { return name == health.CheckAddresses })
+// defaultChecks omits addresses and safety, whose findings are advice.
+var defaultChecks = slices.DeleteFunc(slices.Clone(health.Checks), func(name string) bool {
+	return name == health.CheckAddresses || name == health.CheckSafety
+})
 
 // Check returns the `csm check` command.
 func Check(a *cli.App) *cobra.Command {
 	l := doctor.DefaultLimits
-	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|cassandra|freeze|addresses|rules ...]",
+	c := &cobra.Command{Use: "check [quorum|controllers|expiry|agents|cassandra|freeze|addresses|rules|safety ...]",
 		Short: "Check the system for Nagios and compatible monitoring", Args: cobra.ArbitraryArgs, ValidArgs: health.Checks,
 		Long: "Prints one line with performance data. Exit codes: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN (wrong\n" +
-			"arguments, or no permission). The default is all checks but addresses; -c limits the check to the nodes of\n" +
-			"one cluster. If no controller answers, the result is CRITICAL.",
+			"arguments, or no permission). The default is all checks but addresses and safety; -c limits the check to\n" +
+			"the nodes of one cluster. If no controller answers, the result is CRITICAL.",
 		Example: "  csm check\n" +
 			"  csm check -c prod-eu\n" +
 			"  csm check quorum controllers\n" +
@@ -94,6 +96,10 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 		text = fmt.Sprintf("no problem is known, but %d of %d agents are not connected", away, e.diagnosis.Nodes)
 	}
 
+	if slices.ContainsFunc(e.diagnosis.Findings, isUnsafe) && slices.Equal(names, defaultChecks) {
+		text = "CSM works, but a cluster needs attention: csm check safety"
+	}
+
 	for _, x := range findings {
 		switch {
 		case x.Severity == doctor.Critical:
@@ -101,6 +107,9 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 		case x.Severity == doctor.Warning && code == nagiosOK:
 			code = nagiosWarning
 		}
+	}
+	if code == nagiosOK && slices.ContainsFunc(findings, isSafetyUnknown) {
+		return nagiosUnknown, "CSM UNKNOWN - " + oneLine(findingText(findings[0]))
 	}
 	if code == nagiosOK && len(e.missing) > 0 {
 		code, text = nagiosUnknown, e.missing[0].Error()
@@ -117,6 +126,12 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 	}
 	return code, line
 }
+
+func isUnsafe(f doctor.Finding) bool {
+	return f.Check == health.CheckSafety && f.Severity != doctor.Info
+}
+
+func isSafetyUnknown(f doctor.Finding) bool { return f.Type == doctor.SafetyUnknown.Type }
 
 // oneLine removes line ends, control characters and the bar that starts performance data.
 func oneLine(s string) string {

@@ -22,6 +22,7 @@ func Doctor(a *cli.App) *cobra.Command {
 		Long: "Checks every controller of the context, the quorum, CAs, nodes, freezes, clocks, policies and templates.\n" +
 			"It changes nothing, and lists what it could not check. If the certificate of a running node is about to\n" +
 			"expire, the first line says: do NOT restart that node. It exits with 10 if it finds a warning or worse.\n" +
+			"The verdict on a cluster's safety leaves the exit code alone; `csm check safety` fails on it.\n" +
 			"On a terminal, a cause that many nodes share is one paragraph; -o wide lists each node.\n" +
 			"If no controller answers, run `csm-agent doctor` on a node.",
 		Example: "  csm doctor\n  csm doctor -c prod-eu\n  csm doctor -o json | jq '.[] | select(.severity==\"critical\")'"}
@@ -39,7 +40,7 @@ func Doctor(a *cli.App) *cobra.Command {
 		if err := printFindings(s, findings); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Severity != doctor.Info }) {
+		if slices.ContainsFunc(findings, failsDoctor) {
 			return fault.New(fault.Differs, "findings", "")
 		}
 		if len(findings) == 0 {
@@ -47,6 +48,10 @@ func Doctor(a *cli.App) *cobra.Command {
 		}
 		return nil
 	})
+}
+
+func failsDoctor(f doctor.Finding) bool {
+	return f.Severity != doctor.Info && f.Check != health.CheckSafety
 }
 
 func printFindings(s *cli.Session, findings []doctor.Finding) error {

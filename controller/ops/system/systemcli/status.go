@@ -145,6 +145,7 @@ func printClusters(s *cli.Session, st api.Status) error {
 	}
 
 	err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)})
+	fmt.Fprint(s.Out, fleetcli.SafetyWarnings(clusters))
 	fmt.Fprintln(s.Out)
 	return err
 }

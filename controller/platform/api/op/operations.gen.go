@@ -1540,6 +1540,11 @@ func ProposeDatabaseRoles(name string) Request[api.RolesProposal] {
 	return request[api.RolesProposal]("POST", named(name, "/databaseUsage:propose", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// GetClusterExpiries: Get when the CAs and bundles of a cluster expire.
+func GetClusterExpiries(name string) Request[api.ClusterExpiries] {
+	return request[api.ClusterExpiries]("GET", named(name, "/expiries", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
 // ListGateways: List gateways.
 func ListGateways(name string) Request[Page[api.Gateway]] {
 	return request[Page[api.Gateway]]("GET", named(name, "/gateways", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
@@ -1878,6 +1883,11 @@ func CheckClusterHealth(name string) Request[api.RingHealth] {
 // CheckClusterReadiness: Report what prevents CSM from managing each node, and existing problems.
 func CheckClusterReadiness(name string) Request[api.Readiness] {
 	return request[api.Readiness]("GET", named(name, ":checkReadiness", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
+// DismissReopenings: Dismiss the notice that a cluster ran without required protections.
+func DismissReopenings(name string, body api.Why) Request[api.Dismissal] {
+	return request[api.Dismissal]("POST", named(name, ":dismissReopenings", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
 // ForgetCluster: Remove a cluster without nodes from all lists.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Problem is what a sentence in the problems of a status means.
@@ -102,3 +103,7 @@ func ParseBackupProblem(text string) BackupProblem {
 	_, earlier, _ := strings.Cut(text, BackupEarlier)
 	return BackupProblem{Lost: strings.HasPrefix(text, BackupLost), Unverified: strings.HasPrefix(text, BackupUnverified), Earlier: earlier}
 }
+
+// KeepsDailyAuditFiles reports whether an agent's finding audit-retention describes the retention that CSM gives. Agents send no field
+// for that.
+func KeepsDailyAuditFiles(message string) bool { return message == tlschange.DailyRetention }

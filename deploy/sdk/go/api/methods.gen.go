@@ -1464,6 +1464,11 @@ func (m Methods) ProposeDatabaseRoles(ctx context.Context, tenant, cluster strin
 	return callJSON[RolesProposal](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/databaseUsage:propose", tenant, cluster), nil, opts)
 }
 
+// GetClusterExpiries: Get when the CAs and bundles of a cluster expire.
+func (m Methods) GetClusterExpiries(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterExpiries, error) {
+	return callJSON[ClusterExpiries](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/expiries", tenant, cluster), nil, opts)
+}
+
 // ListGateways: List gateways.
 func (m Methods) ListGateways(ctx context.Context, tenant, cluster string, opts ...option.Option) iter.Seq2[Gateway, error] {
 	return callPages[Gateway](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/gateways", tenant, cluster), nil, opts)
@@ -1802,6 +1807,11 @@ func (m Methods) CheckClusterHealth(ctx context.Context, tenant, cluster string,
 // CheckClusterReadiness: Report what prevents CSM from managing each node, and existing problems.
 func (m Methods) CheckClusterReadiness(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Readiness, error) {
 	return callJSON[Readiness](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s:checkReadiness", tenant, cluster), nil, opts)
+}
+
+// DismissReopenings: Dismiss the notice that a cluster ran without required protections.
+func (m Methods) DismissReopenings(ctx context.Context, tenant, cluster string, body Why, opts ...option.Option) (*Dismissal, error) {
+	return callJSON[Dismissal](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:dismissReopenings", tenant, cluster), body, opts)
 }
 
 // ForgetCluster: Remove a cluster without nodes from all lists.

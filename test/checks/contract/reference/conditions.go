@@ -53,6 +53,7 @@ func describeKind(k *health.Kind) string {
 	add(k.AlertType != k.Type, "Its alert has the type `"+k.AlertType+"`.")
 	add(k.HasOwnAlerts(), "The alert can be critical.")
 	add(k.Alerting == health.AdvanceNotice, "As info, it is sent once as a medium alert.")
+	add(k.Alerting == health.Never, "It raises no alert.")
 	add(k.Runbook != "", "[Runbook](../runbooks/"+k.Runbook+".md)")
 	return text
 }

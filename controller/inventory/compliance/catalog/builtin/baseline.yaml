@@ -38,6 +38,12 @@ rules:
     require: certificate.remaining > duration("0s")
     advice: Replace the certificate, or remove the file if nothing uses it.
     actions: [renew]
+    examine:
+      topic: certificates
+      fix: "put a new certificate into the keystore, and run `nodetool reloadssl` (before 4.0, restart)"
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-renewed-in-time
     title: Certificates in use have 21 days left, or a fifth of a shorter lifetime
     problem: A certificate in use expires soon
@@ -49,6 +55,12 @@ rules:
       certificate.remaining.getSeconds() * 5 > certificate.lifetime.getSeconds()
     advice: Renew the certificate.
     actions: [renew]
+    examine:
+      topic: certificates
+      fix: "put a new certificate into the keystore, and run `nodetool reloadssl` (before 4.0, restart)"
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-not-revoked
     title: Certificates in use are not revoked
     problem: A revoked certificate is still in use
@@ -58,6 +70,7 @@ rules:
     require: '!certificate.revoked && certificate.revocation_checked'
     advice: Replace the certificate. Cassandra does not check revocation by default.
     actions: [renew]
+    examine: {topic: revocation}
   - id: certificate-key-strength
     title: Keys have at least 112 bits of strength
     problem: A certificate has a weak key
@@ -68,6 +81,12 @@ rules:
       certificate.key_bits >= (certificate.key_type == "ECDSA" ? 224 : 2048)
     advice: Replace the certificate with one for a P-384 or RSA-3072 key.
     actions: [renew, revoke]
+    examine:
+      topic: certificates
+      fix: put a P-384 or RSA-3072 key into the keystore
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-signature
     title: Certificates are not signed with MD5 or SHA-1
     problem: A certificate is signed with MD5 or SHA-1
@@ -76,6 +95,12 @@ rules:
     when: '!(certificate.ca && certificate.self_signed)'
     require: '!certificate.signature.matches("MD[25]|SHA1")'
     advice: Have the certificate issued again with SHA-256 or stronger.
+    examine:
+      topic: certificates
+      fix: have the certificate signed with SHA-256 or stronger
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-lifetime
     title: Leaf certificates are valid for at most two years
     problem: A certificate is valid for more than two years
@@ -85,6 +110,12 @@ rules:
     require: certificate.lifetime <= duration("17545h")
     advice: Issue a certificate with a shorter lifetime, for a new key.
     actions: [renew, revoke]
+    examine:
+      topic: certificates
+      fix: "put a new certificate into the keystore, and run `nodetool reloadssl` (before 4.0, restart)"
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-key-age
     title: The keys of CSM's leaf certificates were first certified at most two years ago
     problem: A certificate was renewed for a key that is more than two years old
@@ -102,6 +133,12 @@ rules:
     when: certificate.served
     require: '!certificate.self_signed'
     advice: Serve a certificate from a CA that the clients trust.
+    examine:
+      topic: certificates
+      fix: add a CA to all truststores, then let it sign each node's key
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: certificate-managed
     title: CSM manages the leaf certificates in use
     problem: A certificate in use is not managed by CSM
@@ -136,6 +173,13 @@ rules:
     severity: high
     require: chain.problems.size() == 0
     advice: Replace the certificate that the evidence names.
+    examine:
+      topic: certificates
+      fix: "put a new certificate into the keystore, and run `nodetool reloadssl` (before 4.0, restart)"
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
+      follows: [certificate-not-expired, certificate-key-strength, certificate-signature]
   - id: chain-trusted
     title: Served chains lead to a trusted root
     problem: A port serves a chain that leads to no trusted root
@@ -143,6 +187,13 @@ rules:
     severity: medium
     require: chain.trust_problems.size() == 0
     advice: 'Make the server send its intermediate CAs. If the root is your own, add it with `csm certificate import`. Replace a self-signed certificate.'
+    examine:
+      topic: trust
+      fix: put the intermediate CAs into the keystore, or give clients the right root
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
+      follows: [certificate-from-ca]
   - id: chain-name
     title: Served certificates have the name that clients use
     problem: A port serves a certificate for another name
@@ -151,6 +202,12 @@ rules:
     when: chain.host != ""
     require: chain.name_problems.size() == 0
     advice: Serve a certificate that has the name in its subjectAltName.
+    examine:
+      topic: names
+      fix: issue a certificate with that name in subjectAltName
+      fix_if:
+        jmx: replace the certificate in the file that -Djavax.net.ssl.keyStore names, and restart
+      command: csm cluster adopt
   - id: endpoint-encrypted
     title: Cassandra and JMX ports on the network accept only TLS
     problem: A Cassandra or JMX port accepts plaintext
@@ -159,22 +216,11 @@ rules:
     when: 'endpoint.service in ["cql", "internode", "jmx"]'
     require: '!endpoint.plaintext'
     advice: Enable TLS on the port, and set optional to false.
-  - id: endpoint-protocols
-    title: TLS ports do not negotiate versions before TLS 1.2
-    problem: A port accepts a version before TLS 1.2
-    subject: endpoint
-    severity: high
-    when: endpoint.tls
-    require: 'endpoint.protocols.all(p, p in ["TLS 1.2", "TLS 1.3"])'
-    advice: Allow only TLS 1.2 and 1.3.
-  - id: endpoint-suites
-    title: TLS ports do not negotiate weak cipher suites
-    problem: A port accepts weak cipher suites
-    subject: endpoint
-    severity: high
-    when: endpoint.tls
-    require: endpoint.weak_suites.size() == 0
-    advice: Allow only suites with ECDHE and AES-GCM or ChaCha20.
+    examine:
+      topic: plaintext
+      fix: "optional: false in the port's encryption options"
+      command: csm cluster secure
+      follows: [node-internode-encrypted, node-client-encrypted]
   - id: key-age
     title: Signing keys of issuing CAs are at most three years old
     problem: The key of an issuing CA is more than three years old
@@ -221,20 +267,6 @@ rules:
     severity: medium
     require: authority.second_key == "ML-DSA-87"
     advice: 'A root can use `--second-key ML-DSA-87`. Issuing CAs keep ML-DSA-65, because a node''s chain would be too large.'
-  - id: node-internode-encrypted
-    title: Nodes encrypt all internode traffic and refuse plaintext
-    problem: A node allows plaintext internode traffic
-    subject: node
-    severity: critical
-    require: node.internode_encryption == "all" && !node.internode_optional
-    advice: Run `csm cluster secure`. It sets internode_encryption to all and optional to false.
-  - id: node-internode-authenticated
-    title: Nodes require a certificate from their peers
-    problem: A node accepts peers without a certificate
-    subject: node
-    severity: high
-    require: node.internode_encryption != "none" && node.internode_client_auth
-    advice: Run `csm cluster secure`. It sets require_client_auth in server_encryption_options.
   - id: node-peer-names-verified
     title: Nodes verify the names in their peers' certificates
     problem: A node does not verify the names of its peers
@@ -242,27 +274,6 @@ rules:
     severity: medium
     require: node.endpoint_verification
     advice: In server_encryption_options, set require_endpoint_verification to true.
-  - id: node-client-encrypted
-    title: Nodes encrypt CQL and refuse plaintext
-    problem: A node accepts plaintext CQL
-    subject: node
-    severity: high
-    require: node.client_encryption && !node.client_optional
-    advice: Run `csm cluster secure`. In client_encryption_options, it sets enabled to true and optional to false.
-  - id: node-authentication
-    title: Nodes authenticate CQL clients
-    problem: A node accepts CQL clients without a login
-    subject: node
-    severity: high
-    require: node.login_required
-    advice: Run `csm cluster secure`. It creates the roles, and sets authenticator to PasswordAuthenticator.
-  - id: node-jmx-protected
-    title: JMX is local, or encrypted and authenticated
-    problem: Remote JMX lacks encryption or authentication
-    subject: node
-    severity: high
-    require: node.jmx_protected
-    advice: 'See `csm cluster readiness`.'
   - id: node-keys-private
     title: Each node's key is its own, and only its user can read it
     problem: A node's key is shared, or other users can read it
@@ -270,6 +281,10 @@ rules:
     severity: high
     require: '!node.key_shared && !node.key_readable'
     advice: 'See `csm cluster readiness`.'
+    examine:
+      topic: key files
+      fix: give each node a key and a keystore of its own
+      command: csm cluster adopt
   - id: node-tls-settings
     title: cassandra.yaml allows no old TLS version and no broken suite
     problem: cassandra.yaml allows an old TLS version or a broken suite
@@ -291,13 +306,6 @@ rules:
     severity: high
     require: '!node.public_client_certificate'
     advice: Public CAs no longer issue clientAuth. Move to a private CA with `csm cluster adopt` before the certificate expires.
-  - id: node-authorization
-    title: Nodes check permissions
-    problem: A node lets every role do everything
-    subject: node
-    severity: high
-    require: node.authorizer != "AllowAllAuthorizer"
-    advice: Run `csm cluster secure`. It grants the roles their access, and sets authorizer to CassandraAuthorizer.
   - id: node-network-authorization
     title: Nodes check which datacenters a role may use
     problem: A node does not check which datacenters a role may use
@@ -305,6 +313,10 @@ rules:
     severity: low
     require: node.network_authorizer != "AllowAllNetworkAuthorizer"
     advice: Set network_authorizer to CassandraNetworkAuthorizer.
+    examine:
+      topic: permissions
+      fix: "network_authorizer: CassandraNetworkAuthorizer"
+      follows: [node-version]
   - id: node-own-account
     title: Cassandra runs as a user with a group of the same name, and not as root, daemon or nobody
     problem: Cassandra runs under a shared user or group
@@ -312,6 +324,7 @@ rules:
     severity: low
     require: node.user == node.group && !(node.user in ["root", "daemon", "nobody"])
     advice: Create the user and group cassandra, and run the service under them.
+    examine: {topic: account}
   - id: node-not-root
     title: Cassandra does not run as root
     problem: Cassandra runs as root
@@ -319,6 +332,7 @@ rules:
     severity: high
     require: '!node.runs_as_root'
     advice: Run the service as the user cassandra.
+    examine: {topic: account}
   - id: node-unprivileged
     title: Cassandra's process has no administrative user, group or capability
     problem: Cassandra's process has administrative privileges
@@ -326,6 +340,7 @@ rules:
     severity: medium
     require: node.privileges.size() == 0
     advice: Remove these privileges from the account or the service, and restart Cassandra.
+    examine: {topic: account}
   - id: node-java-current
     title: Java was released within the last six months
     problem: A node runs a Java release that is more than six months old
@@ -333,6 +348,7 @@ rules:
     severity: medium
     require: node.java_age <= duration("4416h")
     advice: Install the latest update of Java, and restart node by node.
+    examine: {topic: Java}
   - id: node-logging
     title: Cassandra logs at level INFO or finer
     problem: A node logs too little
@@ -340,6 +356,7 @@ rules:
     severity: low
     require: node.log_level in ["INFO", "DEBUG", "TRACE", "ALL"]
     advice: Set the level to INFO in logback.xml.
+    examine: {topic: log level}
   - id: node-audit-log
     title: Cassandra's audit log is on
     problem: A node's audit log is off
@@ -347,6 +364,13 @@ rules:
     severity: medium
     require: node.audit_log
     advice: Run `csm cluster secure`. If audit_logging_options is enabled already, run `nodetool enableauditlog`.
+    examine:
+      topic: audit log
+      fix: "audit_logging_options: {enabled: true}"
+      fix_if:
+        no-op-logger: "audit_logging_options: {logger: [{class_name: BinAuditLogger}]}"
+      command: csm cluster secure
+      follows: [node-version]
   - id: node-version
     title: Nodes run Cassandra 4.0 or newer
     problem: A node runs a Cassandra version before 4.0
@@ -354,6 +378,9 @@ rules:
     severity: medium
     require: node.major_version >= 4
     advice: Upgrade Cassandra.
+    examine:
+      topic: version
+      fix: upgrade to 4.1; this release has no audit log, and CSM's commands need at least 4.0
   - id: node-verifies-post-quantum
     title: The node's JVM verifies post-quantum signatures
     problem: A node does not verify post-quantum signatures
@@ -369,13 +396,6 @@ rules:
     require: ring.overdue_stores == 0
     advice: '`csm node list` shows what each node waits for.'
     actions: [rollout]
-  - id: ring-default-password
-    title: The role cassandra cannot log in with its default password
-    problem: The role cassandra still has the default password
-    subject: ring
-    severity: critical
-    require: '!ring.default_password'
-    advice: Run `csm cluster secure`, or as another superuser `ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false`.
   - id: ring-default-superuser
     title: The role cassandra is not a superuser
     problem: The well-known role cassandra is a superuser
@@ -383,6 +403,11 @@ rules:
     severity: medium
     require: '!ring.default_superuser'
     advice: Run `csm cluster secure`, or as another superuser `ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false`.
+    examine:
+      topic: roles
+      fix: as another superuser, ALTER ROLE cassandra WITH SUPERUSER = false AND LOGIN = false
+      command: csm cluster secure
+      follows: [node-authentication, ring-default-password]
   - id: ring-own-superuser
     title: A superuser other than cassandra exists
     problem: The cluster has no superuser of its own
@@ -390,6 +415,11 @@ rules:
     severity: low
     require: ring.superusers.exists(name, name != "cassandra")
     advice: Create a superuser for each administrator.
+    examine:
+      topic: roles
+      fix: CREATE ROLE a superuser with a login
+      command: csm cluster secure
+      follows: [node-authentication, ring-default-password, ring-default-superuser]
   - id: ring-inherited-superusers
     title: No role is a superuser only through another role
     problem: A role is a superuser through another role
@@ -397,6 +427,9 @@ rules:
     severity: low
     require: ring.inherited_superusers.size() == 0
     advice: Revoke the superuser's role, and grant what the role needs.
+    examine:
+      topic: roles
+      fix: REVOKE the superuser's role from these roles
   - id: ring-role-rights
     title: No ordinary role has a grant to change all keyspaces
     problem: An ordinary role may change all keyspaces
@@ -404,6 +437,10 @@ rules:
     severity: low
     require: ring.broad_roles.size() == 0
     advice: '`csm db observe` finds the permissions that a role uses.'
+    examine:
+      topic: roles
+      fix: GRANT what each role needs, then REVOKE ALL ON ALL KEYSPACES
+      command: csm db observe
   - id: access-mfa
     title: Login sessions of CSM need a second factor
     problem: People can log in to CSM without a second factor

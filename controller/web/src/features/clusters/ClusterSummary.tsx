@@ -1,6 +1,7 @@
-import type { Schemas } from '@/api'
+import { api, type Schemas } from '@/api'
 import { label } from '@/text/format'
 import { lastId } from '@/text/names'
+import { Action, reasonField } from '@/ui/Action'
 import { Facts } from '@/ui/Facts'
 import { Section } from '@/ui/Page'
 import { Time } from '@/ui/Time'
@@ -8,13 +9,15 @@ import { describeNodes, describeWork, type Summary } from './summary'
 
 /** What `csm cluster get` shows. */
 export function ClusterSummary({ summary }: { summary: Summary }) {
-  const { nodes, verified, nextExpiry, nextExpiryNode, protections, problems } = summary
+  const { nodes, verified, nextExpiry, nextExpiryNode, protections, problems, safety, authorities } = summary
+  const served = authorities?.length ? ` (CA ${authorities.map(lastId).join(' and ')})` : ''
   return (
-    <Section title="Summary">
+    <Section title="Summary" actions={<DismissReopening summary={summary} />}>
       <Facts
         facts={{
+          Safety: safety && describeSafety(safety),
           Cassandra: describeNodes(summary),
-          Certificates: `Verified on ${verified} of ${nodes}`,
+          Certificates: `Verified on ${verified} of ${nodes}${served}`,
           'Next expiry': nextExpiryNode && (
             <>
               <Time value={nextExpiry} /> on {lastId(nextExpiryNode)}
@@ -26,6 +29,27 @@ export function ClusterSummary({ summary }: { summary: Summary }) {
         }}
       />
     </Section>
+  )
+}
+
+function describeSafety({ level, text, unknown }: Schemas['SafetyVerdict']) {
+  return level === 'unknown' && unknown ? `${text} Unknown: ${unknown.join(', ')}` : text
+}
+
+function DismissReopening({ summary: { cluster, findings } }: { summary: Summary }) {
+  return (
+    <Action
+      operation={api.dismissReopenings}
+      name={cluster}
+      label="Dismiss the notice"
+      description="First do what the notice asks for. The audit log keeps the reopening, and records your reason."
+      small
+      hidden={!findings?.some(({ type }) => type === 'was-reopened')}
+      fields={[reasonField]}
+      body={({ reason = '' }) => ({ reason })}
+      command={({ reason }) => ['protection', 'dismiss', lastId(cluster), ['--reason', reason]]}
+      doneText="Dismissed"
+    />
   )
 }
 

@@ -9,7 +9,8 @@ import classes from './Verdict.module.css'
 export function Verdict({ diagnosis }: { diagnosis: Diagnosis }) {
   const { nodes, connectedNodes, firstExpiry } = diagnosis
   const [critical, warnings] = [countFindings(diagnosis, 'critical'), countFindings(diagnosis, 'warning')]
-  const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 ? 'idle' : 'ok'
+  const undecided = diagnosis.clusters?.find(({ safety }) => safety?.level === 'unknown')?.safety
+  const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 || undecided ? 'idle' : 'ok'
   const Icon = tone === 'ok' ? ShieldCheck : ShieldAlert
   const counts = [critical && count(critical, 'critical problem'), warnings && count(warnings, 'warning')].filter(
     Boolean,
@@ -22,14 +23,14 @@ export function Verdict({ diagnosis }: { diagnosis: Diagnosis }) {
           <Text size="xl" fw={620} lts="-0.01em" lh={1.3}>
             {
               {
-                idle: 'No nodes to watch yet',
+                idle: undecided ? 'Not everything is known' : 'No nodes to watch yet',
                 ok: 'Everything is all right',
                 warn: 'Something needs a look',
                 bad: 'Act now',
               }[tone]
             }
           </Text>
-          <Text c="dimmed">{counts.join(' and ') || 'No check has found a problem.'}</Text>
+          <Text c="dimmed">{counts.join(' and ') || undecided?.text || 'No check has found a problem.'}</Text>
         </div>
       </div>
       <dl className={classes.figures}>

@@ -21,6 +21,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['protection repair', 'Repair the files', api.repairProtections, 'cluster'],
   ['protection keep', 'Keep the protections', api.keepProtections, 'cluster'],
   ['protection prove', 'Try now', api.proveProtections, 'cluster'],
+  ['protection dismiss', 'Dismiss the notice', api.dismissReopenings, 'cluster'],
   ['cluster join-command', 'Add nodes', api.createJoinToken, 'cluster'],
   ['cluster unfreeze', 'Unfreeze the cluster', api.unfreezeCluster, 'cluster'],
   ['tenant unfreeze', 'Unfreeze the tenant', api.unfreezeTenant, 'tenant', 'clusters'],

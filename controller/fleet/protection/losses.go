@@ -1,0 +1,38 @@
+package protection
+
+import (
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Losses returns the required protections that are lost, by the name of their node. The default password belongs to the cluster.
+//
+// earlier has the same form. Such a loss lasts until an agent reports its end, the node is removed or the protection is lowered.
+func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
+	losses, required := map[string][]string{}, c.Required()
+	for _, n := range c.Nodes {
+		for _, name := range required {
+			owner := n.Name
+			if name == tlschange.NoDefaultPassword {
+				owner = c.Name
+			}
+
+			has, known := n.has(name)
+			isLost := known && !has
+			mayLast := !known && slices.Contains(earlier[owner], name) && !c.isShownClosed(owner, name)
+			if (isLost || mayLast) && !slices.Contains(losses[owner], name) {
+				losses[owner] = append(losses[owner], name)
+			}
+		}
+	}
+	return losses
+}
+
+// isShownClosed reports whether any node has a protection that all share, so that a stopped one need not show it.
+func (c Cluster) isShownClosed(owner, name string) bool {
+	return owner == c.Name && slices.ContainsFunc(c.Nodes, func(n Node) bool {
+		has, _ := n.has(name)
+		return has
+	})
+}

@@ -1,0 +1,76 @@
+package reopening
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+// Detect returns the commands that bring the reopenings of a cluster up to date with its agents' reports.
+func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time) (out []*clusterv1.RecordReopening, _ error) {
+	all, err := Read(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+	c, err := protection.ReadCluster(ctx, q, cluster, now)
+	if err != nil {
+		return nil, err
+	}
+
+	recorded, earlier := map[string]Reopening{}, map[string][]string{}
+	for _, r := range all {
+		if r.isOpen() {
+			recorded[r.Resource], earlier[r.Resource] = r, r.Lost
+		}
+	}
+	losses := c.Losses(earlier)
+
+	for _, name := range union(slices.Collect(maps.Keys(losses)), slices.Collect(maps.Keys(earlier))) {
+		// A classical key exchange lets no stranger in.
+		lost := slices.DeleteFunc(losses[name], func(p string) bool { return p == tlschange.PostQuantum })
+		if !recorded[name].differsFrom(lost) {
+			continue
+		}
+
+		start, err := earliestStart(ctx, q, name, lost, now)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, &clusterv1.RecordReopening{Cluster: cluster, Resource: name, Protections: lost,
+			StartMs: max(start.UnixMilli(), c.Declared.Time)})
+	}
+	return out, nil
+}
+
+// earliestStart returns when Cassandra started, if only a start can lose one of the protections. The controllers may hear of it
+// much later.
+func earliestStart(ctx context.Context, q state.Querier, node string, lost []string, now time.Time) (time.Time, error) {
+	needsRestart := func(name string) bool { return name != tlschange.AuditLogOn && name != tlschange.NoDefaultPassword }
+	if !slices.ContainsFunc(lost, needsRestart) {
+		return now, nil
+	}
+
+	var data []byte
+	if err := q.QueryRowContext(ctx, `SELECT instance FROM nodes WHERE name = ?`, node).Scan(&data); err != nil {
+		return now, fmt.Errorf("read the report of %s: %w", node, err)
+	}
+	var facts agentv1.InstanceFacts
+	if err := proto.Unmarshal(data, &facts); err != nil {
+		return now, fmt.Errorf("decode the report of %s: %w", node, err)
+	}
+
+	if start := facts.GetObservation().GetRuntime().GetStartTime(); start != nil {
+		return start.AsTime(), nil
+	}
+	return now, nil
+}

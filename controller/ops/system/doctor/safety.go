@@ -1,0 +1,53 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// protectionLost is the type that package protection declares. csm cannot link that package.
+const protectionLost = "protection-lost"
+
+var (
+	unsafeCluster = health.Define(health.Kind{Type: "cluster-unsafe", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
+		Advice: true, Check: health.CheckSafety, Alerting: health.Never,
+		Doc: "The cluster is at risk. It is an error if the cluster is not safe."})
+	// SafetyUnknown keeps `csm check safety` from passing.
+	SafetyUnknown = health.Define(health.Kind{Type: "safety-unknown", Scope: health.Cluster, Severity: health.Info,
+		Check: health.CheckSafety, Alerting: health.Never, Doc: "Too much is unknown for a verdict on the cluster's safety."})
+)
+
+// JudgeSafety returns the condition of a cluster's verdict, if it has one. worst is the rule that decided it, and ofNodes holds the
+// conditions of its nodes.
+func JudgeSafety(cluster string, v safety.Verdict, worst *safety.Rule, ofNodes []health.Condition) []health.Condition {
+	text := strings.TrimSuffix(v.Text, ".")
+	switch v.Level {
+	case safety.NoSeriousProblem:
+		return nil
+	case safety.Unknown:
+		return []health.Condition{explainUnknown(SafetyUnknown.On(cluster, "%s: %s", text, strings.Join(v.Unknown, ", ")), v)}
+	}
+
+	c := unsafeCluster.On(cluster, "%s", text).WorstIf(v.Level == safety.NotSafe)
+	if i := slices.IndexFunc(ofNodes, func(x health.Condition) bool { return x.Type == protectionLost }); i >= 0 {
+		c.CausedBy, c.Remedy, c.Command = ofNodes[i].Type, ofNodes[i].Remedy, ofNodes[i].Command
+		return []health.Condition{c}
+	}
+
+	if worst.Examine.Command == "" {
+		return []health.Condition{c.Do(worst.Examine.Fix)}
+	}
+	return []health.Condition{c.Fix("run {}", worst.Examine.Command+" "+resource.Last(cluster))}
+}
+
+func explainUnknown(c health.Condition, v safety.Verdict) health.Condition {
+	id := resource.Last(c.Resource)
+	if slices.Equal(v.Unknown, []string{safety.DefaultPasswordTopic}) {
+		return c.Fix("after {}, the agents try it", "csm protection keep "+id)
+	}
+	return c.Fix("{} says what the agents cannot see", "csm cluster readiness "+id)
+}

@@ -1,0 +1,70 @@
+package systemapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// clusterFacts reads the clusters that the request asks for and the caller may see.
+func (s *api) clusterFacts(ctx context.Context, in *diagnosisRequest, reach rest.Reach, current bool) (all []summary.Facts, _ error) {
+	clusters, err := s.selectedClusters(ctx, in)
+	if err != nil {
+		return nil, fmt.Errorf("list clusters: %w", err)
+	}
+	outlines, err := s.Fleet.Outlines(ctx, reach.Covers)
+	if err != nil {
+		return nil, fmt.Errorf("read nodes: %w", err)
+	}
+	withDefaultPassword, err := compliance.ResourcesFailing(ctx, s.Env.Store, safety.DefaultPassword)
+	if err != nil {
+		return nil, fmt.Errorf("read the findings about default passwords: %w", err)
+	}
+
+	nodes := map[string][]fleet.Outline{}
+	for _, n := range outlines {
+		cluster := resource.Parent(n.Name)
+		nodes[cluster] = append(nodes[cluster], n)
+	}
+
+	for _, c := range clusters {
+		if !reach.Covers(c.Name) {
+			continue
+		}
+
+		ring, err := s.Fleet.Members(ctx, c.Name)
+		if err != nil {
+			return nil, fmt.Errorf("read the members of %s: %w", c.Name, err)
+		}
+		all = append(all, summary.Facts{Cluster: c, Nodes: nodes[c.Name], Members: len(ring.Members), Current: current,
+			HasDefaultPassword: slices.Contains(withDefaultPassword, c.Name)})
+	}
+	return all, nil
+}
+
+// safetyConditions reports no unknown verdict for a cluster that no agent has observed, because its nodes say why.
+func safetyConditions(clusters []summary.Facts) (out []health.Condition) {
+	for _, f := range clusters {
+		verdict, worst := f.Safety()
+		isObserved := slices.ContainsFunc(f.Nodes, func(n fleet.Outline) bool { return n.Safety.Observed })
+		if verdict == nil || worst == nil && !isObserved {
+			continue
+		}
+
+		var ofNodes []health.Condition
+		for _, n := range f.Nodes {
+			ofNodes = append(ofNodes, n.Conditions...)
+		}
+		out = append(out, doctor.JudgeSafety(f.Cluster.Name, *verdict, worst, ofNodes)...)
+	}
+	return out
+}
