@@ -33,7 +33,7 @@ func ringSubjects(change func(*testRing)) []Subject {
 	r := testRing{Observation: o, cql: port, internode: port, NodeReport: readiness.NodeReport{Node: n1},
 		Membership: ring.Membership{Witnesses: []string{n1}, Members: []ring.Member{{HostID: "a", Address: "10.0.0.1", Node: n1}}},
 		NodeFacts: fleet.NodeFacts{Name: n1, State: "active", Connected: true, Instance: &agentv1.InstanceFacts{HostId: "a",
-			Running: true, StoragePort: 7000, Observation: o, Authenticator: "PasswordAuthenticator",
+			Running: true, StoragePort: 7000, Observation: o, Authenticator: "PasswordAuthenticator", Jmx: &agentv1.JMXFacts{Seen: true},
 			Client: &agentv1.TLSSection{Enabled: true}, Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}}}}
 	r.cql.Service, r.internode.Service = probe.CQL, probe.Internode
 	change(&r)
@@ -62,11 +62,11 @@ func TestTheRunningNodeCountsAndNotItsFile(t *testing.T) {
 		{func(r *testRing) { r.AnonymousSession = proto.Bool(true) }, "authentication"},
 		{func(r *testRing) { r.Settings.Authorizer = "AllowAllAuthorizer" }, "authorization"},
 		{func(r *testRing) { r.Uid = proto.Uint32(0) }, "not-root"},
-		{func(r *testRing) { r.Settings = nil }, "internode-encrypted? internode-authenticated? restarted? authorization?"},
-		{func(r *testRing) { r.Unseen = []readiness.Unseen{{What: "JMX"}} }, "jmx-protected?"},
+		{func(r *testRing) { r.Settings = nil }, "restarted? internode-encrypted? internode-authenticated? authorization?"},
+		{func(r *testRing) { r.Instance.Jmx.Seen = false }, "jmx-protected?"},
 		{func(r *testRing) { r.Unseen = []readiness.Unseen{{What: "certificates"}} }, "keys-private? private-ca?"},
-		{concern("jmx-open"), "jmx-protected"},
-		{concern("jmx-plaintext"), "jmx-protected"},
+		{func(r *testRing) { r.Instance.Jmx.Remote, r.Instance.Jmx.Tls = true, true }, "jmx-protected"},
+		{func(r *testRing) { r.Instance.Jmx.Remote, r.Instance.Jmx.Authenticated = true, true }, "jmx-protected"},
 		{concern("key-readable"), "keys-private"},
 		{concern("shared-key"), "keys-private"},
 		{concern("old-protocol"), "tls-settings"},
