@@ -59,7 +59,7 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 	u.prints(0, "protection dismiss prod --reason changed --dry-run")
 	u.prints(0, "protection dismiss prod --reason changed", "Dismissed: between")
 	u.omits("cluster get prod", "ran without")
-	if got := u.oneAuditEntry("--security", "--action", "reopening.dismiss").Reason; got != "changed" {
+	if got := u.oneAuditEntry("--security", "--action", "reopening.dismiss", "--result", "ok").Reason; got != "changed" {
 		t.Errorf("got the reason %q, want changed", got)
 	}
 }

@@ -8,19 +8,12 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
-	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	"github.com/cassandra-security-manager/csm/internal/safety"
 	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 )
-
-// reportWeakened makes the agent's node sound, changes it, and reports it.
-func (u user) reportWeakened(agent *resttest.Agent, change func(*agentv1.InstanceFacts)) {
-	change(safetytest.MakeSound(agent.Instance, u.w.Log.Clock.Now()))
-	agent.Report()
-}
 
 // summaryOf returns what the browser shows of a cluster.
 func (u user) summaryOf(cluster string) summary.ClusterSummary {
@@ -30,43 +23,58 @@ func (u user) summaryOf(cluster string) summary.ClusterSummary {
 	return d.Clusters[0]
 }
 
-// The tests of `csm examine` and `csm-agent inspect` take the same weaknesses.
-func TestEveryWeaknessHasTheSameVerdictInEveryView(t *testing.T) {
-	t.Parallel()
+// newUserWithNode has a backup, and the cluster prod with one node that is sound but for change.
+func newUserWithNode(t *testing.T, change func(*agentv1.InstanceFacts)) user {
 	u := newUser(t)
 	u.w.BackUp()
-	agent := u.w.Join(u.w.Cluster("prod"), "n1")
 
-	u.reportWeakened(agent, func(*agentv1.InstanceFacts) {})
+	agent := u.w.Join(u.w.Cluster("prod"), "n1")
+	change(safetytest.MakeSound(agent.Instance, u.w.Log.Clock.Now()))
+	agent.Report()
+	return u
+}
+
+func TestASoundClusterIsOK(t *testing.T) {
+	t.Parallel()
+	u := newUserWithNode(t, func(*agentv1.InstanceFacts) {})
+
 	u.prints(0, "cluster get prod", "prod shows no serious problem in")
 	u.prints(0, "check safety", "all is well")
 	if got := u.summaryOf("prod").Status; got != "ok" {
-		t.Fatalf("a sound cluster: got the status %s, want ok", got)
+		t.Errorf("got the status %s, want ok", got)
 	}
+}
 
-	statuses, nagios := map[string]string{safety.NotSafe: "critical", safety.AtRisk: "warning"}, map[string]int{safety.NotSafe: 2, safety.AtRisk: 1}
+// The tests of `csm examine` and `csm-agent inspect` take the same weaknesses.
+func TestEveryWeaknessHasTheSameVerdictInEveryView(t *testing.T) {
+	t.Parallel()
+	statuses := map[string]string{safety.NotSafe: "critical", safety.AtRisk: "warning"}
+	nagiosCodes := map[string]int{safety.NotSafe: 2, safety.AtRisk: 1}
+
 	for _, w := range safetytest.Weaknesses {
-		u.reportWeakened(agent, w.Report)
+		t.Run(w.Rule, func(t *testing.T) {
+			t.Parallel()
+			u := newUserWithNode(t, w.Report)
 
-		for _, view := range []string{"status", "doctor", "cluster get prod"} {
-			u.prints(0, view, "prod "+w.Verdict) // the released exit codes stay
-		}
-		u.prints(0, "check", "csm check safety")
-		u.prints(nagios[w.Level], "check safety", w.Verdict)
+			for _, view := range []string{"status", "doctor", "cluster get prod"} {
+				u.prints(0, view, "prod "+w.Verdict) // the released exit codes stay
+			}
+			u.prints(0, "check", "csm check safety")
+			u.prints(nagiosCodes[w.Level], "check safety", w.Verdict)
 
-		if got := u.summaryOf("prod"); got.Status != statuses[w.Level] || got.Safety.Level != w.Level {
-			t.Errorf("%s in the browser: got %s and %+v, want %s and %s", w.Rule, got.Status, got.Safety, statuses[w.Level], w.Level)
-		}
-		if got := u.findings(w.Rule); len(got) != 1 {
-			t.Errorf("%s in compliance: got the findings %v, want one", w.Rule, got)
-		}
+			if got := u.summaryOf("prod"); got.Status != statuses[w.Level] || got.Safety.Level != w.Level {
+				t.Errorf("the browser: got %s and %+v, want %s and %s", got.Status, got.Safety, statuses[w.Level], w.Level)
+			}
+			if got := u.findings(w.Rule); len(got) != 1 {
+				t.Errorf("compliance: got the findings %v, want one", got)
+			}
+		})
 	}
 }
 
 func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {
 	t.Parallel()
-	u := newUser(t)
-	u.reportWeakened(u.w.Join(u.w.Cluster("prod"), "n1"), func(i *agentv1.InstanceFacts) { i.Migration = nil })
+	u := newUserWithNode(t, func(i *agentv1.InstanceFacts) { i.Migration = nil })
 
 	u.prints(0, "cluster get prod", "Unknown: default password", "csm protection keep prod")
 	u.prints(3, "check safety", "too much is unknown")
