@@ -61,6 +61,8 @@ func asClause(sentence string) string { return strings.ToLower(sentence[:1]) + s
 type Node struct {
 	// Observed means that the results describe a running Cassandra. Files can fail a rule, but meet none.
 	Observed bool
+	// ServesNoCertificate means that both ports answered without TLS.
+	ServesNoCertificate bool
 
 	letsAnyoneIn bool
 	// results has the order of Rules.
@@ -78,6 +80,7 @@ func OfNode(i *agentv1.InstanceFacts, now time.Time) Node {
 	internode := OfPort(ports[probe.Internode].address, ports[probe.Internode].Result)
 
 	n := Node{Observed: isObserved(i), letsAnyoneIn: f.LetsAnyoneIn()}
+	n.ServesNoCertificate = cql["tls"] == false && internode["tls"] == false
 	for _, r := range Rules {
 		if r.Subject == endpoint {
 			n.results = append(n.results, max(r.Apply(cql), r.Apply(internode)))

@@ -38,16 +38,15 @@ func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time)
 	for _, name := range union(slices.Collect(maps.Keys(losses)), slices.Collect(maps.Keys(earlier))) {
 		// A classical key exchange lets no stranger in.
 		lost := slices.DeleteFunc(losses[name], func(p string) bool { return p == tlschange.PostQuantum })
-		if !recorded[name].differsFrom(lost) {
-			continue
-		}
-
 		start, err := earliestStart(ctx, q, name, lost, now)
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, &clusterv1.RecordReopening{Cluster: cluster, Resource: name, Protections: lost,
-			StartMs: max(start.UnixMilli(), c.Declared.Time)})
+
+		command := &clusterv1.RecordReopening{Cluster: cluster, Resource: name, Protections: lost, StartMs: max(start.UnixMilli(), c.Declared.Time)}
+		if r := recorded[name]; r.differsFrom(lost) || r.beganEarlier(command) {
+			out = append(out, command)
+		}
 	}
 	return out, nil
 }

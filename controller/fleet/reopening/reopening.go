@@ -136,14 +136,17 @@ func applyRecord(a *state.Apply, c *clusterv1.RecordReopening) (*clusterv1.Empty
 	if i := slices.IndexFunc(all, func(x Reopening) bool { return x.Resource == c.Resource }); i >= 0 {
 		r = all[i]
 	}
-	if !r.differsFrom(c.Protections) {
-		return &clusterv1.Empty{}, nil
-	}
 
-	if len(c.Protections) == 0 {
+	switch differs := r.differsFrom(c.Protections); {
+	case !differs && !r.beganEarlier(c):
+		return &clusterv1.Empty{}, nil
+	case !differs:
+		r.Start = time.UnixMilli(c.StartMs)
+		r.First = time.UnixMilli(min(r.First.UnixMilli(), c.StartMs))
+	case len(c.Protections) == 0:
 		r.End = a.Now
 		a.Record(r.event(ended))
-	} else {
+	default:
 		r.add(c.Protections, c.StartMs, a.Now)
 		a.Record(r.event(started))
 	}
@@ -156,6 +159,11 @@ func (r Reopening) differsFrom(lost []string) bool {
 		return len(lost) > 0
 	}
 	return len(lost) == 0 || len(union(r.Lost, lost)) > len(r.Lost)
+}
+
+// beganEarlier reports whether a command corrects the start. An agent can report a loss before it knows when Cassandra started.
+func (r Reopening) beganEarlier(c *clusterv1.RecordReopening) bool {
+	return r.isOpen() && c.StartMs > 0 && c.StartMs < r.Start.UnixMilli()
 }
 
 // add starts a reopening, or widens the one that lasts. A start is never before the previous end, or after now.

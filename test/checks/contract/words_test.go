@@ -98,7 +98,7 @@ var ownWords = map[string]string{
 	"csm node push":          "add install-agent remove settings setup teardown",
 	"csm notify":             "alerts replay resolve rule settings silence skip",
 	"csm notify rule":        "add remove",
-	"csm protection":         "keep lower prove repair",
+	"csm protection":         "dismiss keep lower prove repair",
 	"csm report":             "download files preview schedule sources",
 	"csm rotation":           "retire set-aside",
 	"csm system": `controllers drill finalize-upgrade freeze grace join-command ledger plan-upgrade remove

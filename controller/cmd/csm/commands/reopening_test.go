@@ -36,8 +36,10 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 
 	u.w.Log.Clock.Advance(time.Minute)
 	restart := u.w.Log.Clock.Now().UTC()
-	agent.Instance.Observation = &agentv1.Observation{Runtime: &agentv1.RuntimeFacts{StartTime: timestamppb.New(restart)}}
 	u.w.Log.Clock.Advance(time.Minute)
+	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_LOST)
+
+	agent.Instance.Observation = &agentv1.Observation{Runtime: &agentv1.RuntimeFacts{StartTime: timestamppb.New(restart)}}
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_LOST)
 	u.oneAuditEntry("--security", "--action", "reopening.start")
 	u.prints(3, "protection dismiss prod --reason early", "n1 still lacks logins")

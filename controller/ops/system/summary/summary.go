@@ -146,7 +146,8 @@ func (s *ClusterSummary) AddAuthorities(nodes []fleet.Outline, byNode map[string
 
 func isVerified(n fleet.Outline) bool {
 	isUnproven := func(s fleet.StoreOutline) bool { return s.State != "proven" }
-	return n.Liveness == nodehealth.Running && len(n.Stores) > 0 && !slices.ContainsFunc(n.Stores, isUnproven)
+	isServing := n.Liveness == nodehealth.Running && !n.Safety.ServesNoCertificate
+	return isServing && len(n.Stores) > 0 && !slices.ContainsFunc(n.Stores, isUnproven)
 }
 
 func isWithin(name, parent string) bool {

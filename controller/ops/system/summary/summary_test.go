@@ -78,10 +78,11 @@ func TestMembersWithoutAnAgentCountAndAreNotKnownToBeProtected(t *testing.T) {
 
 func TestOnlyTheCAsOfVerifiedNodesAreNamed(t *testing.T) {
 	proven := []fleet.StoreOutline{{State: "proven"}}
-	nodes := []fleet.Outline{{Name: "n1", Liveness: nodehealth.Running, Stores: proven}, {Name: "n2", Liveness: nodehealth.Stopped, Stores: proven}}
+	nodes := []fleet.Outline{{Name: "n1", Liveness: nodehealth.Running, Stores: proven}, {Name: "n2", Liveness: nodehealth.Stopped, Stores: proven},
+		{Name: "n3", Liveness: nodehealth.Running, Stores: proven, Safety: safety.Node{ServesNoCertificate: true}}}
 
 	var s ClusterSummary
-	s.AddAuthorities(nodes, map[string][]string{"n1": {"root", "root"}, "n2": {"root-2"}})
+	s.AddAuthorities(nodes, map[string][]string{"n1": {"root", "root"}, "n2": {"root-2"}, "n3": {"root-3"}})
 	if want := []string{"root"}; !slices.Equal(s.Authorities, want) {
 		t.Errorf("got %v, want %v", s.Authorities, want)
 	}
