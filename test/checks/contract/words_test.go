@@ -131,7 +131,7 @@ const otherFlags = `
 	client-key-file cluster code columns config config-map consistent context controller controllers cql-password-file cql-port
 	cql-user cqlsh cqlshrc critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow
 	discard display-name dns domain dry-run due each email emergency end enforce entry event every everywhere evidence except
-	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings failure-budget fatal-only
+	exclude exec expires-within expiry-thresholds explain fail-on fail-on-expiry fail-on-findings fail-on-unknown failure-budget fatal-only
 	filter fingerprint first first-nodes for-tenant force format found from gateway github-audience goal group group-by
 	hand-over helo host host-key http-port id id-token-file identity inhibit-any-policy inhibit-mapping insecure instance internode-port ip
 	ip-addresses issuer issuer-ca jmx-port jump jwks keep keep-audit keep-certificates keep-key key key-file key-format key-out key-password-file
@@ -145,7 +145,7 @@ const otherFlags = `
 	renews repeat-after replace replicas report request require-policy resolve-after resolver resource rest restart result
 	retire retry-login revocation revoke role rolled-back rollout root rule run-as runs same-person scope script second-key
 	secret secret-file security self-renewal send serve server server-key service service-account service-account-dir severity share
-	signatures since skip source start state state-dir status stay store store-as stores strict subject sum superuser system
+	signatures show since skip source start state state-dir status stay store store-as stores strict subject sum superuser system
 	table template temporary tenant timeout title tls-port to token token-file trust trust-file trust-rule try-default-password
 	type upload-dir uri url usage uses vault-key verbose verify verify-endpoints version wait warning web-url why width wildcards window windows
 	wait-agents wait-ready withdraw witness work-dir workers yes`
