@@ -193,7 +193,7 @@ func applyDismiss(a *state.Apply, c *clusterv1.DismissReopenings) (*clusterv1.Em
 			Do("restore that first; `csm protection list %s` says how", resource.Last(c.Cluster))
 	}
 	if len(over) == 0 {
-		a.Routine()
+		a.Record(dismissed.On(c.Cluster))
 		return &clusterv1.Empty{}, nil
 	}
 

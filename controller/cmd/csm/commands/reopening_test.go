@@ -32,7 +32,6 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 	u := newUser(t)
 	agent := joinSecured(u)
 	u.prints(0, "protection keep prod")
-	u.prints(0, "protection dismiss prod --reason nothing", "has no notice")
 
 	u.w.Log.Clock.Advance(time.Minute)
 	restart := u.w.Log.Clock.Now().UTC()
@@ -64,6 +63,7 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 	if got := u.oneAuditEntry("--security", "--action", "reopening.dismiss", "--result", "ok").Reason; got != "changed" {
 		t.Errorf("got the reason %q, want changed", got)
 	}
+	u.prints(0, "protection dismiss prod --reason nothing", "has no notice")
 }
 
 func TestLoweringAProtectionEndsItsReopening(t *testing.T) {
