@@ -9,12 +9,16 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/observe"
 	"github.com/cassandra-security-manager/csm/internal/listener"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
 // inspectedPorts are the ports of the running Cassandra, and those that its next start would open.
 type inspectedPorts struct {
 	Ports  []inspectedPort `json:"ports,omitempty"`
 	Unseen string          `json:"portsUnseen,omitempty"`
+
+	// facts are nil unless Cassandra runs.
+	facts *agentv1.ListenerFacts
 }
 
 type inspectedPort struct {
@@ -29,9 +33,10 @@ type inspectedPort struct {
 func inspectPorts(ctx context.Context, i *cassandra.Instance, running bool, now time.Time) (out inspectedPorts) {
 	if running && i.Product == "" {
 		listing := new(observe.Listeners).List(ctx, i, now, true)
-		out.Unseen = listing.Unseen
+		out.Unseen, out.facts = listing.Unseen, &agentv1.ListenerFacts{Unseen: listing.Unseen}
 		for _, l := range listing.Listeners {
 			out.Ports = append(out.Ports, inspectedPort{l.Address.String(), l.Service, l.Access, l.Describe(l.Address.Port()), l.Remedy()})
+			out.facts.Listeners = append(out.facts.Listeners, &agentv1.Listener{Access: string(l.Access)})
 		}
 	}
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/listener"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -48,6 +49,9 @@ func (d Declared) acceptance(p port) *AcceptedPort {
 	}
 	return nil
 }
+
+// Accepts reports whether a port of an agent's list is accepted as it is now.
+func (d Declared) Accepts(l *agentv1.Listener) bool { return d.acceptance(portOf(l)) != nil }
 
 // Acceptance returns the command that accepts a port as the agents report it now, and what they report.
 func (c Cluster) Acceptance(number int) (_ *clusterv1.AcceptPort, reports []string, _ error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/listener"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -19,13 +20,13 @@ const orAccept = ". If you mean to keep it, run "
 // These kinds are advice, because a cluster may have had such a port since before agents listed them.
 var (
 	portOpen = health.Define(health.Kind{Type: "port-open", Scope: health.Node, Severity: health.Error, Advice: true,
-		Check: health.CheckCassandra, Doc: "A port gives other hosts control of the node without a login."})
+		Check: health.CheckSafety, Doc: "A port gives other hosts control of the node without a login."})
 	portOpened = health.Define(health.Kind{Type: "port-opened", Scope: health.Node, Severity: health.Error, Advice: true, Urgent: true,
-		Check: health.CheckCassandra, Doc: "In a secured cluster, a port gives other hosts control of the node without a login."})
+		Check: health.CheckSafety, Doc: "In a secured cluster, a port gives other hosts control of the node without a login."})
 	portWouldOpen = health.Define(health.Kind{Type: "port-would-open", Scope: health.Node, Severity: health.Error, Advice: true, Urgent: true,
-		Check: health.CheckCassandra, Doc: "In a secured cluster, a JVM option would give control without a login from the next start on."})
+		Check: health.CheckSafety, Doc: "In a secured cluster, a JVM option would give control without a login from the next start on."})
 	portUnexamined = health.Define(health.Kind{Type: "port-unexamined", Scope: health.Node, Severity: health.Info, Worst: health.Warning,
-		Advice: true, Check: health.CheckCassandra, Doc: "Other hosts can reach a port that the agent has not examined."})
+		Advice: true, Check: health.CheckSafety, Doc: "Other hosts can reach a port that the agent has not examined."})
 )
 
 // ClusterPort is a port that has the same state on some nodes.
@@ -47,12 +48,16 @@ type port struct {
 	file   string
 }
 
+func portOf(l *agentv1.Listener) port {
+	result := listener.Result{Service: listener.Service(l.Service), Access: listener.Access(l.Access), Detail: l.Detail}
+	return port{result, uint16(l.Port), l.File}
+}
+
 // ports leaves out what listened before Cassandra stopped.
 func (n Node) ports() (all []port) {
 	for _, l := range n.Facts.GetDoors().GetListeners().GetListeners() {
 		if n.Running || l.File != "" {
-			result := listener.Result{Service: listener.Service(l.Service), Access: listener.Access(l.Access), Detail: l.Detail}
-			all = append(all, port{result, uint16(l.Port), l.File})
+			all = append(all, portOf(l))
 		}
 	}
 	return all

@@ -181,21 +181,46 @@ func (s *story) checkProtections() error {
 	return nil
 }
 
-// checkFindings expects no warning about a secured cluster, but those that its kind has.
+// checkFindings expects an open cluster to be called unsafe, and a secured one to have no warning but its verdict.
 func (s *story) checkFindings() error {
 	if !s.isSecured {
-		return nil
+		return s.checkVerdict("critical")
 	}
 
 	var findings []api.DoctorFinding
 	err := s.read("doctor", &findings)
 	for _, f := range findings {
 		isWarning := f.Severity != "info" && strings.Contains(f.Resource, "/clusters/shop")
-		if isWarning && !slices.Contains(s.want.findings, f.Type) {
+		if isWarning && f.Type != unsafeCluster {
 			err = errors.Join(err, fmt.Errorf("got the finding %s on %s, want none: %s; %s", f.Type, f.Subject, f.Message, f.Next))
 		}
 	}
-	return err
+
+	if s.want.isAtRisk {
+		return errors.Join(err, s.checkVerdict("warning"))
+	}
+	return errors.Join(err, s.checkVerdict(""))
+}
+
+const unsafeCluster = "cluster-unsafe"
+
+// checkVerdict compares the severity of the doctor's verdict. It is empty if the cluster is known to have no serious problem.
+func (s *story) checkVerdict(want string) error {
+	var findings []api.DoctorFinding
+	if err := s.read("doctor", &findings); err != nil {
+		return err
+	}
+
+	var got api.DoctorFinding
+	for _, f := range findings {
+		if f.Type == unsafeCluster || f.Type == "safety-unknown" {
+			got = f
+		}
+	}
+	if got.Severity != want {
+		return fmt.Errorf("severity of the verdict: got %q (%s), want %q", got.Severity, got.Message, want)
+	}
+	return nil
 }
 
 // A file is one of Cassandra's configuration.

@@ -28,8 +28,8 @@ type expected struct {
 	leftOut []string
 	// off are the protections that the secured cluster lacks.
 	off []string
-	// findings are the types of the warnings that the secured cluster keeps.
-	findings []string
+	// isAtRisk is the verdict on the secured cluster. Otherwise it has no serious problem.
+	isAtRisk bool
 }
 
 func TestThreePackagedNodesWithNamesAndJolokia(t *testing.T) {
@@ -37,7 +37,11 @@ func TestThreePackagedNodesWithNamesAndJolokia(t *testing.T) {
 }
 
 func TestOneHardenedNodeWithGuardrailsAndRemoteJMX(t *testing.T) {
-	tell(t, hosts.Hardened, expected{leftOut: []string{"io.netty.native.workdir"}, off: []string{"post-quantum"}})
+	tell(t, hosts.Hardened, expected{
+		leftOut:  []string{"io.netty.native.workdir"},
+		off:      []string{"post-quantum"},
+		isAtRisk: true, // the password of JMX crosses the network in clear
+	})
 }
 
 func TestTwoRegionsOf41WithOtherPortsAndLogins(t *testing.T) {
@@ -50,9 +54,10 @@ func TestTwoIPv6NodesWithACompanysCertificates(t *testing.T) {
 
 func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
 	tell(t, hosts.Oldest, expected{
-		skip:    "replication,superuser,logins,permissions,retire",
-		refusal: "4.1",
-		off:     []string{"post-quantum", "logins", "permissions", "no-default-password"},
+		skip:     "replication,superuser,logins,permissions,retire",
+		refusal:  "4.1",
+		off:      []string{"post-quantum", "logins", "permissions", "no-default-password"},
+		isAtRisk: true, // it has no logins
 	})
 }
 

@@ -240,6 +240,31 @@ func (s *story) secure() {
 	if s.load == nil {
 		s.useOnly("root")
 	}
+	if s.cluster.Jolokia {
+		s.acceptJolokia(out)
+	}
+}
+
+// acceptJolokia expects the securing to name the open port, and a page. It then follows the page's remedy.
+func (s *story) acceptJolokia(securing string) {
+	if !strings.Contains(securing, "port 8778 (Jolokia) gives control") {
+		s.t.Error("the securing: got no word of Jolokia's port, want it named")
+	}
+
+	var page plainring.Page
+	for limit := time.After(5 * time.Minute); page.Details.AlertType != "port-opened"; {
+		select {
+		case page = <-s.pages:
+		case <-limit:
+			s.t.Fatal("got no page, want port-opened")
+		}
+	}
+
+	s.must(s.checkVerdict("critical"))
+	s.run(strings.NewReplacer("csm ", "", "...", "firewall").Replace(page.Command()) + " --yes")
+	for len(s.pages) > 0 {
+		<-s.pages
+	}
 }
 
 // readPlan checks that the plan gives its reasons before anything changes, and returns the flags that it asks for.

@@ -25,7 +25,7 @@ type Kind struct {
 	// Hardened mounts /tmp with noexec, gives every command the umask 077, and hides the configuration from other users.
 	Hardened bool
 
-	// Jolokia runs that monitoring agent in the JVM.
+	// Jolokia runs that monitoring agent in the JVM, on all addresses and without a login.
 	Jolokia bool
 	// RemoteJMX opens JMX to other hosts, with a login.
 	RemoteJMX bool

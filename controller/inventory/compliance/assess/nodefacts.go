@@ -21,6 +21,7 @@ var whyNodeFactIsMissing = map[string]string{
 	"internode_encryption": needsSettings, "endpoint_verification": needsSettings,
 	"java_age": needsJMX + ", from Java 11 on", "log_level": needsJMX, "audit_log": needsJMX,
 	"user": needsProcess, "privileges": needsProcess, "jmx_protected": needsProcess,
+	"open_port": "a port is not examined, or the agent cannot list the ports; see `csm protection list`",
 }
 
 func nodeFacts(n fleet.NodeFacts, report *readiness.NodeReport, now time.Time) catalog.Facts {
