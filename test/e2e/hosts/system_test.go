@@ -49,11 +49,15 @@ func start(t *testing.T, kind hosts.Kind, want expected) *story {
 	t.Cleanup(cancel)
 
 	began := time.Now()
-	o := plainring.Options{Dir: keptAfterFailure(t), Bin: programs.Dir(t)}
+	o := plainring.Options{Dir: keptAfterFailure(t)}
 	o.Say = func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }
 
 	s := &story{System: &plainring.System{Options: o}, t: t, ctx: ctx, want: want, shipped: map[*hosts.Host]map[string]file{}}
 	t.Cleanup(s.Close)
+	s.must(hosts.WithDownloads(func() error {
+		s.Bin = programs.Dir(t)
+		return nil
+	}))
 	s.cluster = hosts.Start(t, kind, s.Dir, "../../../build/cassandra")
 
 	var err error

@@ -28,6 +28,8 @@ type Cluster struct {
 	t    *testing.T
 	dir  string
 	dist *ring.Distribution
+	// jolokia is the path of its jar.
+	jolokia string
 }
 
 // A Host is a machine on which Cassandra is installed.
@@ -46,9 +48,13 @@ func Start(t *testing.T, k Kind, dir, cache string) *Cluster {
 	k.Ports = cmp.Or(k.Ports, Ports{Internode: ring.StoragePort, CQL: ring.NativePort, JMX: 7199})
 	c := &Cluster{Kind: k, t: t, dir: dir}
 
-	var err error
-	c.dist, err = k.Release.Prepare(t.Context(), cache, false, func(text string) { t.Log(text) })
-	c.must(err)
+	c.must(WithDownloads(func() (err error) {
+		if k.Jolokia {
+			c.jolokia = fetchJolokia(t)
+		}
+		c.dist, err = k.Release.Prepare(t.Context(), cache, false, func(text string) { t.Log(text) })
+		return err
+	}))
 
 	removeNetwork, err := k.createNetwork(dir)
 	c.must(err)

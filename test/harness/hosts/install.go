@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"testing"
 	"text/template"
 
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
@@ -140,12 +141,7 @@ func comments(settings int) string {
 // addExtras installs what does not come with Cassandra.
 func (c *Cluster) addExtras(h *Host) error {
 	if c.Jolokia {
-		jars := thirdparty.Folder(c.t, "jolokia-2.1.2", func(dir string) {
-			_, maven := thirdparty.Java(c.t)
-			thirdparty.Run(c.t, dir, maven, "-B", "-q", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy",
-				"-Dartifact=org.jolokia:jolokia-agent-jvm:2.1.2:jar:javaagent", "-DoutputDirectory=.")
-		})
-		if err := h.Copy(filepath.Join(jars, "jolokia-agent-jvm-2.1.2-javaagent.jar"), "/opt/jolokia/jolokia.jar"); err != nil {
+		if err := h.Copy(c.jolokia, "/opt/jolokia/jolokia.jar"); err != nil {
 			return err
 		}
 	}
@@ -154,4 +150,13 @@ func (c *Cluster) addExtras(h *Host) error {
 		return c.writeCompanyStores(h)
 	}
 	return nil
+}
+
+func fetchJolokia(t *testing.T) (jar string) {
+	folder := thirdparty.Folder(t, "jolokia-2.1.2", func(dir string) {
+		_, maven := thirdparty.Java(t)
+		thirdparty.Run(t, dir, maven, "-B", "-q", "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy",
+			"-Dartifact=org.jolokia:jolokia-agent-jvm:2.1.2:jar:javaagent", "-DoutputDirectory=.")
+	})
+	return filepath.Join(folder, "jolokia-agent-jvm-2.1.2-javaagent.jar")
 }

@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"github.com/cassandra-security-manager/csm/test/harness/process"
 )
 
 const (
-	// isolatedVariable is set in a process that has its own network and mounts.
+	// isolatedVariable is set in a process that has its own network and mounts. It holds the descriptor of the first network.
 	isolatedVariable = "CSM_TEST_ISOLATED"
 	// maxNodes is the number of hosts that have a name.
 	maxNodes = 8
@@ -32,8 +34,32 @@ func Isolate() error {
 	if err != nil {
 		return err
 	}
+	first, err := syscall.Open("/proc/self/ns/net", syscall.O_RDONLY, 0) // it stays open in the new program
+	if err != nil {
+		return fmt.Errorf("open the network: %w", err)
+	}
+
 	args := append([]string{unshare, "--net", "--mount"}, os.Args...)
-	return syscall.Exec(unshare, args, append(os.Environ(), isolatedVariable+"=1"))
+	return syscall.Exec(unshare, args, append(os.Environ(), fmt.Sprint(isolatedVariable, "=", first)))
+}
+
+// WithDownloads runs f in the network that the program had before Isolate, so that it can fetch packages.
+func WithDownloads(f func() error) error {
+	descriptor := os.Getenv(isolatedVariable)
+	if descriptor == "" {
+		return errors.New("the program must call Isolate first")
+	}
+
+	first, err := os.Open("/proc/self/fd/" + descriptor)
+	if err != nil {
+		return fmt.Errorf("open the first network: %w", err)
+	}
+	defer first.Close()
+
+	if err := ip(nil, "link set lo up"); err != nil { // a new release starts once, to archive its classes
+		return err
+	}
+	return process.Within(first, f)
 }
 
 // networks returns the addresses of a host, by its number. Peers and clients use the last one.
@@ -70,11 +96,7 @@ func (k Kind) hostsFile(number int) string {
 
 // createNetwork makes the bridge, and gives this process the hosts' names until remove is called.
 func (k Kind) createNetwork(dir string) (remove func() error, _ error) {
-	if os.Getenv(isolatedVariable) == "" {
-		return nil, errors.New("the program must call Isolate first")
-	}
-
-	commands := []string{"link set lo up", "link add br0 type bridge", "link set br0 up"}
+	commands := []string{"link add br0 type bridge", "link set br0 up"}
 	if err := ip(nil, append(commands, addressCommands("br0", k.networks(outsideNumber))...)...); err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ func ringSubjects(change func(*testRing)) []Subject {
 		NodeFacts: fleet.NodeFacts{Name: n1, State: "active", Connected: true, Instance: &agentv1.InstanceFacts{HostId: "a",
 			Running: true, StoragePort: 7000, Observation: o, Authenticator: "PasswordAuthenticator", Jmx: &agentv1.JMXFacts{Seen: true},
 			Client: &agentv1.TLSSection{Enabled: true}, Internode: &agentv1.TLSSection{Enabled: true, Mode: "all", ClientAuth: "true"}}}}
+	r.Instance.Migration = &agentv1.MigrationFacts{Doors: &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}}
 	r.cql.Service, r.internode.Service = probe.CQL, probe.Internode
 	change(&r)
 	o.Ports = []*agentv1.ObservedPort{{Address: "10.0.0.1:9042", Result: probe.Pack(r.cql)},
