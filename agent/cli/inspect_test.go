@@ -49,8 +49,10 @@ func TestInspectGivesTheVerdictOfTheOtherViews(t *testing.T) {
 		cql.ServerOptions + "internode_encryption": "all", cql.ServerOptions + "optional": "false", cql.ServerOptions + "require_client_auth": "true",
 		cql.ClientOptions + "enabled": "true", cql.ClientOptions + "optional": "false"}
 	onlyFiles := safetytest.Weakness{Settings: sound, Verdict: "shows no serious problem, but too much is unknown"}
+	secondPort := safetytest.Weakness{Settings: map[string]string{"native_transport_port_ssl": "9142"},
+		Verdict: "is at risk: a node accepts plaintext CQL"}
 
-	for _, w := range append([]safetytest.Weakness{onlyFiles}, safetytest.Weaknesses...) {
+	for _, w := range append([]safetytest.Weakness{onlyFiles, secondPort}, safetytest.Weaknesses...) {
 		if w.Settings == nil { // cassandra.yaml does not show it
 			continue
 		}

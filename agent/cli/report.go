@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"path/filepath"
@@ -56,8 +55,7 @@ func report(ctx context.Context, conf config.Config, in config.Instance, inst *c
 
 	rating := readiness.Judge([]readiness.Node{n}, now).Nodes[0]
 
-	n.Instance.Migration = cmp.Or(n.Instance.Migration, &agentv1.MigrationFacts{})
-	n.Instance.Migration.Doors = &agentv1.DoorFacts{Listeners: ports}
+	n.Instance.Migration = &agentv1.MigrationFacts{File: inst.Settings().Proto(), Doors: &agentv1.DoorFacts{Listeners: ports}}
 	verdict, _ := safety.Cluster{Name: "This node", Nodes: []safety.Node{safety.OfNode(n.Instance, now)}}.Judge()
 	return rating, verdict, nil
 }

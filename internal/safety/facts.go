@@ -63,7 +63,9 @@ func (f Facts) addFiles(i *agentv1.InstanceFacts) {
 	if s := i.GetClient(); s != nil {
 		f.addClient(s.Enabled, s.Optional, s.ClientAuth)
 	}
-	f.addClass("authorizer", i.GetMigration().GetFile().GetAuthorizer())
+
+	// Only these settings count a second CQL port.
+	f.addSettings(settingsOf(i.GetMigration().GetFile()))
 }
 
 func settingsOf(s *agentv1.TLSSettings) *agentv1.SecuritySettings {

@@ -124,14 +124,19 @@ func missingHostNames(s Spec, nodes []reportedNode) (out []Reason) {
 	return out
 }
 
-// endpointsWarning says why a run that would have the stage by default leaves it out.
+// endpointsWarning says why a run leaves the stage out, unless the operator has skipped it.
 func (c doorChoice) endpointsWarning(s Spec) []string {
-	obstacle := c.obstacles[StageEndpoints]
-	if obstacle == "" || slices.Contains(s.Doors, StageEndpoints) || slices.Contains(c.skip, StageEndpoints) {
+	obstacle, isConsidered := c.obstacles[StageEndpoints]
+	if !isConsidered || slices.Contains(s.Doors, StageEndpoints) || slices.Contains(c.skip, StageEndpoints) {
 		return nil
 	}
-	if !c.isDefault(StageEndpoints, s.Doors) {
-		return nil
+
+	const leftOut = "the stage endpoints is left out: "
+	switch isDefault := c.isDefault(StageEndpoints, s.Doors); {
+	case isDefault && obstacle != "":
+		return []string{leftOut + obstacle}
+	case !isDefault && c.plain.usesTLSLinks():
+		return []string{leftOut + "the nodes already use TLS, so it runs only with --add endpoints"}
 	}
-	return []string{"the stage endpoints is left out: " + obstacle}
+	return nil
 }

@@ -25,8 +25,28 @@ func (c Cluster) Losses(earlier map[string][]string) map[string][]string {
 				losses[owner] = append(losses[owner], name)
 			}
 		}
+
+		if c.hasLostPorts(n, slices.Contains(earlier[n.Name], PortsClosed)) {
+			losses[n.Name] = append(losses[n.Name], PortsClosed)
+		}
 	}
 	return losses
+}
+
+// PortsClosed stands among the losses for a further port that gives control without a login, and that is not accepted.
+const PortsClosed = "closed-ports"
+
+// hasLostPorts keeps an earlier loss while the node's ports are unknown.
+func (c Cluster) hasLostPorts(n Node, earlier bool) bool {
+	required := c.Required()
+	isOpened := func(p port) bool { return n.kindOf(p, required) == portOpened && c.Declared.acceptance(p) == nil }
+	if slices.ContainsFunc(n.ports(), isOpened) {
+		return true
+	}
+
+	why, _ := n.whyPortsUnknown()
+	isUnknown := why != "" || !n.Running
+	return earlier && isUnknown && len(required) > 0
 }
 
 // isShownClosed reports whether any node has a protection that all share, so that a stopped one need not show it.

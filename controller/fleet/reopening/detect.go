@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -22,6 +23,13 @@ func Detect(ctx context.Context, q state.Querier, cluster string, now time.Time)
 	if err != nil {
 		return nil, err
 	}
+
+	// CSM no longer sees a released cluster, so it cannot say that a reopening has ended.
+	life, err := trust.LifecycleOf(ctx, q, cluster)
+	if err != nil || life.Released > 0 {
+		return nil, err
+	}
+
 	c, err := protection.ReadCluster(ctx, q, cluster, now)
 	if err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -29,6 +30,8 @@ const checkRoles = "check the roles with `csm db export`"
 
 // exposures is sorted worst first. A notice names the first that applies, because it includes the lesser ones.
 var exposures = []exposure{
+	{[]string{protection.PortsClosed}, "anyone who reached the open port could command the node, and through it read its data and keys",
+		"check the host, " + checkRoles + ", change the passwords, and renew the node's certificate"},
 	{[]string{tlschange.JMXClosed}, "anyone who reached JMX could command the node, and through it read its data and keys",
 		"check the host, " + checkRoles + ", change the passwords, and renew the node's certificate"},
 	{[]string{tlschange.LoginsRequired, tlschange.NoDefaultPassword, tlschange.InternodeTLS, tlschange.InternodeCertificates},

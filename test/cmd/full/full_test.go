@@ -29,7 +29,7 @@ func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 
 	hangs := shell("b", "sleep 600")
 	hangs.limit = 100 * time.Millisecond
-	jobs := []job{shell("a", "echo broken; false"), hangs, shell("c", "echo $CSM_TEST_FULL >>"+calls), shell("x/TestD", "echo '--- SKIP: TestD (0s)'")}
+	jobs := []job{shell("a", "echo broken; false"), hangs, shell("c", "echo $CSM_TEST_FULL >>"+calls), shell("x", "echo '--- SKIP: TestD/e (0s)'")}
 
 	for range 2 {
 		if err := r.run(t.Context(), jobs, choice{}); err == nil {
@@ -41,7 +41,7 @@ func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, want := range map[string]string{"a": failed, "b": timedOut, "c": passed, "x/TestD": skipped} {
+	for name, want := range map[string]string{"a": failed, "b": timedOut, "c": passed, "x": skipped} {
 		if got := results[name]; got.Result != want || got.Commit != "abc" {
 			t.Errorf("%s: got %+v, want %s on abc", name, got, want)
 		}

@@ -31,6 +31,9 @@ var targets = map[string]time.Duration{
 	"mutants": 4 * time.Hour, "fuzz-full": 2 * time.Hour, "test-deploy": time.Hour,
 }
 
+// runByTarget is the test that only the target mutants runs.
+const runByTarget = "test/model/mutants/TestMutants"
+
 // prerequisites are what the tests of a folder need beside `make setup`.
 var prerequisites = map[string][]string{
 	"test/e2e/integrations":   {"make", "sdks"},
@@ -89,7 +92,9 @@ func jobsOf(folder string, tests []test) (jobs []job) {
 	var scenarios []string
 	hasOnlyScenarios := strings.HasPrefix(folder, "test/e2e/") || strings.HasPrefix(folder, "test/interop/") || folder == "test/model"
 	for _, t := range tests {
-		if t.isMarked || hasOnlyScenarios {
+		if folder+"/"+t.name == runByTarget {
+			scenarios = append(scenarios, t.name)
+		} else if t.isMarked || hasOnlyScenarios {
 			scenarios = append(scenarios, t.name)
 			jobs = append(jobs, newJob(folder+"/"+t.name, "-test.run=^"+t.name+"$"))
 		}

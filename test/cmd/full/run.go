@@ -10,7 +10,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -111,7 +110,7 @@ func (r *runner) runJob(ctx context.Context, j job) entry {
 		e.Result = timedOut
 	case err != nil:
 		e.Result = failed
-	case bytes.Contains(log, []byte("--- SKIP: "+path.Base(j.name)+" ")):
+	case bytes.Contains(log, []byte("--- SKIP: ")):
 		e.Result = skipped
 	}
 

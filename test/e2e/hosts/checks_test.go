@@ -199,6 +199,11 @@ func (s *story) checkFindings() error {
 	if s.want.isAtRisk {
 		return errors.Join(err, s.checkVerdict("warning"))
 	}
+
+	summary, failure := s.CSM(s.ctx, "cluster", "get", "shop")
+	if !strings.Contains(summary, "shop shows no serious problem in") {
+		err = errors.Join(err, failure, fmt.Errorf("the summary: got %s, want a good verdict", summary))
+	}
 	return errors.Join(err, s.checkVerdict(""))
 }
 
@@ -259,8 +264,8 @@ func (s *story) checkFilesAreAsShipped() {
 			if !slices.Equal(got.comments, want.comments) {
 				s.t.Errorf("%s on %s: got %d lines, want the %d that it had", name, h.Name(), len(got.comments), len(want.comments))
 			}
-			if got.user != want.user {
-				s.t.Errorf("owner of %s on %s: got %d, want %d", name, h.Name(), got.user, want.user)
+			if got.user != want.user || got.group != want.group {
+				s.t.Errorf("owner of %s on %s: got %d:%d, want %d:%d", name, h.Name(), got.user, got.group, want.user, want.group)
 			}
 			if got.mode&^want.mode != 0 {
 				s.t.Errorf("mode of %s on %s: got %v, want at most %v", name, h.Name(), got.mode, want.mode)

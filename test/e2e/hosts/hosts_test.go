@@ -24,8 +24,8 @@ func TestMain(m *testing.M) {
 type expected struct {
 	// skip are the stages that the plan refuses, with refusal as a part of its reason.
 	skip, refusal string
-	// leftOut has a part of the reason for each stage that the plan leaves out.
-	leftOut []string
+	// leftOut has each other stage that the plan leaves out, with a part of its reason.
+	leftOut map[string]string
 	// off are the protections that the secured cluster lacks.
 	off []string
 	// isAtRisk is the verdict on the secured cluster. Otherwise it has no serious problem.
@@ -38,24 +38,31 @@ func TestThreePackagedNodesWithNamesAndJolokia(t *testing.T) {
 
 func TestOneHardenedNodeWithGuardrailsAndRemoteJMX(t *testing.T) {
 	tell(t, hosts.Hardened, expected{
-		leftOut:  []string{"io.netty.native.workdir"},
+		leftOut:  map[string]string{"post-quantum": "io.netty.native.workdir"},
 		off:      []string{"post-quantum"},
 		isAtRisk: true, // the password of JMX crosses the network in clear
 	})
 }
 
 func TestTwoRegionsOf41WithOtherPortsAndLogins(t *testing.T) {
-	tell(t, hosts.TwoRegions, expected{leftOut: []string{"5.0.4", "--add endpoints"}, off: []string{"post-quantum"}})
+	tell(t, hosts.TwoRegions, expected{
+		leftOut: map[string]string{"post-quantum": "5.0.4", "endpoints": "--add endpoints"},
+		off:     []string{"post-quantum"},
+	})
 }
 
 func TestTwoIPv6NodesWithACompanysCertificates(t *testing.T) {
-	tell(t, hosts.Encrypted, expected{leftOut: []string{"--add nodes-only"}, off: []string{"nodes-only"}})
+	tell(t, hosts.Encrypted, expected{
+		leftOut: map[string]string{"nodes-only": "--add nodes-only", "endpoints": "--add endpoints"},
+		off:     []string{"nodes-only"},
+	})
 }
 
 func TestTwoNodesOf40WithBlankAddresses(t *testing.T) {
 	tell(t, hosts.Oldest, expected{
 		skip:     "replication,superuser,logins,permissions,retire",
-		refusal:  "4.1",
+		refusal:  "CSM writes roles only on Cassandra 4.1 or later",
+		leftOut:  map[string]string{"post-quantum": "5.0.4"},
 		off:      []string{"post-quantum", "logins", "permissions", "no-default-password"},
 		isAtRisk: true, // it has no logins
 	})

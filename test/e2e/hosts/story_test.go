@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -255,6 +256,7 @@ func (s *story) acceptJolokia(securing string) {
 	for limit := time.After(5 * time.Minute); page.Details.AlertType != "port-opened"; {
 		select {
 		case page = <-s.pages:
+			s.expectPortPage(page)
 		case <-limit:
 			s.t.Fatal("got no page, want port-opened")
 		}
@@ -263,7 +265,19 @@ func (s *story) acceptJolokia(securing string) {
 	s.must(s.checkVerdict("critical"))
 	s.run(strings.NewReplacer("csm ", "", "...", "firewall").Replace(page.Command()) + " --yes")
 	for len(s.pages) > 0 {
-		<-s.pages
+		s.expectPortPage(<-s.pages)
+	}
+
+	// The time until the acceptance leaves a notice.
+	s.awaitText(func() string {
+		out, _ := s.CSM(s.ctx, "protection", "dismiss", "shop", "--reason", "firewall") // it fails until the reopening has ended
+		return out
+	}, "Dismissed")
+}
+
+func (s *story) expectPortPage(page plainring.Page) {
+	if !strings.HasPrefix(page.Details.AlertType, "port-open") {
+		s.t.Errorf("got the page %q, want only those about Jolokia's port", page.Summary)
 	}
 }
 
@@ -286,13 +300,23 @@ func (s *story) readPlan(flags string) (further string) {
 		return err
 	}))
 	plan := s.run(dryRun + further)
-	for _, reason := range s.want.leftOut {
+	for stage, reason := range s.want.leftOut {
 		if !strings.Contains(plan, reason) {
-			s.t.Errorf("the plan: got no reason with %q, want one", reason)
+			s.t.Errorf("the reason for leaving out %s: got none, want one with %q", stage, reason)
+		}
+	}
+
+	for _, found := range skippedStage.FindAllStringSubmatch(plan, -1) {
+		stage := found[1]
+		isRefused := slices.Contains(strings.Split(s.want.skip, ","), stage)
+		if s.want.leftOut[stage] == "" && !isRefused {
+			s.t.Errorf("the stage %s: got it left out, want it planned", stage)
 		}
 	}
 	return further
 }
+
+var skippedStage = regexp.MustCompile(`(?m)^ +(\S+) +skipped `)
 
 // moveApplication gives the application its certificate and password when the securing waits for that.
 func (s *story) moveApplication(command *plainring.Securing) {

@@ -56,7 +56,8 @@ func TestJourneysOnANewSystem(t *testing.T) {
 // TestScreenshots is `make screenshots`.
 func TestScreenshots(t *testing.T) {
 	if os.Getenv("CSM_SCREENSHOTS") == "" {
-		t.Skip("runs when CSM_SCREENSHOTS names a folder for the pictures")
+		tier.Full(t)
+		t.Setenv("CSM_SCREENSHOTS", t.TempDir())
 	}
 	run(t, []string{"eu-west", "us-east", "ap-south"}, []fleetsim.Ring{
 		{Cluster: "prod", First: 1, Nodes: 24, Datacenters: 2, Racks: 3},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
+	"github.com/cassandra-security-manager/csm/internal/safety/safetytest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -64,6 +65,37 @@ func TestAReopeningLeavesSecurityEventsAndANotice(t *testing.T) {
 		t.Errorf("got the reason %q, want changed", got)
 	}
 	u.prints(0, "protection dismiss prod --reason nothing", "has no notice")
+}
+
+func TestAnOpenPortIsAReopening(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := joinSecured(u)
+	u.prints(0, "protection keep prod")
+
+	agent.Instance.Migration.Doors = &agentv1.DoorFacts{Listeners: &agentv1.ListenerFacts{}}
+	safetytest.OpenJolokia(agent.Instance)
+	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
+	u.oneAuditEntry("--security", "--action", "reopening.start")
+
+	agent.Instance.Migration.Doors.Listeners.Listeners = nil
+	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
+	u.oneAuditEntry("--security", "--action", "reopening.end")
+	u.prints(0, "cluster get prod", "anyone who reached the open port")
+}
+
+func TestAReleaseEndsNoReopening(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	agent := joinSecured(u)
+	u.prints(0, "protection keep prod")
+	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_LOST)
+
+	u.confirms("cluster release prod --reason moved --out " + filepath.Join(t.TempDir(), "handover.json"))
+	u.w.RunLoop("record reopenings")
+	if got := u.auditEntries("--action", "reopening.end"); len(got) > 0 {
+		t.Errorf("got %+v, want no end", got)
+	}
 }
 
 func TestLoweringAProtectionEndsItsReopening(t *testing.T) {

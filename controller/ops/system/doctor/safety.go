@@ -29,7 +29,7 @@ func JudgeSafety(cluster string, v safety.Verdict, worst *safety.Rule, ofNodes [
 	case safety.NoSeriousProblem:
 		return nil
 	case safety.Unknown:
-		return []health.Condition{explainUnknown(SafetyUnknown.On(cluster, "%s: %s", text, strings.Join(v.Unknown, ", ")), v)}
+		return []health.Condition{explainUnknown(SafetyUnknown.On(cluster, "%s. Unknown: %s", text, strings.Join(v.Unknown, ", ")), v)}
 	}
 
 	c := unsafeCluster.On(cluster, "%s", text).WorstIf(v.Level == safety.NotSafe)
