@@ -1,1 +1,0 @@
-import{dt as e,ft as t,kc as r}from"./index-Cq2Ja7O7.js";import{n}from"./BundleTable-CuhtWvzO.js";var i=r();function a(){return i.jsx(e,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(t,{children:i.jsx(n,{})})})}export{a as default};

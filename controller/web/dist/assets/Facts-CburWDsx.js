@@ -1,1 +1,0 @@
-import{kc as e,mt as t,rl as n,ul as r}from"./index-Cq2Ja7O7.js";var i=r(n(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:t.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};
