@@ -55,8 +55,8 @@ func TestAStockRingClosesItsDoorsInTheSamePasses(t *testing.T) {
 func TestARingWithTLSIsOnlyOfferedTheDoorsAndNeverSplits(t *testing.T) {
 	origin := stock.After(tlschange.Require, false)
 	r := withDoors(t, origin)
-	if p := r.plan().Secure; p.Restarts != 0 || strings.Count(strings.Join(p.Warnings, " "), "--add") != 3 {
-		t.Fatalf("got %d restarts and %q, want none and three offers", p.Restarts, p.Warnings)
+	if p := r.plan().Secure; p.Restarts != 0 || strings.Count(strings.Join(p.Warnings, " "), "--add") != 4 {
+		t.Fatalf("got %d restarts and %q, want none and four offers", p.Restarts, p.Warnings)
 	}
 
 	linkedUntil := func(state string) {

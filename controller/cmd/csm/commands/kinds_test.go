@@ -138,6 +138,9 @@ func (v kindViews) wantDiagnosis(c health.Condition) {
 	if k.Advice {
 		want.state = "healthy"
 	}
+	if k == doctor.SafetyUnknown {
+		want.check = 3 // UNKNOWN
+	}
 	v.wantText(v.getBody(v.admin, "system"), c.Message, `"state":"`+want.state)
 	v.prints(want.check, "check "+k.Check, c.Message)
 

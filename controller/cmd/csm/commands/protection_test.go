@@ -69,12 +69,15 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 func TestAnOpenPortPagesUntilItIsAccepted(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
+	u.w.BackUp()
 	agent := joinSecured(u)
 	u.prints(0, "protection keep prod")
 
 	agent.Instance.Migration.Doors.Listeners.Listeners = []*agentv1.Listener{{Port: 8778, Service: "jolokia", Access: "open"}}
 	agent.Report()
-	u.prints(2, "check cassandra", "port 8778 (Jolokia) gives control without a login")
+	u.prints(2, "check safety")
+	u.prints(0, "check cassandra") // the released exit codes stay
+	u.prints(0, "doctor", "port 8778 (Jolokia) gives control without a login")
 	u.prints(0, "protection prove prod", "csm protection accept prod --port 8778")
 
 	u.prints(2, "protection accept prod --reason firewall --yes")
@@ -82,14 +85,14 @@ func TestAnOpenPortPagesUntilItIsAccepted(t *testing.T) {
 	u.prints(4, "protection accept prod --port 8779 --reason firewall --yes")
 	u.prints(4, "protection accept prod --port 8778 --withdraw")
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --dry-run", "Jolokia")
-	u.prints(2, "check cassandra")
+	u.prints(2, "check safety")
 
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes", "Still open", "accepted it: firewall")
-	u.prints(0, "check cassandra")
+	u.omits("doctor", "gives control")
 	u.prints(0, "audit search --action protection.accept", "protection.accept")
 
 	u.prints(0, "protection accept prod --port 8778 --withdraw")
-	u.prints(2, "check cassandra", "port 8778")
+	u.prints(0, "doctor", "port 8778")
 }
 
 func TestNoMigrationIsPlannedThatWouldMoveANodeOrCloseItsSecondPort(t *testing.T) {

@@ -83,7 +83,7 @@ func TestAnAcceptedPortIsNamedButDecidesNoVerdict(t *testing.T) {
 
 func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {
 	t.Parallel()
-	u := newUserWithNode(t, func(i *agentv1.InstanceFacts) { i.Migration = nil })
+	u := newUserWithNode(t, func(i *agentv1.InstanceFacts) { i.Migration.Proofs = nil })
 
 	u.prints(0, "cluster get prod", "Unknown: default password", "csm protection keep prod")
 	u.prints(3, "check safety", "too much is unknown")
