@@ -3,7 +3,6 @@ package migration
 import (
 	"slices"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -77,7 +76,7 @@ func (r *run) peerPassTitle(pass int) string {
 
 func (r *run) describeDoors(level int) (out []SecureStage) {
 	for _, x := range doors {
-		v := SecureStage{x.name, x.title, "skipped", health.Qualify(r.Spec.Cluster, x.back)}
+		v := SecureStage{x.name, x.title, "skipped", x.back}
 		if r.allShow(x, func(m *member) tlschange.Settings { return *r.settingsAt(m, level) }) {
 			v.State = "done"
 		} else if r.closes(x.name) {

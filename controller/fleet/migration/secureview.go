@@ -8,7 +8,6 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/release"
@@ -76,7 +75,7 @@ func (r *run) describeStages() (out []SecureStage) {
 		level--
 	}
 	for _, x := range stages {
-		v := SecureStage{x.name, x.title, "pending", health.Qualify(r.Spec.Cluster, x.back)}
+		v := SecureStage{x.name, x.title, "pending", x.back}
 		switch {
 		case s.skips(x.name):
 			v.State = "skipped"
