@@ -71,7 +71,8 @@ scenario('a deep link survives a login, and second factors are enrolled and used
 
 scenario('a renewal, started by keyboard, is followed to its proof', async () => {
   await allProved()
-  await page.getByRole('link', { name: 'prod', exact: true }).press('Enter')
+  const clusters = page.getByRole('table', { name: 'Clusters' })
+  await clusters.getByRole('link', { name: 'prod', exact: true }).press('Enter')
   await page
     .getByRole('link', { name: /Proved/ })
     .first()
