@@ -28,6 +28,8 @@ type AuditOptions struct {
 	Filters map[string]string
 	// OwnRetention is set if cassandra.yaml says when files roll, or what becomes of them.
 	OwnRetention bool `json:"-"`
+	// OtherRetention is set if the log's files last longer or shorter than those of a log that CSM turns on.
+	OtherRetention bool `json:"-"`
 }
 
 func (r *reader) auditOptions(top *snakeyaml.Mapping) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // Cassandra deletes the oldest audit files above max_log_size. It counts each by its length, which starts at auditFileSize however
@@ -24,9 +25,13 @@ func (r *reader) auditRetention(section *snakeyaml.Mapping) {
 		return
 	}
 
+	usualSize := strconv.FormatInt(defaultMaxLogSize, 10)
+	cycle, size := section.Text("roll_cycle", "HOURLY"), section.Text("max_log_size", usualSize)
+	a.OtherRetention = isArchived || cycle != tlschange.DailyAuditFiles.To || size != usualSize
+
 	message := "archive_command decides how long Cassandra's audit files are kept"
 	if !isArchived {
-		message = describeRetention(section.Text("roll_cycle", "HOURLY"), section.Text("max_log_size", strconv.FormatInt(defaultMaxLogSize, 10)))
+		message = describeRetention(cycle, size)
 	}
 	r.add(Finding{Code: "audit-retention", Severity: Info, Message: message, Remedy: "to change that, see docs/guides/database-activity.md"})
 }

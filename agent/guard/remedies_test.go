@@ -62,6 +62,8 @@ func TestEachWayOfWeakeningANodePagesBeforeTheRestartAndItsRemedyEndsThat(t *tes
 		"the key exchange":  {script, tlschange.EnvLines[tlschange.PostQuantum], "", "CSM's line for post-quantum", ""},
 		"the JVM's own JMX": {script, "", line(jmx + "port=7299 " + jmx + "authenticate=false"), "port 7299 (JMX)",
 			"com.sun.management.jmxremote.port"},
+		"the JVM's own JMX after CSM's line": {script, guardLine, guardLine + line(jmx+"port=7299 "+jmx+"authenticate=false"),
+			"port 7299 (JMX)", "com.sun.management.jmxremote.port"},
 		"Jolokia":    {script, "", line("-javaagent:/lib/jolokia.jar=host=0.0.0.0"), "port 8778 (Jolokia)", "host=127.0.0.1"},
 		"a debugger": {options, "", "-agentlib:jdwp=server=y,address=*:1414\n", "with jvm-server.options", "remove the JVM option -agentlib:jdwp"},
 	} {

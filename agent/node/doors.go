@@ -33,7 +33,8 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	runner := n.migration.runner
 	f := &agentv1.DoorFacts{JmxNeedsNoLine: runner.NeedsNoJMXLine(), HasOutboundKeystore: inst.HasOutboundKeystore()}
 	f.Keystore, f.Truststore = inst.OrdinaryFiles()
-	f.Overrides = runner.Overrides()
+	f.Overrides, f.OwnAuditRetention = runner.Overrides(), new(inst.AuditOptions.OtherRetention)
+	f.StartSeconds = n.migration.startOf(inst.Process)
 	n.mu.Lock()
 	f.Listeners = n.listenerFacts(inst)
 	f.InternodeGroup, f.CqlGroup = n.observed.Groups()

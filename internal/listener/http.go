@@ -38,7 +38,8 @@ func (a answer) asksForLogin() bool { return a.status == http.StatusUnauthorized
 func (a answer) isMetrics() bool {
 	kind := a.header.Get("Content-Type")
 	isDeclared := strings.Contains(kind, "version=0.0.4") || strings.Contains(kind, "openmetrics")
-	return a.status == http.StatusOK && (isDeclared || bytes.HasPrefix(a.body, []byte("# HELP ")) || bytes.HasPrefix(a.body, []byte("# TYPE ")))
+	startsLikeMetrics := bytes.HasPrefix(a.body, []byte("# HELP ")) || bytes.HasPrefix(a.body, []byte("# TYPE "))
+	return a.status == http.StatusOK && (isDeclared || startsLikeMetrics)
 }
 
 // jolokiaStatus returns the status inside an answer of Jolokia, or 0 for any other answer.

@@ -10715,8 +10715,12 @@ components:
           format: int32
           minimum: 0
           type: integer
+        peerCount:
+          description: how many peers there are, if the list is not complete
+          format: int64
+          type: integer
         peers:
-          description: addresses at the other end
+          description: addresses at the other end; a current agent lists the first 32
           items:
             type: string
           type:
@@ -16503,7 +16507,7 @@ components:
         authorityBefore:
           type: string
         closesLinks:
-          description: CSM is closing the old internode connections, which can take days
+          description: CSM is closing the old internode connections
           type: boolean
         cluster:
           type: string

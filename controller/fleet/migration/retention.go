@@ -21,6 +21,11 @@ func readOwnRetentions(ctx context.Context, q state.Querier, cluster string) (ow
 
 	own := ownRetentions{}
 	for _, n := range nodes {
+		if doors := n.GetMigration().GetDoors(); doors != nil && doors.OwnAuditRetention != nil {
+			own[n.name] = *doors.OwnAuditRetention
+			continue
+		}
+
 		for _, f := range n.GetFindings() {
 			if f.Code == "audit-retention" && !older.KeepsDailyAuditFiles(f.Message) {
 				own[n.name] = true

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/internal/listener"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -129,7 +130,7 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 		}
 		return nil
 	}
-	if n.isBeingPrepared() {
+	if n.isBeingPrepared() || n.onlyOpensOwnJMX(changes) {
 		return nil
 	}
 
@@ -154,6 +155,18 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 		c = c.Fix("{} writes them again, without a restart", "csm protection repair "+n.clusterID())
 	}
 	return []health.Condition{c}
+}
+
+// onlyOpensOwnJMX reports whether the one weakness of the files is an option that CSM's line for JMX cannot undo. The port has its own
+// condition, and a repair would not end it.
+func (n Node) onlyOpensOwnJMX(changes []tlschange.KeyChange) bool {
+	if len(changes) != 1 || changes[0].Section != tlschange.EnvFile || changes[0].Key != tlschange.JMXClosed {
+		return false
+	}
+
+	runsOpen := n.lacks(tlschange.JMXClosed) && n.door(tlschange.JMXClosed).GetObstacle() != ""
+	wouldOpen := func(p port) bool { return p.Service == listener.JMX && p.file == tlschange.EnvFile }
+	return runsOpen || slices.ContainsFunc(n.ports(), wouldOpen)
 }
 
 func (n Node) hasUnknownFile() bool { return n.Facts != nil && n.Facts.File == nil }

@@ -118,7 +118,8 @@ func (n Node) portConditions(d Declared, required []string) (out []health.Condit
 
 	// An agent without proofs has a condition that asks for its upgrade.
 	isReported := len(byKind[portUnexamined]) > 0 || n.Facts.GetProofs() == nil
-	if why, remedy := n.whyPortsUnknown(); why != "" && isSecured && n.Connected && !isReported {
+	mustKnow := isSecured && n.Connected && !isReported
+	if why, remedy := n.whyPortsUnknown(); why != "" && mustKnow {
 		out = append(out, portUnexamined.On(n.Name, "the ports of %s are not examined: %s", n.id(), why).Do(remedy))
 	}
 	return out
@@ -143,17 +144,21 @@ func (n Node) kindOf(p port, required []string) *health.Kind {
 }
 
 func (n Node) conditionOn(kind *health.Kind, ports []port) health.Condition {
-	var texts []string
+	var texts, remedies []string
 	for _, p := range ports {
 		texts = append(texts, p.describe())
+		if !slices.Contains(remedies, p.remedy()) {
+			remedies = append(remedies, p.remedy())
+		}
 	}
+	remedy := strings.Join(remedies, "; also ")
 
 	c, first := kind.On(n.Name, "on %s, %s", n.id(), strings.Join(texts, "; ")), ports[0]
 	c.Affected = len(ports)
 	if first.number == 0 {
-		return c.Do(first.remedy())
+		return c.Do(remedy)
 	}
-	return c.Fix(first.remedy()+orAccept+"{}", n.acceptCommand(first))
+	return c.Fix(remedy+orAccept+"{}", n.acceptCommand(first))
 }
 
 // openJMXPorts returns the numbers of the ports that run operations of JMX without a login.

@@ -79,5 +79,8 @@ func earliestStart(ctx context.Context, q state.Querier, node string, lost []str
 	if start := facts.GetObservation().GetRuntime().GetStartTime(); start != nil {
 		return start.AsTime(), nil
 	}
+	if start := facts.GetMigration().GetDoors().GetStartSeconds(); start > 0 { // the agent cannot reach JMX
+		return time.Unix(start, 0), nil
+	}
 	return now, nil
 }

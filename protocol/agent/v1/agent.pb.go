@@ -322,6 +322,59 @@ func (Verdict) EnumDescriptor() ([]byte, []int) {
 	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
+// LinkMethod is what an agent does with each PeerGroup.
+type LinkMethod int32
+
+const (
+	// Close all old connections, one peer at a time, and wait for each peer to reconnect.
+	LinkMethod_LINK_METHOD_UNSPECIFIED LinkMethod = 0
+	// A group is one peer. Close the connections that Cassandra opened to it, and make Cassandra dial it again.
+	LinkMethod_LINK_METHOD_REDIAL LinkMethod = 1
+	// A group is one rack. Close all old connections with it at once, and wait for no new one.
+	LinkMethod_LINK_METHOD_SWEEP LinkMethod = 2
+)
+
+// Enum value maps for LinkMethod.
+var (
+	LinkMethod_name = map[int32]string{
+		0: "LINK_METHOD_UNSPECIFIED",
+		1: "LINK_METHOD_REDIAL",
+		2: "LINK_METHOD_SWEEP",
+	}
+	LinkMethod_value = map[string]int32{
+		"LINK_METHOD_UNSPECIFIED": 0,
+		"LINK_METHOD_REDIAL":      1,
+		"LINK_METHOD_SWEEP":       2,
+	}
+)
+
+func (x LinkMethod) Enum() *LinkMethod {
+	p := new(LinkMethod)
+	*p = x
+	return p
+}
+
+func (x LinkMethod) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (LinkMethod) Descriptor() protoreflect.EnumDescriptor {
+	return file_agent_v1_agent_proto_enumTypes[5].Descriptor()
+}
+
+func (LinkMethod) Type() protoreflect.EnumType {
+	return &file_agent_v1_agent_proto_enumTypes[5]
+}
+
+func (x LinkMethod) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use LinkMethod.Descriptor instead.
+func (LinkMethod) EnumDescriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+}
+
 // RingState is what gossip says of a member.
 type RingState int32
 
@@ -362,11 +415,11 @@ func (x RingState) String() string {
 }
 
 func (RingState) Descriptor() protoreflect.EnumDescriptor {
-	return file_agent_v1_agent_proto_enumTypes[5].Descriptor()
+	return file_agent_v1_agent_proto_enumTypes[6].Descriptor()
 }
 
 func (RingState) Type() protoreflect.EnumType {
-	return &file_agent_v1_agent_proto_enumTypes[5]
+	return &file_agent_v1_agent_proto_enumTypes[6]
 }
 
 func (x RingState) Number() protoreflect.EnumNumber {
@@ -375,7 +428,7 @@ func (x RingState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RingState.Descriptor instead.
 func (RingState) EnumDescriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 // MoveKind says what a move does.
@@ -430,11 +483,11 @@ func (x MoveKind) String() string {
 }
 
 func (MoveKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_agent_v1_agent_proto_enumTypes[6].Descriptor()
+	return file_agent_v1_agent_proto_enumTypes[7].Descriptor()
 }
 
 func (MoveKind) Type() protoreflect.EnumType {
-	return &file_agent_v1_agent_proto_enumTypes[6]
+	return &file_agent_v1_agent_proto_enumTypes[7]
 }
 
 func (x MoveKind) Number() protoreflect.EnumNumber {
@@ -443,7 +496,7 @@ func (x MoveKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MoveKind.Descriptor instead.
 func (MoveKind) EnumDescriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 // MoveOutcome ends a claim.
@@ -494,11 +547,11 @@ func (x MoveOutcome) String() string {
 }
 
 func (MoveOutcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_agent_v1_agent_proto_enumTypes[7].Descriptor()
+	return file_agent_v1_agent_proto_enumTypes[8].Descriptor()
 }
 
 func (MoveOutcome) Type() protoreflect.EnumType {
-	return &file_agent_v1_agent_proto_enumTypes[7]
+	return &file_agent_v1_agent_proto_enumTypes[8]
 }
 
 func (x MoveOutcome) Number() protoreflect.EnumNumber {
@@ -507,7 +560,7 @@ func (x MoveOutcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MoveOutcome.Descriptor instead.
 func (MoveOutcome) EnumDescriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 // AgentFacts is what the agent says of itself.
@@ -984,8 +1037,12 @@ type LinkFacts struct {
 	// The agent can drain connections, which delivers the messages in flight.
 	Drains bool `protobuf:"varint,12,opt,name=drains,proto3" json:"drains,omitempty"`
 	// Why it must reset them instead, and how long it waits before each reset. Without drains and undrainable, the method is unknown.
-	Undrainable   string `protobuf:"bytes,13,opt,name=undrainable,proto3" json:"undrainable,omitempty"`
-	SpacingMs     uint32 `protobuf:"varint,14,opt,name=spacing_ms,json=spacingMs,proto3" json:"spacing_ms,omitempty"`
+	Undrainable string `protobuf:"bytes,13,opt,name=undrainable,proto3" json:"undrainable,omitempty"`
+	SpacingMs   uint32 `protobuf:"varint,14,opt,name=spacing_ms,json=spacingMs,proto3" json:"spacing_ms,omitempty"`
+	// The agent understands Target.cycle_orders.
+	FollowsOrders bool `protobuf:"varint,15,opt,name=follows_orders,json=followsOrders,proto3" json:"follows_orders,omitempty"`
+	// The number of peers. An agent that sets it lists only the first ones in peers.
+	PeerCount     uint32 `protobuf:"varint,16,opt,name=peer_count,json=peerCount,proto3" json:"peer_count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1118,6 +1175,128 @@ func (x *LinkFacts) GetSpacingMs() uint32 {
 	return 0
 }
 
+func (x *LinkFacts) GetFollowsOrders() bool {
+	if x != nil {
+		return x.FollowsOrders
+	}
+	return false
+}
+
+func (x *LinkFacts) GetPeerCount() uint32 {
+	if x != nil {
+		return x.PeerCount
+	}
+	return 0
+}
+
+// LinkOrders says which internode connections an agent closes, and how.
+type LinkOrders struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Method LinkMethod             `protobuf:"varint,1,opt,name=method,proto3,enum=csm.agent.v1.LinkMethod" json:"method,omitempty"`
+	// The agent takes one group after the other. A sweep without groups closes all old connections at once.
+	Groups []*PeerGroup `protobuf:"bytes,2,rep,name=groups,proto3" json:"groups,omitempty"`
+	// Do not wait for streams to end.
+	Urgent        bool `protobuf:"varint,3,opt,name=urgent,proto3" json:"urgent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LinkOrders) Reset() {
+	*x = LinkOrders{}
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LinkOrders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LinkOrders) ProtoMessage() {}
+
+func (x *LinkOrders) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LinkOrders.ProtoReflect.Descriptor instead.
+func (*LinkOrders) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *LinkOrders) GetMethod() LinkMethod {
+	if x != nil {
+		return x.Method
+	}
+	return LinkMethod_LINK_METHOD_UNSPECIFIED
+}
+
+func (x *LinkOrders) GetGroups() []*PeerGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *LinkOrders) GetUrgent() bool {
+	if x != nil {
+		return x.Urgent
+	}
+	return false
+}
+
+// PeerGroup holds the addresses of one peer, or of all peers in a rack.
+type PeerGroup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Addresses     [][]byte               `protobuf:"bytes,1,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PeerGroup) Reset() {
+	*x = PeerGroup{}
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PeerGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PeerGroup) ProtoMessage() {}
+
+func (x *PeerGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PeerGroup.ProtoReflect.Descriptor instead.
+func (*PeerGroup) Descriptor() ([]byte, []int) {
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PeerGroup) GetAddresses() [][]byte {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
 // RingView is the ring as one Cassandra sees it by gossip.
 type RingView struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1135,7 +1314,7 @@ type RingView struct {
 
 func (x *RingView) Reset() {
 	*x = RingView{}
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1326,7 @@ func (x *RingView) String() string {
 func (*RingView) ProtoMessage() {}
 
 func (x *RingView) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[4]
+	mi := &file_agent_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1339,7 @@ func (x *RingView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingView.ProtoReflect.Descriptor instead.
 func (*RingView) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RingView) GetSource() string {
@@ -1206,7 +1385,7 @@ type RingMember struct {
 
 func (x *RingMember) Reset() {
 	*x = RingMember{}
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1218,7 +1397,7 @@ func (x *RingMember) String() string {
 func (*RingMember) ProtoMessage() {}
 
 func (x *RingMember) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[5]
+	mi := &file_agent_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1231,7 +1410,7 @@ func (x *RingMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingMember.ProtoReflect.Descriptor instead.
 func (*RingMember) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RingMember) GetHostId() []byte {
@@ -1283,7 +1462,7 @@ type TLSSection struct {
 
 func (x *TLSSection) Reset() {
 	*x = TLSSection{}
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1474,7 @@ func (x *TLSSection) String() string {
 func (*TLSSection) ProtoMessage() {}
 
 func (x *TLSSection) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[6]
+	mi := &file_agent_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1487,7 @@ func (x *TLSSection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TLSSection.ProtoReflect.Descriptor instead.
 func (*TLSSection) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TLSSection) GetEnabled() bool {
@@ -1381,7 +1560,7 @@ type JMXFacts struct {
 
 func (x *JMXFacts) Reset() {
 	*x = JMXFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1393,7 +1572,7 @@ func (x *JMXFacts) String() string {
 func (*JMXFacts) ProtoMessage() {}
 
 func (x *JMXFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[7]
+	mi := &file_agent_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1406,7 +1585,7 @@ func (x *JMXFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JMXFacts.ProtoReflect.Descriptor instead.
 func (*JMXFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JMXFacts) GetSeen() bool {
@@ -1499,7 +1678,7 @@ type ClientFacts struct {
 
 func (x *ClientFacts) Reset() {
 	*x = ClientFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1690,7 @@ func (x *ClientFacts) String() string {
 func (*ClientFacts) ProtoMessage() {}
 
 func (x *ClientFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[8]
+	mi := &file_agent_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1703,7 @@ func (x *ClientFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientFacts.ProtoReflect.Descriptor instead.
 func (*ClientFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ClientFacts) GetUnseen() string {
@@ -1619,7 +1798,7 @@ type SeenClient struct {
 
 func (x *SeenClient) Reset() {
 	*x = SeenClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1631,7 +1810,7 @@ func (x *SeenClient) String() string {
 func (*SeenClient) ProtoMessage() {}
 
 func (x *SeenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[9]
+	mi := &file_agent_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1644,7 +1823,7 @@ func (x *SeenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeenClient.ProtoReflect.Descriptor instead.
 func (*SeenClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SeenClient) GetAddress() []byte {
@@ -1729,7 +1908,7 @@ type HealthFacts struct {
 
 func (x *HealthFacts) Reset() {
 	*x = HealthFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1741,7 +1920,7 @@ func (x *HealthFacts) String() string {
 func (*HealthFacts) ProtoMessage() {}
 
 func (x *HealthFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[10]
+	mi := &file_agent_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1754,7 +1933,7 @@ func (x *HealthFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthFacts.ProtoReflect.Descriptor instead.
 func (*HealthFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *HealthFacts) GetTime() *timestamppb.Timestamp {
@@ -1841,7 +2020,7 @@ type Placement struct {
 
 func (x *Placement) Reset() {
 	*x = Placement{}
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +2032,7 @@ func (x *Placement) String() string {
 func (*Placement) ProtoMessage() {}
 
 func (x *Placement) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[11]
+	mi := &file_agent_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +2045,7 @@ func (x *Placement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placement.ProtoReflect.Descriptor instead.
 func (*Placement) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Placement) GetReplicas() uint32 {
@@ -1898,7 +2077,7 @@ type RangeProbe struct {
 
 func (x *RangeProbe) Reset() {
 	*x = RangeProbe{}
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +2089,7 @@ func (x *RangeProbe) String() string {
 func (*RangeProbe) ProtoMessage() {}
 
 func (x *RangeProbe) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[12]
+	mi := &file_agent_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +2102,7 @@ func (x *RangeProbe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RangeProbe.ProtoReflect.Descriptor instead.
 func (*RangeProbe) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RangeProbe) GetHostId() []byte {
@@ -1975,7 +2154,7 @@ type ProbeAnswer struct {
 
 func (x *ProbeAnswer) Reset() {
 	*x = ProbeAnswer{}
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1987,7 +2166,7 @@ func (x *ProbeAnswer) String() string {
 func (*ProbeAnswer) ProtoMessage() {}
 
 func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[13]
+	mi := &file_agent_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2000,7 +2179,7 @@ func (x *ProbeAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswer.ProtoReflect.Descriptor instead.
 func (*ProbeAnswer) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ProbeAnswer) GetConsistency() string {
@@ -2036,7 +2215,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2227,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[14]
+	mi := &file_agent_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2240,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Work) GetKind() string {
@@ -2090,7 +2269,7 @@ type PlaintextClient struct {
 
 func (x *PlaintextClient) Reset() {
 	*x = PlaintextClient{}
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2281,7 @@ func (x *PlaintextClient) String() string {
 func (*PlaintextClient) ProtoMessage() {}
 
 func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[15]
+	mi := &file_agent_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2294,7 @@ func (x *PlaintextClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaintextClient.ProtoReflect.Descriptor instead.
 func (*PlaintextClient) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PlaintextClient) GetAddress() string {
@@ -2160,7 +2339,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2172,7 +2351,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[16]
+	mi := &file_agent_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2185,7 +2364,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Finding) GetCode() string {
@@ -2249,7 +2428,7 @@ type Port struct {
 
 func (x *Port) Reset() {
 	*x = Port{}
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2440,7 @@ func (x *Port) String() string {
 func (*Port) ProtoMessage() {}
 
 func (x *Port) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[17]
+	mi := &file_agent_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2453,7 @@ func (x *Port) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Port.ProtoReflect.Descriptor instead.
 func (*Port) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Port) GetKind() PortKind {
@@ -2336,7 +2515,7 @@ type StoreFacts struct {
 
 func (x *StoreFacts) Reset() {
 	*x = StoreFacts{}
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2527,7 @@ func (x *StoreFacts) String() string {
 func (*StoreFacts) ProtoMessage() {}
 
 func (x *StoreFacts) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[18]
+	mi := &file_agent_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2540,7 @@ func (x *StoreFacts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreFacts.ProtoReflect.Descriptor instead.
 func (*StoreFacts) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StoreFacts) GetStore() string {
@@ -2526,7 +2705,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2717,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[19]
+	mi := &file_agent_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2551,7 +2730,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JoinRequest) GetMethod() string {
@@ -2649,7 +2828,7 @@ type Possession struct {
 
 func (x *Possession) Reset() {
 	*x = Possession{}
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2840,7 @@ func (x *Possession) String() string {
 func (*Possession) ProtoMessage() {}
 
 func (x *Possession) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[20]
+	mi := &file_agent_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2853,7 @@ func (x *Possession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Possession.ProtoReflect.Descriptor instead.
 func (*Possession) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Possession) GetChain() [][]byte {
@@ -2709,7 +2888,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2900,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[21]
+	mi := &file_agent_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2913,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JoinResponse) GetNode() string {
@@ -2789,7 +2968,7 @@ type RenewIdentityRequest struct {
 
 func (x *RenewIdentityRequest) Reset() {
 	*x = RenewIdentityRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2980,7 @@ func (x *RenewIdentityRequest) String() string {
 func (*RenewIdentityRequest) ProtoMessage() {}
 
 func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[22]
+	mi := &file_agent_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +2993,7 @@ func (x *RenewIdentityRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityRequest.ProtoReflect.Descriptor instead.
 func (*RenewIdentityRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RenewIdentityRequest) GetCsr() []byte {
@@ -2835,7 +3014,7 @@ type RenewIdentityResponse struct {
 
 func (x *RenewIdentityResponse) Reset() {
 	*x = RenewIdentityResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +3026,7 @@ func (x *RenewIdentityResponse) String() string {
 func (*RenewIdentityResponse) ProtoMessage() {}
 
 func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[23]
+	mi := &file_agent_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +3039,7 @@ func (x *RenewIdentityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewIdentityResponse.ProtoReflect.Descriptor instead.
 func (*RenewIdentityResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RenewIdentityResponse) GetChain() [][]byte {
@@ -2891,7 +3070,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2903,7 +3082,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[24]
+	mi := &file_agent_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2916,7 +3095,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SyncRequest) GetMessage() isSyncRequest_Message {
@@ -2978,7 +3157,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3169,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[25]
+	mi := &file_agent_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3182,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Hello) GetAgent() *AgentFacts {
@@ -3056,6 +3235,11 @@ type Report struct {
 	Stores   []*StoreFacts          `protobuf:"bytes,3,rep,name=stores,proto3" json:"stores,omitempty"`
 	// instance.ring is left out, because it equals the last one on this stream. Allowed only after Control.keeps_ring.
 	RingUnchanged bool `protobuf:"varint,4,opt,name=ring_unchanged,json=ringUnchanged,proto3" json:"ring_unchanged,omitempty"`
+	// instance.ring is left out, and this is the SHA-256 of its encoding. Allowed only after Control.takes_hashes.
+	RingSha256 []byte `protobuf:"bytes,5,opt,name=ring_sha256,json=ringSha256,proto3" json:"ring_sha256,omitempty"`
+	// instance.clients.seen is left out, because it and leaf_sha256 equal the last ones on this stream. Allowed only after
+	// Control.takes_hashes.
+	ClientsUnchanged bool `protobuf:"varint,6,opt,name=clients_unchanged,json=clientsUnchanged,proto3" json:"clients_unchanged,omitempty"`
 	// SHA-256 of the roots of the system CA that the agent's verifier uses now.
 	Trusts        [][]byte `protobuf:"bytes,140,rep,name=trusts,proto3" json:"trusts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3064,7 +3248,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3076,7 +3260,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[26]
+	mi := &file_agent_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3089,7 +3273,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Report) GetAgent() *AgentFacts {
@@ -3120,6 +3304,20 @@ func (x *Report) GetRingUnchanged() bool {
 	return false
 }
 
+func (x *Report) GetRingSha256() []byte {
+	if x != nil {
+		return x.RingSha256
+	}
+	return nil
+}
+
+func (x *Report) GetClientsUnchanged() bool {
+	if x != nil {
+		return x.ClientsUnchanged
+	}
+	return false
+}
+
 func (x *Report) GetTrusts() [][]byte {
 	if x != nil {
 		return x.Trusts
@@ -3144,7 +3342,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3354,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[27]
+	mi := &file_agent_v1_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3367,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SyncResponse) GetMessage() isSyncResponse_Message {
@@ -3279,6 +3477,8 @@ type Target struct {
 	// no claim.
 	Cycle      uint64                 `protobuf:"varint,100,opt,name=cycle,proto3" json:"cycle,omitempty"`
 	CycleUntil *timestamppb.Timestamp `protobuf:"bytes,101,opt,name=cycle_until,json=cycleUntil,proto3" json:"cycle_until,omitempty"`
+	// Which connections that request means. Absent: all of them. Only for agents with LinkFacts.follows_orders.
+	CycleOrders *LinkOrders `protobuf:"bytes,102,opt,name=cycle_orders,json=cycleOrders,proto3" json:"cycle_orders,omitempty"`
 	// SHA-256 of anchors of ours that a MOVE_KIND_SHRINK takes out. An anchor that is not named here, or that the agent did
 	// not place, stays.
 	Withdrawn [][]byte `protobuf:"bytes,90,rep,name=withdrawn,proto3" json:"withdrawn,omitempty"`
@@ -3296,7 +3496,7 @@ type Target struct {
 
 func (x *Target) Reset() {
 	*x = Target{}
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3308,7 +3508,7 @@ func (x *Target) String() string {
 func (*Target) ProtoMessage() {}
 
 func (x *Target) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[28]
+	mi := &file_agent_v1_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3321,7 +3521,7 @@ func (x *Target) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Target.ProtoReflect.Descriptor instead.
 func (*Target) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Target) GetNode() string {
@@ -3401,6 +3601,13 @@ func (x *Target) GetCycleUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Target) GetCycleOrders() *LinkOrders {
+	if x != nil {
+		return x.CycleOrders
+	}
+	return nil
+}
+
 func (x *Target) GetWithdrawn() [][]byte {
 	if x != nil {
 		return x.Withdrawn
@@ -3452,7 +3659,7 @@ type Frozen struct {
 
 func (x *Frozen) Reset() {
 	*x = Frozen{}
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3464,7 +3671,7 @@ func (x *Frozen) String() string {
 func (*Frozen) ProtoMessage() {}
 
 func (x *Frozen) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[29]
+	mi := &file_agent_v1_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3477,7 +3684,7 @@ func (x *Frozen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frozen.ProtoReflect.Descriptor instead.
 func (*Frozen) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Frozen) GetActive() bool {
@@ -3556,7 +3763,7 @@ type StoreTarget struct {
 
 func (x *StoreTarget) Reset() {
 	*x = StoreTarget{}
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3775,7 @@ func (x *StoreTarget) String() string {
 func (*StoreTarget) ProtoMessage() {}
 
 func (x *StoreTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[30]
+	mi := &file_agent_v1_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3788,7 @@ func (x *StoreTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreTarget.ProtoReflect.Descriptor instead.
 func (*StoreTarget) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{30}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StoreTarget) GetStore() string {
@@ -3694,7 +3901,7 @@ type Names struct {
 
 func (x *Names) Reset() {
 	*x = Names{}
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3706,7 +3913,7 @@ func (x *Names) String() string {
 func (*Names) ProtoMessage() {}
 
 func (x *Names) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[31]
+	mi := &file_agent_v1_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3719,7 +3926,7 @@ func (x *Names) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Names.ProtoReflect.Descriptor instead.
 func (*Names) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{31}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Names) GetDns() []string {
@@ -3758,6 +3965,10 @@ type Control struct {
 	TargetUnchanged bool `protobuf:"varint,6,opt,name=target_unchanged,json=targetUnchanged,proto3" json:"target_unchanged,omitempty"`
 	// Set in the first message of a stream: this controller understands Report.ring_unchanged.
 	KeepsRing bool `protobuf:"varint,7,opt,name=keeps_ring,json=keepsRing,proto3" json:"keeps_ring,omitempty"`
+	// Set in the first message of a stream: this controller understands Report.ring_sha256 and Report.clients_unchanged.
+	TakesHashes bool `protobuf:"varint,8,opt,name=takes_hashes,json=takesHashes,proto3" json:"takes_hashes,omitempty"`
+	// The controller has dropped a report, because it does not know its ring_sha256. Send the newest report with its ring.
+	SendRing bool `protobuf:"varint,9,opt,name=send_ring,json=sendRing,proto3" json:"send_ring,omitempty"`
 	// The roots of the system CA (DER) that the agent trusts from now on, all of them; empty: as before.
 	Bundle [][]byte `protobuf:"bytes,140,rep,name=bundle,proto3" json:"bundle,omitempty"`
 	// Renew the identity once, at a random moment within this time: another root signs. 0: only when it is due.
@@ -3768,7 +3979,7 @@ type Control struct {
 
 func (x *Control) Reset() {
 	*x = Control{}
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3780,7 +3991,7 @@ func (x *Control) String() string {
 func (*Control) ProtoMessage() {}
 
 func (x *Control) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[32]
+	mi := &file_agent_v1_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3793,7 +4004,7 @@ func (x *Control) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Control.ProtoReflect.Descriptor instead.
 func (*Control) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{32}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Control) GetSuspended() bool {
@@ -3845,6 +4056,20 @@ func (x *Control) GetKeepsRing() bool {
 	return false
 }
 
+func (x *Control) GetTakesHashes() bool {
+	if x != nil {
+		return x.TakesHashes
+	}
+	return false
+}
+
+func (x *Control) GetSendRing() bool {
+	if x != nil {
+		return x.SendRing
+	}
+	return false
+}
+
 func (x *Control) GetBundle() [][]byte {
 	if x != nil {
 		return x.Bundle
@@ -3880,7 +4105,7 @@ type ClaimMoveRequest struct {
 
 func (x *ClaimMoveRequest) Reset() {
 	*x = ClaimMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3892,7 +4117,7 @@ func (x *ClaimMoveRequest) String() string {
 func (*ClaimMoveRequest) ProtoMessage() {}
 
 func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[33]
+	mi := &file_agent_v1_agent_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3905,7 +4130,7 @@ func (x *ClaimMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveRequest.ProtoReflect.Descriptor instead.
 func (*ClaimMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{33}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ClaimMoveRequest) GetNode() string {
@@ -3986,7 +4211,7 @@ type ClaimMoveResponse struct {
 
 func (x *ClaimMoveResponse) Reset() {
 	*x = ClaimMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3998,7 +4223,7 @@ func (x *ClaimMoveResponse) String() string {
 func (*ClaimMoveResponse) ProtoMessage() {}
 
 func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[34]
+	mi := &file_agent_v1_agent_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4011,7 +4236,7 @@ func (x *ClaimMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimMoveResponse.ProtoReflect.Descriptor instead.
 func (*ClaimMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{34}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClaimMoveResponse) GetClaim() string {
@@ -4055,7 +4280,7 @@ type IssueCertificateRequest struct {
 
 func (x *IssueCertificateRequest) Reset() {
 	*x = IssueCertificateRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4067,7 +4292,7 @@ func (x *IssueCertificateRequest) String() string {
 func (*IssueCertificateRequest) ProtoMessage() {}
 
 func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[35]
+	mi := &file_agent_v1_agent_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4080,7 +4305,7 @@ func (x *IssueCertificateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateRequest.ProtoReflect.Descriptor instead.
 func (*IssueCertificateRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{35}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *IssueCertificateRequest) GetClaim() string {
@@ -4128,7 +4353,7 @@ type IssueCertificateResponse struct {
 
 func (x *IssueCertificateResponse) Reset() {
 	*x = IssueCertificateResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4140,7 +4365,7 @@ func (x *IssueCertificateResponse) String() string {
 func (*IssueCertificateResponse) ProtoMessage() {}
 
 func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[36]
+	mi := &file_agent_v1_agent_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4153,7 +4378,7 @@ func (x *IssueCertificateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCertificateResponse.ProtoReflect.Descriptor instead.
 func (*IssueCertificateResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{36}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *IssueCertificateResponse) GetChain() [][]byte {
@@ -4197,7 +4422,7 @@ type RequestProofsRequest struct {
 
 func (x *RequestProofsRequest) Reset() {
 	*x = RequestProofsRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4209,7 +4434,7 @@ func (x *RequestProofsRequest) String() string {
 func (*RequestProofsRequest) ProtoMessage() {}
 
 func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[37]
+	mi := &file_agent_v1_agent_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4222,7 +4447,7 @@ func (x *RequestProofsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsRequest.ProtoReflect.Descriptor instead.
 func (*RequestProofsRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{37}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RequestProofsRequest) GetClaim() string {
@@ -4266,7 +4491,7 @@ type RequestProofsResponse struct {
 
 func (x *RequestProofsResponse) Reset() {
 	*x = RequestProofsResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4278,7 +4503,7 @@ func (x *RequestProofsResponse) String() string {
 func (*RequestProofsResponse) ProtoMessage() {}
 
 func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[38]
+	mi := &file_agent_v1_agent_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4291,7 +4516,7 @@ func (x *RequestProofsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestProofsResponse.ProtoReflect.Descriptor instead.
 func (*RequestProofsResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{38}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RequestProofsResponse) GetTasks() []string {
@@ -4324,7 +4549,7 @@ type ProofTask struct {
 
 func (x *ProofTask) Reset() {
 	*x = ProofTask{}
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4561,7 @@ func (x *ProofTask) String() string {
 func (*ProofTask) ProtoMessage() {}
 
 func (x *ProofTask) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[39]
+	mi := &file_agent_v1_agent_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4574,7 @@ func (x *ProofTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofTask.ProtoReflect.Descriptor instead.
 func (*ProofTask) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{39}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ProofTask) GetTask() string {
@@ -4406,7 +4631,7 @@ type IssueProbeRequest struct {
 
 func (x *IssueProbeRequest) Reset() {
 	*x = IssueProbeRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4418,7 +4643,7 @@ func (x *IssueProbeRequest) String() string {
 func (*IssueProbeRequest) ProtoMessage() {}
 
 func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[40]
+	mi := &file_agent_v1_agent_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4431,7 +4656,7 @@ func (x *IssueProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeRequest.ProtoReflect.Descriptor instead.
 func (*IssueProbeRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{40}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *IssueProbeRequest) GetTask() string {
@@ -4459,7 +4684,7 @@ type IssueProbeResponse struct {
 
 func (x *IssueProbeResponse) Reset() {
 	*x = IssueProbeResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +4696,7 @@ func (x *IssueProbeResponse) String() string {
 func (*IssueProbeResponse) ProtoMessage() {}
 
 func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[41]
+	mi := &file_agent_v1_agent_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +4709,7 @@ func (x *IssueProbeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueProbeResponse.ProtoReflect.Descriptor instead.
 func (*IssueProbeResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{41}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *IssueProbeResponse) GetChain() [][]byte {
@@ -4519,7 +4744,7 @@ type Proof struct {
 
 func (x *Proof) Reset() {
 	*x = Proof{}
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4531,7 +4756,7 @@ func (x *Proof) String() string {
 func (*Proof) ProtoMessage() {}
 
 func (x *Proof) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[42]
+	mi := &file_agent_v1_agent_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4544,7 +4769,7 @@ func (x *Proof) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proof.ProtoReflect.Descriptor instead.
 func (*Proof) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{42}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Proof) GetPort() *Port {
@@ -4635,7 +4860,7 @@ type ReportProofRequest struct {
 
 func (x *ReportProofRequest) Reset() {
 	*x = ReportProofRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4647,7 +4872,7 @@ func (x *ReportProofRequest) String() string {
 func (*ReportProofRequest) ProtoMessage() {}
 
 func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[43]
+	mi := &file_agent_v1_agent_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4660,7 +4885,7 @@ func (x *ReportProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofRequest.ProtoReflect.Descriptor instead.
 func (*ReportProofRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{43}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReportProofRequest) GetTask() string {
@@ -4686,7 +4911,7 @@ type ReportProofResponse struct {
 
 func (x *ReportProofResponse) Reset() {
 	*x = ReportProofResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4698,7 +4923,7 @@ func (x *ReportProofResponse) String() string {
 func (*ReportProofResponse) ProtoMessage() {}
 
 func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[44]
+	mi := &file_agent_v1_agent_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4711,7 +4936,7 @@ func (x *ReportProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportProofResponse.ProtoReflect.Descriptor instead.
 func (*ReportProofResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{44}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
 }
 
 // ProofResult tells the node what a neighbour saw.
@@ -4725,7 +4950,7 @@ type ProofResult struct {
 
 func (x *ProofResult) Reset() {
 	*x = ProofResult{}
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4962,7 @@ func (x *ProofResult) String() string {
 func (*ProofResult) ProtoMessage() {}
 
 func (x *ProofResult) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[45]
+	mi := &file_agent_v1_agent_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4975,7 @@ func (x *ProofResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProofResult.ProtoReflect.Descriptor instead.
 func (*ProofResult) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{45}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ProofResult) GetTask() string {
@@ -4787,7 +5012,7 @@ type ReportMoveRequest struct {
 
 func (x *ReportMoveRequest) Reset() {
 	*x = ReportMoveRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4799,7 +5024,7 @@ func (x *ReportMoveRequest) String() string {
 func (*ReportMoveRequest) ProtoMessage() {}
 
 func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[46]
+	mi := &file_agent_v1_agent_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4812,7 +5037,7 @@ func (x *ReportMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveRequest.ProtoReflect.Descriptor instead.
 func (*ReportMoveRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{46}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReportMoveRequest) GetClaim() string {
@@ -4890,7 +5115,7 @@ type MoveStep struct {
 
 func (x *MoveStep) Reset() {
 	*x = MoveStep{}
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4902,7 +5127,7 @@ func (x *MoveStep) String() string {
 func (*MoveStep) ProtoMessage() {}
 
 func (x *MoveStep) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[47]
+	mi := &file_agent_v1_agent_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4915,7 +5140,7 @@ func (x *MoveStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveStep.ProtoReflect.Descriptor instead.
 func (*MoveStep) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{47}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MoveStep) GetName() string {
@@ -4948,7 +5173,7 @@ type ReportMoveResponse struct {
 
 func (x *ReportMoveResponse) Reset() {
 	*x = ReportMoveResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4960,7 +5185,7 @@ func (x *ReportMoveResponse) String() string {
 func (*ReportMoveResponse) ProtoMessage() {}
 
 func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[48]
+	mi := &file_agent_v1_agent_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4973,7 +5198,7 @@ func (x *ReportMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportMoveResponse.ProtoReflect.Descriptor instead.
 func (*ReportMoveResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{48}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
 }
 
 // ReportInventoryRequest is everything the node's scan sees now.
@@ -4986,7 +5211,7 @@ type ReportInventoryRequest struct {
 
 func (x *ReportInventoryRequest) Reset() {
 	*x = ReportInventoryRequest{}
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5223,7 @@ func (x *ReportInventoryRequest) String() string {
 func (*ReportInventoryRequest) ProtoMessage() {}
 
 func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[49]
+	mi := &file_agent_v1_agent_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5236,7 @@ func (x *ReportInventoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryRequest.ProtoReflect.Descriptor instead.
 func (*ReportInventoryRequest) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{49}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReportInventoryRequest) GetFound() []*FoundCertificate {
@@ -5039,7 +5264,7 @@ type FoundCertificate struct {
 
 func (x *FoundCertificate) Reset() {
 	*x = FoundCertificate{}
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5051,7 +5276,7 @@ func (x *FoundCertificate) String() string {
 func (*FoundCertificate) ProtoMessage() {}
 
 func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[50]
+	mi := &file_agent_v1_agent_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5064,7 +5289,7 @@ func (x *FoundCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundCertificate.ProtoReflect.Descriptor instead.
 func (*FoundCertificate) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{50}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *FoundCertificate) GetDer() []byte {
@@ -5125,7 +5350,7 @@ type ReportInventoryResponse struct {
 
 func (x *ReportInventoryResponse) Reset() {
 	*x = ReportInventoryResponse{}
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5137,7 +5362,7 @@ func (x *ReportInventoryResponse) String() string {
 func (*ReportInventoryResponse) ProtoMessage() {}
 
 func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_agent_v1_agent_proto_msgTypes[51]
+	mi := &file_agent_v1_agent_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5150,7 +5375,7 @@ func (x *ReportInventoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportInventoryResponse.ProtoReflect.Descriptor instead.
 func (*ReportInventoryResponse) Descriptor() ([]byte, []int) {
-	return file_agent_v1_agent_proto_rawDescGZIP(), []int{51}
+	return file_agent_v1_agent_proto_rawDescGZIP(), []int{53}
 }
 
 var File_agent_v1_agent_proto protoreflect.FileDescriptor
@@ -5207,7 +5432,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x03way\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x03way\x121\n" +
 	"\x06within\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\x06within\x12\x1c\n" +
 	"\x05waits\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05waits\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf1\x03\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xb7\x04\n" +
 	"\tLinkFacts\x12\x1f\n" +
 	"\x06unseen\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x10\n" +
 	"\x03old\x18\x02 \x01(\rR\x03old\x12\x1f\n" +
@@ -5226,7 +5451,17 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06drains\x18\f \x01(\bR\x06drains\x12)\n" +
 	"\vundrainable\x18\r \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\vundrainable\x12\x1d\n" +
 	"\n" +
-	"spacing_ms\x18\x0e \x01(\rR\tspacingMs\"\xa4\x01\n" +
+	"spacing_ms\x18\x0e \x01(\rR\tspacingMs\x12%\n" +
+	"\x0efollows_orders\x18\x0f \x01(\bR\rfollowsOrders\x12\x1d\n" +
+	"\n" +
+	"peer_count\x18\x10 \x01(\rR\tpeerCount\"\x90\x01\n" +
+	"\n" +
+	"LinkOrders\x120\n" +
+	"\x06method\x18\x01 \x01(\x0e2\x18.csm.agent.v1.LinkMethodR\x06method\x128\n" +
+	"\x06groups\x18\x02 \x03(\v2\x17.csm.agent.v1.PeerGroupB\a\xea\xe0\x18\x03\x10\xe8\aR\x06groups\x12\x16\n" +
+	"\x06urgent\x18\x03 \x01(\bR\x06urgent\"4\n" +
+	"\tPeerGroup\x12'\n" +
+	"\taddresses\x18\x01 \x03(\fB\t\xea\xe0\x18\x05\b\x10\x10\xd0\x0fR\taddresses\"\xa4\x01\n" +
 	"\bRingView\x12\x1e\n" +
 	"\x06source\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x06source\x12;\n" +
 	"\amembers\x18\x02 \x03(\v2\x18.csm.agent.v1.RingMemberB\a\xea\xe0\x18\x03\x10\xe8\aR\amembers\x12\x1c\n" +
@@ -5399,12 +5634,15 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x06stores\x18\x03 \x03(\v2\x18.csm.agent.v1.StoreFactsB\x06\xea\xe0\x18\x02\x10\x10R\x06stores\x12-\n" +
 	"\x12highest_generation\x18\x04 \x01(\x04R\x11highestGeneration\x12+\n" +
 	"\rtarget_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\ftargetSha256\x12!\n" +
-	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xf5\x01\n" +
+	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xcb\x02\n" +
 	"\x06Report\x12.\n" +
 	"\x05agent\x18\x01 \x01(\v2\x18.csm.agent.v1.AgentFactsR\x05agent\x127\n" +
 	"\binstance\x18\x02 \x01(\v2\x1b.csm.agent.v1.InstanceFactsR\binstance\x128\n" +
 	"\x06stores\x18\x03 \x03(\v2\x18.csm.agent.v1.StoreFactsB\x06\xea\xe0\x18\x02\x10\x10R\x06stores\x12%\n" +
-	"\x0ering_unchanged\x18\x04 \x01(\bR\rringUnchanged\x12!\n" +
+	"\x0ering_unchanged\x18\x04 \x01(\bR\rringUnchanged\x12'\n" +
+	"\vring_sha256\x18\x05 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
+	"ringSha256\x12+\n" +
+	"\x11clients_unchanged\x18\x06 \x01(\bR\x10clientsUnchanged\x12!\n" +
 	"\x06trusts\x18\x8c\x01 \x03(\fB\b\xea\xe0\x18\x04\b \x10\x10R\x06trusts\"\xb6\x02\n" +
 	"\fSyncResponse\x12.\n" +
 	"\x06target\x18\x01 \x01(\v2\x14.csm.agent.v1.TargetH\x00R\x06target\x128\n" +
@@ -5413,7 +5651,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\fproof_result\x18\x03 \x01(\v2\x19.csm.agent.v1.ProofResultH\x00R\vproofResult\x121\n" +
 	"\acontrol\x18\x04 \x01(\v2\x15.csm.agent.v1.ControlH\x00R\acontrol\x12>\n" +
 	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollersB\t\n" +
-	"\amessage\"\xae\x05\n" +
+	"\amessage\"\xeb\x05\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -5429,7 +5667,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\breleased\x18( \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\breleased\x12\x14\n" +
 	"\x05cycle\x18d \x01(\x04R\x05cycle\x12;\n" +
 	"\vcycle_until\x18e \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"cycleUntil\x12&\n" +
+	"cycleUntil\x12;\n" +
+	"\fcycle_orders\x18f \x01(\v2\x18.csm.agent.v1.LinkOrdersR\vcycleOrders\x12&\n" +
 	"\twithdrawn\x18Z \x03(\fB\b\xea\xe0\x18\x04\b \x10@R\twithdrawn\x12\x12\n" +
 	"\x04look\x18n \x01(\x04R\x04look\x12<\n" +
 	"\tmigration\x18\xa0\x01 \x01(\v2\x1d.csm.agent.v1.MigrationTargetR\tmigration\x120\n" +
@@ -5467,7 +5706,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x05Names\x12\x1b\n" +
 	"\x03dns\x18\x01 \x03(\tB\t\xea\xe0\x18\x05\b\xfd\x01\x10@R\x03dns\x12\x1a\n" +
 	"\x03ips\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x10@R\x03ips\x12\x1d\n" +
-	"\x04uris\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x10\x10\bR\x04uris\"\xe5\x02\n" +
+	"\x04uris\x18\x03 \x03(\tB\t\xea\xe0\x18\x05\b\x80\x10\x10\bR\x04uris\"\xa5\x03\n" +
 	"\aControl\x12\x1c\n" +
 	"\tsuspended\x18\x01 \x01(\bR\tsuspended\x12\x1f\n" +
 	"\x06reason\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x12%\n" +
@@ -5478,7 +5717,9 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"serverTime\x12)\n" +
 	"\x10target_unchanged\x18\x06 \x01(\bR\x0ftargetUnchanged\x12\x1d\n" +
 	"\n" +
-	"keeps_ring\x18\a \x01(\bR\tkeepsRing\x12#\n" +
+	"keeps_ring\x18\a \x01(\bR\tkeepsRing\x12!\n" +
+	"\ftakes_hashes\x18\b \x01(\bR\vtakesHashes\x12\x1b\n" +
+	"\tsend_ring\x18\t \x01(\bR\bsendRing\x12#\n" +
 	"\x06bundle\x18\x8c\x01 \x03(\fB\n" +
 	"\xea\xe0\x18\x06\b\x80\x80\x04\x10\x10R\x06bundle\x12'\n" +
 	"\x0frenew_within_ms\x18\x8d\x01 \x01(\x03R\rrenewWithinMs\"\xed\x02\n" +
@@ -5613,7 +5854,12 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x0fVERDICT_REFUSED\x10\x02\x12\x13\n" +
 	"\x0fVERDICT_UNKNOWN\x10\x03\x12\x16\n" +
 	"\x12VERDICT_WRONG_LEAF\x10\x04\x12\x10\n" +
-	"\fVERDICT_DOWN\x10\x05*\x85\x01\n" +
+	"\fVERDICT_DOWN\x10\x05*X\n" +
+	"\n" +
+	"LinkMethod\x12\x1b\n" +
+	"\x17LINK_METHOD_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12LINK_METHOD_REDIAL\x10\x01\x12\x15\n" +
+	"\x11LINK_METHOD_SWEEP\x10\x02*\x85\x01\n" +
 	"\tRingState\x12\x1a\n" +
 	"\x16RING_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11RING_STATE_NORMAL\x10\x01\x12\x16\n" +
@@ -5668,209 +5914,215 @@ func file_agent_v1_agent_proto_rawDescGZIP() []byte {
 	return file_agent_v1_agent_proto_rawDescData
 }
 
-var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
-var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_agent_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_agent_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_agent_v1_agent_proto_goTypes = []any{
 	(Mode)(0),                            // 0: csm.agent.v1.Mode
 	(StoreFormat)(0),                     // 1: csm.agent.v1.StoreFormat
 	(InstallState)(0),                    // 2: csm.agent.v1.InstallState
 	(PortKind)(0),                        // 3: csm.agent.v1.PortKind
 	(Verdict)(0),                         // 4: csm.agent.v1.Verdict
-	(RingState)(0),                       // 5: csm.agent.v1.RingState
-	(MoveKind)(0),                        // 6: csm.agent.v1.MoveKind
-	(MoveOutcome)(0),                     // 7: csm.agent.v1.MoveOutcome
-	(*AgentFacts)(nil),                   // 8: csm.agent.v1.AgentFacts
-	(*InstanceFacts)(nil),                // 9: csm.agent.v1.InstanceFacts
-	(*ReloadFacts)(nil),                  // 10: csm.agent.v1.ReloadFacts
-	(*LinkFacts)(nil),                    // 11: csm.agent.v1.LinkFacts
-	(*RingView)(nil),                     // 12: csm.agent.v1.RingView
-	(*RingMember)(nil),                   // 13: csm.agent.v1.RingMember
-	(*TLSSection)(nil),                   // 14: csm.agent.v1.TLSSection
-	(*JMXFacts)(nil),                     // 15: csm.agent.v1.JMXFacts
-	(*ClientFacts)(nil),                  // 16: csm.agent.v1.ClientFacts
-	(*SeenClient)(nil),                   // 17: csm.agent.v1.SeenClient
-	(*HealthFacts)(nil),                  // 18: csm.agent.v1.HealthFacts
-	(*Placement)(nil),                    // 19: csm.agent.v1.Placement
-	(*RangeProbe)(nil),                   // 20: csm.agent.v1.RangeProbe
-	(*ProbeAnswer)(nil),                  // 21: csm.agent.v1.ProbeAnswer
-	(*Work)(nil),                         // 22: csm.agent.v1.Work
-	(*PlaintextClient)(nil),              // 23: csm.agent.v1.PlaintextClient
-	(*Finding)(nil),                      // 24: csm.agent.v1.Finding
-	(*Port)(nil),                         // 25: csm.agent.v1.Port
-	(*StoreFacts)(nil),                   // 26: csm.agent.v1.StoreFacts
-	(*JoinRequest)(nil),                  // 27: csm.agent.v1.JoinRequest
-	(*Possession)(nil),                   // 28: csm.agent.v1.Possession
-	(*JoinResponse)(nil),                 // 29: csm.agent.v1.JoinResponse
-	(*RenewIdentityRequest)(nil),         // 30: csm.agent.v1.RenewIdentityRequest
-	(*RenewIdentityResponse)(nil),        // 31: csm.agent.v1.RenewIdentityResponse
-	(*SyncRequest)(nil),                  // 32: csm.agent.v1.SyncRequest
-	(*Hello)(nil),                        // 33: csm.agent.v1.Hello
-	(*Report)(nil),                       // 34: csm.agent.v1.Report
-	(*SyncResponse)(nil),                 // 35: csm.agent.v1.SyncResponse
-	(*Target)(nil),                       // 36: csm.agent.v1.Target
-	(*Frozen)(nil),                       // 37: csm.agent.v1.Frozen
-	(*StoreTarget)(nil),                  // 38: csm.agent.v1.StoreTarget
-	(*Names)(nil),                        // 39: csm.agent.v1.Names
-	(*Control)(nil),                      // 40: csm.agent.v1.Control
-	(*ClaimMoveRequest)(nil),             // 41: csm.agent.v1.ClaimMoveRequest
-	(*ClaimMoveResponse)(nil),            // 42: csm.agent.v1.ClaimMoveResponse
-	(*IssueCertificateRequest)(nil),      // 43: csm.agent.v1.IssueCertificateRequest
-	(*IssueCertificateResponse)(nil),     // 44: csm.agent.v1.IssueCertificateResponse
-	(*RequestProofsRequest)(nil),         // 45: csm.agent.v1.RequestProofsRequest
-	(*RequestProofsResponse)(nil),        // 46: csm.agent.v1.RequestProofsResponse
-	(*ProofTask)(nil),                    // 47: csm.agent.v1.ProofTask
-	(*IssueProbeRequest)(nil),            // 48: csm.agent.v1.IssueProbeRequest
-	(*IssueProbeResponse)(nil),           // 49: csm.agent.v1.IssueProbeResponse
-	(*Proof)(nil),                        // 50: csm.agent.v1.Proof
-	(*ReportProofRequest)(nil),           // 51: csm.agent.v1.ReportProofRequest
-	(*ReportProofResponse)(nil),          // 52: csm.agent.v1.ReportProofResponse
-	(*ProofResult)(nil),                  // 53: csm.agent.v1.ProofResult
-	(*ReportMoveRequest)(nil),            // 54: csm.agent.v1.ReportMoveRequest
-	(*MoveStep)(nil),                     // 55: csm.agent.v1.MoveStep
-	(*ReportMoveResponse)(nil),           // 56: csm.agent.v1.ReportMoveResponse
-	(*ReportInventoryRequest)(nil),       // 57: csm.agent.v1.ReportInventoryRequest
-	(*FoundCertificate)(nil),             // 58: csm.agent.v1.FoundCertificate
-	(*ReportInventoryResponse)(nil),      // 59: csm.agent.v1.ReportInventoryResponse
-	(*timestamppb.Timestamp)(nil),        // 60: google.protobuf.Timestamp
-	(*ControllerChoice)(nil),             // 61: csm.agent.v1.ControllerChoice
-	(*MigrationFacts)(nil),               // 62: csm.agent.v1.MigrationFacts
-	(*Observation)(nil),                  // 63: csm.agent.v1.Observation
-	(*durationpb.Duration)(nil),          // 64: google.protobuf.Duration
-	(*Controllers)(nil),                  // 65: csm.agent.v1.Controllers
-	(*MigrationTarget)(nil),              // 66: csm.agent.v1.MigrationTarget
-	(*UsageTarget)(nil),                  // 67: csm.agent.v1.UsageTarget
-	(*ProtectionTarget)(nil),             // 68: csm.agent.v1.ProtectionTarget
-	(*ReportSecurityEventsRequest)(nil),  // 69: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 70: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 71: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 72: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 73: csm.agent.v1.GetRingLoginRequest
-	(*ReportSecurityEventsResponse)(nil), // 74: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 75: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 76: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 77: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 78: csm.agent.v1.GetRingLoginResponse
+	(LinkMethod)(0),                      // 5: csm.agent.v1.LinkMethod
+	(RingState)(0),                       // 6: csm.agent.v1.RingState
+	(MoveKind)(0),                        // 7: csm.agent.v1.MoveKind
+	(MoveOutcome)(0),                     // 8: csm.agent.v1.MoveOutcome
+	(*AgentFacts)(nil),                   // 9: csm.agent.v1.AgentFacts
+	(*InstanceFacts)(nil),                // 10: csm.agent.v1.InstanceFacts
+	(*ReloadFacts)(nil),                  // 11: csm.agent.v1.ReloadFacts
+	(*LinkFacts)(nil),                    // 12: csm.agent.v1.LinkFacts
+	(*LinkOrders)(nil),                   // 13: csm.agent.v1.LinkOrders
+	(*PeerGroup)(nil),                    // 14: csm.agent.v1.PeerGroup
+	(*RingView)(nil),                     // 15: csm.agent.v1.RingView
+	(*RingMember)(nil),                   // 16: csm.agent.v1.RingMember
+	(*TLSSection)(nil),                   // 17: csm.agent.v1.TLSSection
+	(*JMXFacts)(nil),                     // 18: csm.agent.v1.JMXFacts
+	(*ClientFacts)(nil),                  // 19: csm.agent.v1.ClientFacts
+	(*SeenClient)(nil),                   // 20: csm.agent.v1.SeenClient
+	(*HealthFacts)(nil),                  // 21: csm.agent.v1.HealthFacts
+	(*Placement)(nil),                    // 22: csm.agent.v1.Placement
+	(*RangeProbe)(nil),                   // 23: csm.agent.v1.RangeProbe
+	(*ProbeAnswer)(nil),                  // 24: csm.agent.v1.ProbeAnswer
+	(*Work)(nil),                         // 25: csm.agent.v1.Work
+	(*PlaintextClient)(nil),              // 26: csm.agent.v1.PlaintextClient
+	(*Finding)(nil),                      // 27: csm.agent.v1.Finding
+	(*Port)(nil),                         // 28: csm.agent.v1.Port
+	(*StoreFacts)(nil),                   // 29: csm.agent.v1.StoreFacts
+	(*JoinRequest)(nil),                  // 30: csm.agent.v1.JoinRequest
+	(*Possession)(nil),                   // 31: csm.agent.v1.Possession
+	(*JoinResponse)(nil),                 // 32: csm.agent.v1.JoinResponse
+	(*RenewIdentityRequest)(nil),         // 33: csm.agent.v1.RenewIdentityRequest
+	(*RenewIdentityResponse)(nil),        // 34: csm.agent.v1.RenewIdentityResponse
+	(*SyncRequest)(nil),                  // 35: csm.agent.v1.SyncRequest
+	(*Hello)(nil),                        // 36: csm.agent.v1.Hello
+	(*Report)(nil),                       // 37: csm.agent.v1.Report
+	(*SyncResponse)(nil),                 // 38: csm.agent.v1.SyncResponse
+	(*Target)(nil),                       // 39: csm.agent.v1.Target
+	(*Frozen)(nil),                       // 40: csm.agent.v1.Frozen
+	(*StoreTarget)(nil),                  // 41: csm.agent.v1.StoreTarget
+	(*Names)(nil),                        // 42: csm.agent.v1.Names
+	(*Control)(nil),                      // 43: csm.agent.v1.Control
+	(*ClaimMoveRequest)(nil),             // 44: csm.agent.v1.ClaimMoveRequest
+	(*ClaimMoveResponse)(nil),            // 45: csm.agent.v1.ClaimMoveResponse
+	(*IssueCertificateRequest)(nil),      // 46: csm.agent.v1.IssueCertificateRequest
+	(*IssueCertificateResponse)(nil),     // 47: csm.agent.v1.IssueCertificateResponse
+	(*RequestProofsRequest)(nil),         // 48: csm.agent.v1.RequestProofsRequest
+	(*RequestProofsResponse)(nil),        // 49: csm.agent.v1.RequestProofsResponse
+	(*ProofTask)(nil),                    // 50: csm.agent.v1.ProofTask
+	(*IssueProbeRequest)(nil),            // 51: csm.agent.v1.IssueProbeRequest
+	(*IssueProbeResponse)(nil),           // 52: csm.agent.v1.IssueProbeResponse
+	(*Proof)(nil),                        // 53: csm.agent.v1.Proof
+	(*ReportProofRequest)(nil),           // 54: csm.agent.v1.ReportProofRequest
+	(*ReportProofResponse)(nil),          // 55: csm.agent.v1.ReportProofResponse
+	(*ProofResult)(nil),                  // 56: csm.agent.v1.ProofResult
+	(*ReportMoveRequest)(nil),            // 57: csm.agent.v1.ReportMoveRequest
+	(*MoveStep)(nil),                     // 58: csm.agent.v1.MoveStep
+	(*ReportMoveResponse)(nil),           // 59: csm.agent.v1.ReportMoveResponse
+	(*ReportInventoryRequest)(nil),       // 60: csm.agent.v1.ReportInventoryRequest
+	(*FoundCertificate)(nil),             // 61: csm.agent.v1.FoundCertificate
+	(*ReportInventoryResponse)(nil),      // 62: csm.agent.v1.ReportInventoryResponse
+	(*timestamppb.Timestamp)(nil),        // 63: google.protobuf.Timestamp
+	(*ControllerChoice)(nil),             // 64: csm.agent.v1.ControllerChoice
+	(*MigrationFacts)(nil),               // 65: csm.agent.v1.MigrationFacts
+	(*Observation)(nil),                  // 66: csm.agent.v1.Observation
+	(*durationpb.Duration)(nil),          // 67: google.protobuf.Duration
+	(*Controllers)(nil),                  // 68: csm.agent.v1.Controllers
+	(*MigrationTarget)(nil),              // 69: csm.agent.v1.MigrationTarget
+	(*UsageTarget)(nil),                  // 70: csm.agent.v1.UsageTarget
+	(*ProtectionTarget)(nil),             // 71: csm.agent.v1.ProtectionTarget
+	(*ReportSecurityEventsRequest)(nil),  // 72: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 73: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 74: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 75: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 76: csm.agent.v1.GetRingLoginRequest
+	(*ReportSecurityEventsResponse)(nil), // 77: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 78: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 79: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 80: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 81: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
-	0,  // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
-	60, // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
-	61, // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
-	24, // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
-	14, // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
-	14, // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
-	15, // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
-	16, // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
-	12, // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
-	11, // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
-	18, // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
-	10, // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
-	62, // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
-	63, // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
-	64, // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
-	60, // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
-	60, // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
-	60, // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
-	13, // 18: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
-	5,  // 19: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
-	23, // 20: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
-	60, // 21: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
-	17, // 22: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
-	60, // 23: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
-	20, // 24: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
-	22, // 25: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
-	19, // 26: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
-	21, // 27: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
-	3,  // 28: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
-	1,  // 29: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
-	60, // 30: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
-	2,  // 31: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
-	25, // 32: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
-	39, // 33: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
-	60, // 34: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
-	8,  // 35: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 36: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
-	28, // 37: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
-	39, // 38: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
-	33, // 39: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
-	34, // 40: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
-	8,  // 41: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 42: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 43: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
-	8,  // 44: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
-	9,  // 45: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
-	26, // 46: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
-	36, // 47: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
-	47, // 48: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
-	53, // 49: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
-	40, // 50: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
-	65, // 51: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
-	38, // 52: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
-	37, // 53: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
-	60, // 54: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
-	66, // 55: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
-	67, // 56: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
-	68, // 57: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
-	60, // 58: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
-	60, // 59: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
-	39, // 60: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
-	60, // 61: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
-	6,  // 62: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	60, // 63: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	6,  // 64: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	60, // 65: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	60, // 66: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	25, // 67: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	25, // 68: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	60, // 69: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	25, // 70: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,  // 71: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	64, // 72: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	60, // 73: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	50, // 74: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	50, // 75: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	7,  // 76: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	26, // 77: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	50, // 78: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	64, // 79: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	55, // 80: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	60, // 81: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	60, // 82: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	58, // 83: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	27, // 84: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	30, // 85: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	32, // 86: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	41, // 87: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	43, // 88: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	45, // 89: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	48, // 90: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	51, // 91: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	54, // 92: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	69, // 93: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	70, // 94: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	57, // 95: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	71, // 96: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	72, // 97: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	73, // 98: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	29, // 99: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	31, // 100: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	35, // 101: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	42, // 102: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	44, // 103: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	46, // 104: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	49, // 105: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	52, // 106: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	56, // 107: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	74, // 108: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	75, // 109: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	59, // 110: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	76, // 111: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	77, // 112: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	78, // 113: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	99, // [99:114] is the sub-list for method output_type
-	84, // [84:99] is the sub-list for method input_type
-	84, // [84:84] is the sub-list for extension type_name
-	84, // [84:84] is the sub-list for extension extendee
-	0,  // [0:84] is the sub-list for field type_name
+	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
+	63,  // 1: csm.agent.v1.AgentFacts.clock:type_name -> google.protobuf.Timestamp
+	64,  // 2: csm.agent.v1.AgentFacts.choice:type_name -> csm.agent.v1.ControllerChoice
+	27,  // 3: csm.agent.v1.InstanceFacts.findings:type_name -> csm.agent.v1.Finding
+	17,  // 4: csm.agent.v1.InstanceFacts.internode:type_name -> csm.agent.v1.TLSSection
+	17,  // 5: csm.agent.v1.InstanceFacts.client:type_name -> csm.agent.v1.TLSSection
+	18,  // 6: csm.agent.v1.InstanceFacts.jmx:type_name -> csm.agent.v1.JMXFacts
+	19,  // 7: csm.agent.v1.InstanceFacts.clients:type_name -> csm.agent.v1.ClientFacts
+	15,  // 8: csm.agent.v1.InstanceFacts.ring:type_name -> csm.agent.v1.RingView
+	12,  // 9: csm.agent.v1.InstanceFacts.links:type_name -> csm.agent.v1.LinkFacts
+	21,  // 10: csm.agent.v1.InstanceFacts.health:type_name -> csm.agent.v1.HealthFacts
+	11,  // 11: csm.agent.v1.InstanceFacts.reload:type_name -> csm.agent.v1.ReloadFacts
+	65,  // 12: csm.agent.v1.InstanceFacts.migration:type_name -> csm.agent.v1.MigrationFacts
+	66,  // 13: csm.agent.v1.InstanceFacts.observation:type_name -> csm.agent.v1.Observation
+	67,  // 14: csm.agent.v1.ReloadFacts.within:type_name -> google.protobuf.Duration
+	63,  // 15: csm.agent.v1.ReloadFacts.until:type_name -> google.protobuf.Timestamp
+	63,  // 16: csm.agent.v1.LinkFacts.since:type_name -> google.protobuf.Timestamp
+	63,  // 17: csm.agent.v1.LinkFacts.recorded:type_name -> google.protobuf.Timestamp
+	5,   // 18: csm.agent.v1.LinkOrders.method:type_name -> csm.agent.v1.LinkMethod
+	14,  // 19: csm.agent.v1.LinkOrders.groups:type_name -> csm.agent.v1.PeerGroup
+	16,  // 20: csm.agent.v1.RingView.members:type_name -> csm.agent.v1.RingMember
+	6,   // 21: csm.agent.v1.RingMember.state:type_name -> csm.agent.v1.RingState
+	26,  // 22: csm.agent.v1.ClientFacts.plaintext_clients:type_name -> csm.agent.v1.PlaintextClient
+	63,  // 23: csm.agent.v1.ClientFacts.time:type_name -> google.protobuf.Timestamp
+	20,  // 24: csm.agent.v1.ClientFacts.seen:type_name -> csm.agent.v1.SeenClient
+	63,  // 25: csm.agent.v1.HealthFacts.time:type_name -> google.protobuf.Timestamp
+	23,  // 26: csm.agent.v1.HealthFacts.probes:type_name -> csm.agent.v1.RangeProbe
+	25,  // 27: csm.agent.v1.HealthFacts.works:type_name -> csm.agent.v1.Work
+	22,  // 28: csm.agent.v1.HealthFacts.placement:type_name -> csm.agent.v1.Placement
+	24,  // 29: csm.agent.v1.RangeProbe.answers:type_name -> csm.agent.v1.ProbeAnswer
+	3,   // 30: csm.agent.v1.Port.kind:type_name -> csm.agent.v1.PortKind
+	1,   // 31: csm.agent.v1.StoreFacts.format:type_name -> csm.agent.v1.StoreFormat
+	63,  // 32: csm.agent.v1.StoreFacts.not_after:type_name -> google.protobuf.Timestamp
+	2,   // 33: csm.agent.v1.StoreFacts.state:type_name -> csm.agent.v1.InstallState
+	28,  // 34: csm.agent.v1.StoreFacts.ports:type_name -> csm.agent.v1.Port
+	42,  // 35: csm.agent.v1.StoreFacts.required:type_name -> csm.agent.v1.Names
+	63,  // 36: csm.agent.v1.StoreFacts.kept_until:type_name -> google.protobuf.Timestamp
+	9,   // 37: csm.agent.v1.JoinRequest.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 38: csm.agent.v1.JoinRequest.instance:type_name -> csm.agent.v1.InstanceFacts
+	31,  // 39: csm.agent.v1.JoinRequest.possession:type_name -> csm.agent.v1.Possession
+	42,  // 40: csm.agent.v1.JoinRequest.names:type_name -> csm.agent.v1.Names
+	36,  // 41: csm.agent.v1.SyncRequest.hello:type_name -> csm.agent.v1.Hello
+	37,  // 42: csm.agent.v1.SyncRequest.report:type_name -> csm.agent.v1.Report
+	9,   // 43: csm.agent.v1.Hello.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 44: csm.agent.v1.Hello.instance:type_name -> csm.agent.v1.InstanceFacts
+	29,  // 45: csm.agent.v1.Hello.stores:type_name -> csm.agent.v1.StoreFacts
+	9,   // 46: csm.agent.v1.Report.agent:type_name -> csm.agent.v1.AgentFacts
+	10,  // 47: csm.agent.v1.Report.instance:type_name -> csm.agent.v1.InstanceFacts
+	29,  // 48: csm.agent.v1.Report.stores:type_name -> csm.agent.v1.StoreFacts
+	39,  // 49: csm.agent.v1.SyncResponse.target:type_name -> csm.agent.v1.Target
+	50,  // 50: csm.agent.v1.SyncResponse.proof_task:type_name -> csm.agent.v1.ProofTask
+	56,  // 51: csm.agent.v1.SyncResponse.proof_result:type_name -> csm.agent.v1.ProofResult
+	43,  // 52: csm.agent.v1.SyncResponse.control:type_name -> csm.agent.v1.Control
+	68,  // 53: csm.agent.v1.SyncResponse.controllers:type_name -> csm.agent.v1.Controllers
+	41,  // 54: csm.agent.v1.Target.stores:type_name -> csm.agent.v1.StoreTarget
+	40,  // 55: csm.agent.v1.Target.frozen:type_name -> csm.agent.v1.Frozen
+	63,  // 56: csm.agent.v1.Target.cycle_until:type_name -> google.protobuf.Timestamp
+	13,  // 57: csm.agent.v1.Target.cycle_orders:type_name -> csm.agent.v1.LinkOrders
+	69,  // 58: csm.agent.v1.Target.migration:type_name -> csm.agent.v1.MigrationTarget
+	70,  // 59: csm.agent.v1.Target.usage:type_name -> csm.agent.v1.UsageTarget
+	71,  // 60: csm.agent.v1.Target.protection:type_name -> csm.agent.v1.ProtectionTarget
+	63,  // 61: csm.agent.v1.Frozen.since:type_name -> google.protobuf.Timestamp
+	63,  // 62: csm.agent.v1.Frozen.until:type_name -> google.protobuf.Timestamp
+	42,  // 63: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
+	63,  // 64: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
+	7,   // 65: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
+	63,  // 66: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 67: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	63,  // 68: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	63,  // 69: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	28,  // 70: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	28,  // 71: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	63,  // 72: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	28,  // 73: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 74: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	67,  // 75: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	63,  // 76: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	53,  // 77: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	53,  // 78: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 79: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	29,  // 80: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	53,  // 81: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	67,  // 82: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	58,  // 83: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	63,  // 84: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	63,  // 85: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	61,  // 86: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	30,  // 87: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	33,  // 88: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	35,  // 89: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	44,  // 90: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	46,  // 91: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	48,  // 92: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	51,  // 93: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	54,  // 94: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	57,  // 95: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	72,  // 96: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	73,  // 97: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	60,  // 98: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	74,  // 99: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	75,  // 100: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	76,  // 101: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	32,  // 102: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	34,  // 103: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	38,  // 104: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	45,  // 105: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	47,  // 106: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	49,  // 107: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	52,  // 108: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	55,  // 109: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	59,  // 110: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	77,  // 111: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	78,  // 112: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	62,  // 113: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	79,  // 114: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	80,  // 115: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	81,  // 116: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	102, // [102:117] is the sub-list for method output_type
+	87,  // [87:102] is the sub-list for method input_type
+	87,  // [87:87] is the sub-list for extension type_name
+	87,  // [87:87] is the sub-list for extension extendee
+	0,   // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -5883,14 +6135,14 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_login_proto_init()
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
-	file_agent_v1_agent_proto_msgTypes[19].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[21].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[24].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[26].OneofWrappers = []any{
 		(*SyncRequest_Hello)(nil),
 		(*SyncRequest_Report)(nil),
 	}
-	file_agent_v1_agent_proto_msgTypes[27].OneofWrappers = []any{
+	file_agent_v1_agent_proto_msgTypes[29].OneofWrappers = []any{
 		(*SyncResponse_Target)(nil),
 		(*SyncResponse_ProofTask)(nil),
 		(*SyncResponse_ProofResult)(nil),
@@ -5902,8 +6154,8 @@ func file_agent_v1_agent_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_agent_v1_agent_proto_rawDesc), len(file_agent_v1_agent_proto_rawDesc)),
-			NumEnums:      8,
-			NumMessages:   52,
+			NumEnums:      9,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

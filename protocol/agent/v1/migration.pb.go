@@ -326,6 +326,10 @@ type MigrationTarget struct {
 	RestartUntil *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=restart_until,json=restartUntil,proto3" json:"restart_until,omitempty"`
 	// Each requested health check includes a mutual handshake with a neighbour.
 	Handshake bool `protobuf:"varint,5,opt,name=handshake,proto3" json:"handshake,omitempty"`
+	// A health request for this node alone. The controller passes it on in Target.look.
+	Look uint64 `protobuf:"varint,6,opt,name=look,proto3" json:"look,omitempty"`
+	// Repeat the health check unasked, and report it if an operation, a failed read or a client has come or gone.
+	Watch bool `protobuf:"varint,7,opt,name=watch,proto3" json:"watch,omitempty"`
 	// Each requested health check includes these attempts on the agent's own node. Package tlschange names them.
 	Attempts      []string `protobuf:"bytes,195,rep,name=attempts,proto3" json:"attempts,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -393,6 +397,20 @@ func (x *MigrationTarget) GetRestartUntil() *timestamppb.Timestamp {
 func (x *MigrationTarget) GetHandshake() bool {
 	if x != nil {
 		return x.Handshake
+	}
+	return false
+}
+
+func (x *MigrationTarget) GetLook() uint64 {
+	if x != nil {
+		return x.Look
+	}
+	return 0
+}
+
+func (x *MigrationTarget) GetWatch() bool {
+	if x != nil {
+		return x.Watch
 	}
 	return false
 }
@@ -586,9 +604,13 @@ type DoorFacts struct {
 	// Absent from older agents.
 	Listeners *ListenerFacts `protobuf:"bytes,11,opt,name=listeners,proto3" json:"listeners,omitempty"`
 	// Options that take a protection from cassandra.yaml although its own key is right.
-	Overrides     []*Override `protobuf:"bytes,12,rep,name=overrides,proto3" json:"overrides,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Overrides []*Override `protobuf:"bytes,12,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	// When Cassandra's process started, in Unix seconds; 0 if that is not known.
+	StartSeconds int64 `protobuf:"varint,13,opt,name=start_seconds,json=startSeconds,proto3" json:"start_seconds,omitempty"`
+	// cassandra.yaml gives the audit log another retention than CSM would. Absent from older agents.
+	OwnAuditRetention *bool `protobuf:"varint,14,opt,name=own_audit_retention,json=ownAuditRetention,proto3,oneof" json:"own_audit_retention,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -703,6 +725,20 @@ func (x *DoorFacts) GetOverrides() []*Override {
 		return x.Overrides
 	}
 	return nil
+}
+
+func (x *DoorFacts) GetStartSeconds() int64 {
+	if x != nil {
+		return x.StartSeconds
+	}
+	return 0
+}
+
+func (x *DoorFacts) GetOwnAuditRetention() bool {
+	if x != nil && x.OwnAuditRetention != nil {
+		return *x.OwnAuditRetention
+	}
+	return false
 }
 
 // Override is such an option.
@@ -1097,6 +1133,8 @@ type LinkCheck struct {
 	// Address of the neighbour with which this node tried a mutual handshake, and why it failed; empty if it did not.
 	HandshakePeer  string `protobuf:"bytes,8,opt,name=handshake_peer,json=handshakePeer,proto3" json:"handshake_peer,omitempty"`
 	HandshakeError string `protobuf:"bytes,9,opt,name=handshake_error,json=handshakeError,proto3" json:"handshake_error,omitempty"`
+	// The agent follows MigrationTarget.watch.
+	Watches bool `protobuf:"varint,10,opt,name=watches,proto3" json:"watches,omitempty"`
 	// Results of MigrationTarget.attempts.
 	Attempts []*AccessAttempt `protobuf:"bytes,195,rep,name=attempts,proto3" json:"attempts,omitempty"`
 	// agent.yaml makes the agent log in as the role cassandra. Lists of clients leave the agent out.
@@ -1196,6 +1234,13 @@ func (x *LinkCheck) GetHandshakeError() string {
 		return x.HandshakeError
 	}
 	return ""
+}
+
+func (x *LinkCheck) GetWatches() bool {
+	if x != nil {
+		return x.Watches
+	}
+	return false
 }
 
 func (x *LinkCheck) GetAttempts() []*AccessAttempt {
@@ -1620,13 +1665,15 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\tguard_jmx\x18\xdd\x01 \x01(\bR\bguardJmx\x12\"\n" +
 	"\fpost_quantum\x18\xde\x01 \x01(\bR\vpostQuantum\x12&\n" +
 	"\n" +
-	"auth_reads\x18\xdf\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tauthReads\"\xf8\x01\n" +
+	"auth_reads\x18\xdf\x01 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\tauthReads\"\xa2\x02\n" +
 	"\x0fMigrationTarget\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x04R\x04step\x125\n" +
 	"\bsettings\x18\x02 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\bsettings\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12?\n" +
 	"\rrestart_until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\frestartUntil\x12\x1c\n" +
-	"\thandshake\x18\x05 \x01(\bR\thandshake\x12%\n" +
+	"\thandshake\x18\x05 \x01(\bR\thandshake\x12\x12\n" +
+	"\x04look\x18\x06 \x01(\x04R\x04look\x12\x14\n" +
+	"\x05watch\x18\a \x01(\bR\x05watch\x12%\n" +
 	"\battempts\x18\xc3\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\bR\battempts\"\xdb\x04\n" +
 	"\x0eMigrationFacts\x12-\n" +
 	"\x04file\x18\x01 \x01(\v2\x19.csm.agent.v1.TLSSettingsR\x04file\x123\n" +
@@ -1644,7 +1691,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xcf\x04\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xc1\x05\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1662,7 +1709,10 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x15has_outbound_keystore\x18\n" +
 	" \x01(\bR\x13hasOutboundKeystore\x129\n" +
 	"\tlisteners\x18\v \x01(\v2\x1b.csm.agent.v1.ListenerFactsR\tlisteners\x12<\n" +
-	"\toverrides\x18\f \x03(\v2\x16.csm.agent.v1.OverrideB\x06\xea\xe0\x18\x02\x10\x04R\toverrides\"E\n" +
+	"\toverrides\x18\f \x03(\v2\x16.csm.agent.v1.OverrideB\x06\xea\xe0\x18\x02\x10\x04R\toverrides\x12#\n" +
+	"\rstart_seconds\x18\r \x01(\x03R\fstartSeconds\x123\n" +
+	"\x13own_audit_retention\x18\x0e \x01(\bH\x00R\x11ownAuditRetention\x88\x01\x01B\x16\n" +
+	"\x14_own_audit_retention\"E\n" +
 	"\bOverride\x12\x18\n" +
 	"\x03key\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03key\x12\x1f\n" +
 	"\x06change\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\x06change\"n\n" +
@@ -1685,7 +1735,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x04Door\x12\x1a\n" +
 	"\x04name\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b R\x04name\x12\x16\n" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x12#\n" +
-	"\bobstacle\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\xac\x02R\bobstacle\"\xc8\x03\n" +
+	"\bobstacle\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\xac\x02R\bobstacle\"\xe2\x03\n" +
 	"\tLinkCheck\x12\x12\n" +
 	"\x04look\x18\x01 \x01(\x04R\x04look\x12\x1f\n" +
 	"\x06unseen\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06unseen\x12\x1c\n" +
@@ -1695,7 +1745,9 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x0fplaintext_peers\x18\x06 \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\x0eplaintextPeers\x12-\n" +
 	"\runknown_peers\x18\a \x03(\tB\b\xea\xe0\x18\x04\b@\x10\x10R\funknownPeers\x12-\n" +
 	"\x0ehandshake_peer\x18\b \x01(\tB\x06\xea\xe0\x18\x02\b@R\rhandshakePeer\x120\n" +
-	"\x0fhandshake_error\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x0ehandshakeError\x12@\n" +
+	"\x0fhandshake_error\x18\t \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x0ehandshakeError\x12\x18\n" +
+	"\awatches\x18\n" +
+	" \x01(\bR\awatches\x12@\n" +
 	"\battempts\x18\xc3\x01 \x03(\v2\x1b.csm.agent.v1.AccessAttemptB\x06\xea\xe0\x18\x02\x10\bR\battempts\x12+\n" +
 	"\x11uses_default_role\x18\xc4\x01 \x01(\bR\x0fusesDefaultRole\"f\n" +
 	"\rAccessAttempt\x12\x1a\n" +
@@ -1814,6 +1866,7 @@ func file_agent_v1_migration_proto_init() {
 	if File_agent_v1_migration_proto != nil {
 		return
 	}
+	file_agent_v1_migration_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

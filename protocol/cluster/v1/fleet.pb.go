@@ -753,10 +753,14 @@ type AgentReported struct {
 	RingSha256 []byte `protobuf:"bytes,60,opt,name=ring_sha256,json=ringSha256,proto3" json:"ring_sha256,omitempty"`
 	Ring       []byte `protobuf:"bytes,61,opt,name=ring,proto3" json:"ring,omitempty"`
 	// csm.agent.v1.HealthFacts and csm.agent.v1.ClientFacts with the clients that were seen.
-	Health        []byte `protobuf:"bytes,110,opt,name=health,proto3" json:"health,omitempty"`
-	Clients       []byte `protobuf:"bytes,111,opt,name=clients,proto3" json:"clients,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Health  []byte `protobuf:"bytes,110,opt,name=health,proto3" json:"health,omitempty"`
+	Clients []byte `protobuf:"bytes,111,opt,name=clients,proto3" json:"clients,omitempty"`
+	// If the hash is set, clients lacks the field seen. The list is a ClientFacts with only that field and leaf_sha256. It is
+	// absent if the state holds it already.
+	ClientListSha256 []byte `protobuf:"bytes,112,opt,name=client_list_sha256,json=clientListSha256,proto3" json:"client_list_sha256,omitempty"`
+	ClientList       []byte `protobuf:"bytes,113,opt,name=client_list,json=clientList,proto3" json:"client_list,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *AgentReported) Reset() {
@@ -848,6 +852,20 @@ func (x *AgentReported) GetHealth() []byte {
 func (x *AgentReported) GetClients() []byte {
 	if x != nil {
 		return x.Clients
+	}
+	return nil
+}
+
+func (x *AgentReported) GetClientListSha256() []byte {
+	if x != nil {
+		return x.ClientListSha256
+	}
+	return nil
+}
+
+func (x *AgentReported) GetClientList() []byte {
+	if x != nil {
+		return x.ClientList
 	}
 	return nil
 }
@@ -950,7 +968,9 @@ type AgentReportedReply struct {
 	Suspended bool   `protobuf:"varint,2,opt,name=suspended,proto3" json:"suspended,omitempty"`
 	Reason    string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The view of the ring is not held here any more: report again with its body.
-	RingWanted    bool `protobuf:"varint,60,opt,name=ring_wanted,json=ringWanted,proto3" json:"ring_wanted,omitempty"`
+	RingWanted bool `protobuf:"varint,60,opt,name=ring_wanted,json=ringWanted,proto3" json:"ring_wanted,omitempty"`
+	// The state does not hold the list of clients that the report names.
+	ClientsWanted bool `protobuf:"varint,112,opt,name=clients_wanted,json=clientsWanted,proto3" json:"clients_wanted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1009,6 +1029,13 @@ func (x *AgentReportedReply) GetReason() string {
 func (x *AgentReportedReply) GetRingWanted() bool {
 	if x != nil {
 		return x.RingWanted
+	}
+	return false
+}
+
+func (x *AgentReportedReply) GetClientsWanted() bool {
+	if x != nil {
+		return x.ClientsWanted
 	}
 	return false
 }
@@ -2194,7 +2221,7 @@ const file_cluster_v1_fleet_proto_rawDesc = "" +
 	"\n" +
 	"controller\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\n" +
 	"controller\x12\x1e\n" +
-	"\x06stream\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06stream\"\xc2\x02\n" +
+	"\x06stream\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x06stream\"\xa3\x03\n" +
 	"\rAgentReported\x12\x18\n" +
 	"\x03uid\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03uid\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -2206,17 +2233,21 @@ const file_cluster_v1_fleet_proto_rawDesc = "" +
 	"ringSha256\x12\x1c\n" +
 	"\x04ring\x18= \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x04ring\x12 \n" +
 	"\x06health\x18n \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x06health\x12\"\n" +
-	"\aclients\x18o \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\aclients\".\n" +
+	"\aclients\x18o \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\aclients\x124\n" +
+	"\x12client_list_sha256\x18p \x01(\fB\x06\xea\xe0\x18\x02\b R\x10clientListSha256\x12)\n" +
+	"\vclient_list\x18q \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\n" +
+	"clientList\".\n" +
 	"\tAskHealth\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\acluster\"!\n" +
 	"\vAskedHealth\x12\x12\n" +
-	"\x04look\x18\x01 \x01(\x04R\x04look\"\x91\x01\n" +
+	"\x04look\x18\x01 \x01(\x04R\x04look\"\xb8\x01\n" +
 	"\x12AgentReportedReply\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12\x1c\n" +
 	"\tsuspended\x18\x02 \x01(\bR\tsuspended\x12\x1f\n" +
 	"\x06reason\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x12\x1f\n" +
 	"\vring_wanted\x18< \x01(\bR\n" +
-	"ringWanted\"o\n" +
+	"ringWanted\x12%\n" +
+	"\x0eclients_wanted\x18p \x01(\bR\rclientsWanted\"o\n" +
 	"\x11AgentDisconnected\x12\x18\n" +
 	"\x03uid\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03uid\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +

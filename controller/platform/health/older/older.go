@@ -104,6 +104,6 @@ func ParseBackupProblem(text string) BackupProblem {
 	return BackupProblem{Lost: strings.HasPrefix(text, BackupLost), Unverified: strings.HasPrefix(text, BackupUnverified), Earlier: earlier}
 }
 
-// KeepsDailyAuditFiles reports whether an agent's finding audit-retention describes the retention that CSM gives. Agents send no field
-// for that.
+// KeepsDailyAuditFiles reports whether an agent's finding audit-retention describes the retention that CSM gives. Released agents send
+// no field for that.
 func KeepsDailyAuditFiles(message string) bool { return message == tlschange.DailyRetention }
