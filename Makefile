@@ -306,9 +306,9 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
 	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
-drill-rotation: ## replace the root of a real ring of two data centres under load while things break (3 to 9 minutes; DELAY=20ms between nodes)
+drill-rotation: ## replace the root of a real ring of two data centres under load while things break, as a routine and as an emergency (3 to 9 minutes each; STORY=emergency, DELAY=20ms between nodes)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
-	@exec $(DEMO) -story rotation -dir build/drill -delay $(or $(DELAY),0)
+	@for story in $(or $(STORY),rotation emergency); do $(DEMO) -story $$story -dir build/drill -delay $(or $(DELAY),0) || exit; done
 
 .PHONY: drill-secure drill-migration
 drill-migration: drill-secure

@@ -257,9 +257,10 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	c.o.Handler.Connected(address)
 	c.o.Logger.Info("stream open", "controller", address)
 	c.dispatch(ctx, address, first)
-	sent := make(chan error, 1)
+	sent, ringWanted := make(chan error, 1), make(chan struct{}, 1)
 	go func() {
-		sent <- c.send(ctx, s, &sentRing{hello.GetInstance().GetRing(), first.GetControl().GetKeepsRing()})
+		facts := &sentFacts{control: first.GetControl(), view: hello.GetInstance().GetRing(), clients: hello.GetInstance().GetClients()}
+		sent <- c.send(ctx, s, facts, ringWanted)
 	}()
 	for {
 		m, err := s.Recv()
@@ -271,7 +272,11 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 			}
 			return true, fault.FromGRPC(err)
 		}
-		c.dispatch(ctx, address, m)
+		if !m.GetControl().GetSendRing() {
+			c.dispatch(ctx, address, m)
+		} else if len(ringWanted) == 0 { // only this goroutine fills it
+			ringWanted <- struct{}{}
+		}
 	}
 }
 
@@ -309,15 +314,24 @@ func (a answered) ClientHandshake(ctx context.Context, authority string, c net.C
 	return a.TransportCredentials.ClientHandshake(ctx, authority, c)
 }
 
-func (c *Client) send(ctx context.Context, s grpc.BidiStreamingClient[agentv1.SyncRequest, agentv1.SyncResponse], ring *sentRing) error {
+func (c *Client) send(ctx context.Context, s grpc.BidiStreamingClient[agentv1.SyncRequest, agentv1.SyncResponse], facts *sentFacts,
+	ringWanted <-chan struct{}) error {
+	var last *agentv1.Report
 	for {
+		withRing := false
 		select {
 		case <-ctx.Done():
 			return nil
-		case r := <-c.report:
-			if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: ring.shorten(r)}}); err != nil {
-				return err // Recv tells the reason
-			}
+		case last = <-c.report:
+		case <-ringWanted:
+			withRing = true
+		}
+		if last == nil {
+			continue
+		}
+
+		if err := s.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: facts.shorten(last, withRing)}}); err != nil {
+			return err // Recv tells the reason
 		}
 	}
 }

@@ -1,7 +1,9 @@
 package connection
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -11,8 +13,15 @@ import (
 
 // targetSum returns the value of Hello.target_sha256. A controller that encodes the target differently sends it again.
 func targetSum(t *agentv1.Target) []byte {
-	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(t)
-	if t == nil || err != nil {
+	if t == nil {
+		return nil
+	}
+	return sumOf(t)
+}
+
+func sumOf(m proto.Message) []byte {
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	if err != nil {
 		return nil
 	}
 	sum := sha256.Sum256(b)
@@ -41,21 +50,52 @@ func shallow[M proto.Message](from, to M) M {
 	return to
 }
 
-// sentRing is the last ring view on a stream.
-type sentRing struct {
-	view *agentv1.RingView
-	// kept is true if the controller remembers it. Earlier releases do not.
-	kept bool
+// sentFacts are the large parts of the last report on a stream.
+type sentFacts struct {
+	// control is the stream's first message, which says what the controller understands.
+	control *agentv1.Control
+	view    *agentv1.RingView
+	// viewSum is the hash of view, once it was needed.
+	viewSum []byte
+	clients *agentv1.ClientFacts
 }
 
-// shorten leaves the ring view out of a report if the controller has it.
-func (s *sentRing) shorten(r *agentv1.Report) *agentv1.Report {
-	view := r.GetInstance().GetRing()
-	if !s.kept || view == nil || view != s.view {
-		s.view = view
+// shorten leaves out what the controller has. With withRing, it keeps the ring view.
+func (s *sentFacts) shorten(r *agentv1.Report, withRing bool) *agentv1.Report {
+	view, clients := r.GetInstance().GetRing(), r.GetInstance().GetClients()
+	isSameView, isSameList := view == s.view, haveSameList(clients, s.clients)
+	if s.view, s.clients = view, clients; !isSameView {
+		s.viewSum = nil
+	}
+	if r.Instance == nil {
 		return r
 	}
-	r = withoutRing(r)
-	r.RingUnchanged = true
-	return r
+
+	out := withoutRing(r)
+	switch {
+	case view == nil:
+	case s.control.GetTakesHashes() && !withRing: // the nodes of a ring mostly share one view
+		if s.viewSum == nil {
+			s.viewSum = sumOf(view)
+		}
+		out.RingSha256 = s.viewSum
+	case s.control.GetKeepsRing() && isSameView && !withRing:
+		out.RingUnchanged = true
+	default:
+		out.Instance.Ring = view
+	}
+
+	if s.control.GetTakesHashes() && isSameList {
+		out.Instance.Clients = shallow(clients, &agentv1.ClientFacts{})
+		out.Instance.Clients.Seen, out.ClientsUnchanged = nil, true
+	}
+	return out
+}
+
+func haveSameList(a, b *agentv1.ClientFacts) bool {
+	if a == nil || b == nil {
+		return false
+	}
+	isSame := func(x, y *agentv1.SeenClient) bool { return x == y || proto.Equal(x, y) }
+	return bytes.Equal(a.LeafSha256, b.LeafSha256) && slices.EqualFunc(a.Seen, b.Seen, isSame)
 }

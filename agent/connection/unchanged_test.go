@@ -19,11 +19,11 @@ import (
 func TestARingViewIsSentOnlyWhenItIsNewOrTheControllerIsOld(t *testing.T) {
 	first, second := &agentv1.RingView{Source: "first"}, &agentv1.RingView{Source: "second"}
 	for kept, want := range map[bool][]string{true: {"-", "second", "-", "", "second"}, false: {"first", "second", "second", "", "second"}} {
-		sent := &sentRing{first, kept}
+		sent := &sentFacts{control: &agentv1.Control{KeepsRing: kept}, view: first}
 		var got []string
 		for _, view := range []*agentv1.RingView{first, second, second, nil, second} {
 			whole := &agentv1.Report{Instance: &agentv1.InstanceFacts{Rack: "r1", Ring: view}}
-			r := sent.shorten(whole)
+			r := sent.shorten(whole, false)
 			if r.Instance.Rack != "r1" || whole.Instance.Ring != view {
 				t.Fatalf("sent %v of %v", r, whole)
 			}
@@ -33,6 +33,37 @@ func TestARingViewIsSentOnlyWhenItIsNewOrTheControllerIsOld(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("kept %v: %q, want %q", kept, got, want)
+		}
+	}
+}
+
+func TestAControllerThatTakesHashesGetsOnlyWhatHasChanged(t *testing.T) {
+	view := &agentv1.RingView{Source: "nodetool"}
+	clients := func(user, leaf string) *agentv1.ClientFacts {
+		return &agentv1.ClientFacts{Seen: []*agentv1.SeenClient{{User: user}}, LeafSha256: []byte(leaf)}
+	}
+	sent := &sentFacts{control: &agentv1.Control{TakesHashes: true}, clients: clients("ada", "1")}
+
+	for _, step := range []struct {
+		name               string
+		clients            *agentv1.ClientFacts
+		withRing, wantList bool
+	}{
+		{"the same clients", clients("ada", "1"), false, false},
+		{"another client", clients("bob", "1"), false, true},
+		{"another leaf", clients("bob", "2"), false, true},
+		{"the controller asks for the ring", clients("bob", "2"), true, false},
+	} {
+		r := sent.shorten(&agentv1.Report{Instance: &agentv1.InstanceFacts{Ring: view, Clients: step.clients}}, step.withRing)
+
+		if got := len(r.Instance.Clients.Seen) > 0; got != step.wantList || r.ClientsUnchanged == got {
+			t.Errorf("%s: sends the list: got %t (unchanged: %t), want %t", step.name, got, r.ClientsUnchanged, step.wantList)
+		}
+		if got := r.Instance.Ring != nil; got != step.withRing || (r.RingSha256 != nil) == got {
+			t.Errorf("%s: sends the ring: got %t (hash: %x), want %t", step.name, got, r.RingSha256, step.withRing)
+		}
+		if len(step.clients.Seen) == 0 {
+			t.Errorf("%s: the agent's own list was emptied", step.name)
 		}
 	}
 }

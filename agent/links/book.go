@@ -13,6 +13,7 @@ import (
 
 	"github.com/jonboulle/clockwork"
 
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/atomicfile"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -35,6 +36,14 @@ type Cut struct {
 	At      time.Time  `json:"at"`
 	// Drained is false if the connections were reset.
 	Drained bool `json:"drained,omitempty"`
+	// Method is that of the request. Addresses is Action.Addresses.
+	Method    agentv1.LinkMethod `json:"method,omitempty"`
+	Addresses []netip.Addr       `json:"addresses,omitempty"`
+}
+
+// stillOpen returns the connections of the cut that are among present.
+func (c Cut) stillOpen(present []Link) []Link {
+	return matching(present, c.Links)
 }
 
 // Memory is what a Book keeps.
@@ -48,6 +57,16 @@ type Memory struct {
 	Result string `json:"result,omitempty"`
 	Detail string `json:"detail,omitempty"`
 	Cut    *Cut   `json:"cut,omitempty"`
+	// Redials counts the peers that Cassandra has dialled again for the request RedialsOf.
+	Redials   int    `json:"redials,omitempty"`
+	RedialsOf uint64 `json:"redialsOf,omitempty"`
+}
+
+func (m Memory) redialsOf(request uint64) int {
+	if m.RedialsOf != request {
+		return 0
+	}
+	return m.Redials
 }
 
 // Book keeps track of old connections across restarts of the agent. It is safe for concurrent use.
@@ -142,7 +161,14 @@ func (b *Book) Look(p Port, always bool) ([]Link, error) {
 func (b *Book) Begin(c Cut) error { return b.change(func(m *Memory) { m.Cut = &c }) }
 
 // Back records that the peer has reconnected.
-func (b *Book) Back() error { return b.change(func(m *Memory) { m.Cut = nil }) }
+func (b *Book) Back() error {
+	return b.change(func(m *Memory) {
+		if c := m.Cut; c != nil && c.Method == Redial {
+			m.Redials, m.RedialsOf = m.redialsOf(c.Request)+1, c.Request
+		}
+		m.Cut = nil
+	})
+}
 
 // Finish records the result of a cycle request.
 func (b *Book) Finish(request uint64, result, detail string) error {

@@ -8,8 +8,7 @@ import (
 )
 
 const (
-	// BackFor is how long a peer has to reconnect in each direction that was closed. An idle ring connects only when
-	// gossip picks the peer, which takes a minute with a hundred nodes.
+	// BackFor is how long a peer has to reconnect in each direction that was closed.
 	BackFor = 3 * time.Minute
 	// lookBack is how often to check whether the peer has reconnected. busyFor is the delay before asking a streaming
 	// Cassandra again.
@@ -31,6 +30,10 @@ type View struct {
 	// Request is the number of the latest cycle request, or 0. Until is when it expires.
 	Request uint64
 	Until   time.Time
+	Orders  Orders
+	// CanCall is true if the agent can make Cassandra call its peers. Called is the last call.
+	CanCall bool
+	Called  RollCall
 	// Closed is why the node forbids changes now: mode, HOLD, freeze, suspension, or a state other than normal.
 	Closed Reason
 	// Busy is why Cassandra must not be disturbed, as of the time Asked.
@@ -61,6 +64,7 @@ const (
 	Rest            Step = "rest"
 	Wait            Step = "wait"
 	CloseLinks      Step = "cut"    // close the connections of one peer, unless Cassandra is streaming
+	CallPeers       Step = "call"   // make Cassandra send a message to its peers
 	PeerReconnected Step = "back"   // the peer has reconnected
 	Finish          Step = "finish" // the request is finished
 )
@@ -69,9 +73,11 @@ const (
 type Action struct {
 	Step Step
 	Reason
-	// Peer and Links name the connections that End closes.
-	Peer  netip.Addr
-	Links []Link
+	// Links are the connections to close. Peer is their other end, unless they are with several peers. Addresses are all of its
+	// addresses in a redial.
+	Peer      netip.Addr
+	Addresses []netip.Addr
+	Links     []Link
 	// Drain is false if they are to be reset.
 	Drain bool
 	Again time.Time
@@ -90,16 +96,16 @@ func Decide(v View) Action {
 	if v.Unread != nil {
 		return finish("links-unread", "%s", v.Unread)
 	}
-	busy := v.Busy.Code != "" && v.Now.Before(v.Asked.Add(busyFor))
+	busy := v.Busy.Code != "" && !v.Orders.Urgent && v.Now.Before(v.Asked.Add(busyFor))
 	if m.Cut != nil {
 		if ignoredDrain(v, *m.Cut) && v.Closed.Code == "" && !busy {
-			return Action{Step: CloseLinks, Peer: m.Cut.Peer, Links: m.Cut.Links,
-				Reason: Reason{"not-drained", fmt.Sprintf("drained connections with %s stayed open, so the agent resets them", m.Cut.Peer)}}
+			return Action{Step: CloseLinks, Peer: m.Cut.Peer, Addresses: m.Cut.Addresses, Links: m.Cut.Links,
+				Reason: Reason{"not-drained", "drained connections stayed open, so the agent resets them"}}
 		}
 		return comeBack(v, *m.Cut)
 	}
-	if len(m.Old) == 0 {
-		return finish(ResultDone, "no connection from before the last reload is left")
+	if why := v.whyFinished(); why != "" {
+		return finish(ResultDone, "%s", why)
 	}
 	if v.Uncuttable != nil {
 		return finish("kernel-cannot-cut", "%s", v.Uncuttable)
@@ -117,6 +123,12 @@ func Decide(v View) Action {
 	if busy {
 		return wait(v.Busy, v.Asked.Add(busyFor))
 	}
+	switch v.Orders.Method {
+	case Redial:
+		return redial(v)
+	case Sweep:
+		return sweep(v)
+	}
 	peer := Peers(m.Old)[0]
 	a := Action{Step: CloseLinks, Peer: peer, Drain: !v.MustReset,
 		Reason: Reason{"cycle", fmt.Sprintf("the connections with %s from before the last reload are ended", peer)}}
@@ -131,37 +143,49 @@ func Decide(v View) Action {
 	return a
 }
 
-// comeBack waits for a new connection in each direction that was closed, before the next peer is handled.
+// comeBack waits until the closed connections are gone, and until those that the method needs are back.
 func comeBack(v View, c Cut) Action {
-	var missing, left []string
+	left, missing := c.stillOpen(v.Present), missingReturn(v, c)
+	isLate := !v.Now.Before(c.At.Add(BackFor))
+
+	switch {
+	case missing == "" && len(left) == 0:
+		return Action{Step: PeerReconnected, Peer: c.Peer, Reason: Reason{"back", "the closed connections have ended"}}
+	case isLate && len(left) > 0:
+		return Action{Step: Finish, Reason: Reason{ResultNotCut,
+			fmt.Sprintf("%d connections with %s are still there after they were ended: %s", len(left), left[0].Peer(), left[0])}}
+	case isLate:
+		return Action{Step: Finish, Reason: Reason{ResultNotBack, fmt.Sprintf("%s did not come back within %s: %s", c.Peer, BackFor, missing)}}
+	case c.Method == Sweep:
+		return Action{Step: Wait, Reason: Reason{"closing", "the closed connections deliver their last messages"}, Again: v.Now.Add(lookBack)}
+	}
+
+	waits := Reason{"coming-back", fmt.Sprintf("%s has to come back before the next peer's turn", c.Peer)}
+	if len(left) == 0 && isCallDue(v, c) {
+		return Action{Step: CallPeers, Reason: waits}
+	}
+	return Action{Step: Wait, Reason: waits, Again: v.Now.Add(lookBack)}
+}
+
+// missingReturn says what a cut still waits for, or returns "". Peer by peer, that is a new connection in each direction that was closed.
+func missingReturn(v View, c Cut) string {
+	switch c.Method {
+	case Sweep:
+		return ""
+	case Redial:
+		return missingRedial(v, c)
+	}
+
 	for _, outbound := range []bool{true, false} {
 		was := slices.ContainsFunc(c.Links, func(l Link) bool { return l.Outbound == outbound })
 		is := slices.ContainsFunc(v.Present, func(l Link) bool {
 			return l.Peer() == c.Peer && l.Outbound == outbound && !v.old(l) && !slices.ContainsFunc(c.Links, l.same)
 		})
 		if was && !is && !spared(v, c, outbound) {
-			missing = append(missing, map[bool]string{true: "to it", false: "from it"}[outbound])
+			return map[bool]string{true: "no connection to it", false: "no connection from it"}[outbound]
 		}
 	}
-	for _, l := range c.Links {
-		if slices.ContainsFunc(v.Present, l.same) {
-			left = append(left, l.String())
-		}
-	}
-	switch {
-	case len(missing) == 0 && len(left) == 0:
-		return Action{Step: PeerReconnected, Peer: c.Peer, Reason: Reason{"back", fmt.Sprintf("%s has come back", c.Peer)}}
-	case v.Now.Before(c.At.Add(BackFor)):
-		return Action{Step: Wait,
-			Reason: Reason{"coming-back", fmt.Sprintf("%s has to come back before the next peer's turn", c.Peer)},
-			Again:  v.Now.Add(lookBack)}
-	case len(left) > 0:
-		return Action{Step: Finish,
-			Reason: Reason{ResultNotCut,
-				fmt.Sprintf("%d connections with %s are still there after they were ended: %s", len(left), c.Peer, left[0])}}
-	}
-	return Action{Step: Finish,
-		Reason: Reason{ResultNotBack, fmt.Sprintf("%s did not come back within %s: no connection %s", c.Peer, BackFor, missing[0])}}
+	return ""
 }
 
 func (v View) old(l Link) bool {

@@ -15,7 +15,7 @@ const MaxCut = 256
 
 const remedy = "run `systemctl enable --now csm-agent-links.socket`; without systemd, check that csm-agent may execute itself"
 
-// request asks the helper to close connections with one peer.
+// request asks the helper to close connections with one peer, or with any if Peer is zero.
 type request struct {
 	Instance string     `json:"instance"`
 	Peer     netip.Addr `json:"peer"`
@@ -68,7 +68,7 @@ func end(q request, p Port, table Table) (ended, error) {
 		return ended{}, refused("%d connections at once", len(q.Links))
 	}
 	for _, l := range q.Links {
-		if l.Peer() != q.Peer {
+		if q.Peer.IsValid() && l.Peer() != q.Peer {
 			return ended{}, refused("%s is no connection with %s: one peer at a time", l, q.Peer)
 		}
 		isOwnAddress := p.is(l.Local.Addr()) || l.Local.Addr() == p.Broadcast
@@ -82,7 +82,7 @@ func end(q request, p Port, table Table) (ended, error) {
 		return ended{}, err
 	}
 
-	named := slices.DeleteFunc(present, func(l Link) bool { return !slices.ContainsFunc(q.Links, l.same) })
+	named := matching(present, q.Links)
 	return ended{Cut: len(named)}, Close(table, p, named, q.Drain)
 }
 
@@ -119,8 +119,18 @@ func (c *Cutter) Drainable(ctx context.Context, instance string) error {
 
 // CloseLinks drains or resets the connections that an action names, and returns how many were still open. After an error, some
 // may already be closed.
-func (c *Cutter) CloseLinks(ctx context.Context, instance string, a Action) (int, error) {
-	var e ended
-	err := c.client.Call(ctx, request{Instance: instance, Peer: a.Peer, Links: a.Links, Drain: a.Drain}, &e)
-	return e.Cut, err
+func (c *Cutter) CloseLinks(ctx context.Context, instance string, a Action) (cut int, _ error) {
+	peer := a.Peer
+	if len(a.Addresses) > 1 {
+		peer = netip.Addr{}
+	}
+
+	for some := range slices.Chunk(a.Links, MaxCut) {
+		var e ended
+		if err := c.client.Call(ctx, request{Instance: instance, Peer: peer, Links: some, Drain: a.Drain}, &e); err != nil {
+			return cut, err
+		}
+		cut += e.Cut
+	}
+	return cut, nil
 }

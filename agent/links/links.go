@@ -3,7 +3,7 @@
 //
 // A reload does not affect open connections: they keep the certificates of their handshake, and no nodetool or JMX
 // operation reconnects them. Listing connections needs no privilege. Draining or resetting one does, so a helper does
-// it. The helper handles one peer at a time and refuses connections that are not on Cassandra's internode port.
+// it. The helper refuses connections that are not on Cassandra's internode port.
 package links
 
 import (
@@ -43,6 +43,21 @@ func (l Link) Peer() netip.Addr { return l.Remote.Addr() }
 
 func (l Link) same(o Link) bool {
 	return l.Cookie == o.Cookie && l.Local == o.Local && l.Remote == o.Remote
+}
+
+// matching returns those of all that are among wanted.
+func matching(all, wanted []Link) (out []Link) {
+	byCookie := make(map[uint64]Link, len(wanted))
+	for _, l := range wanted {
+		byCookie[l.Cookie] = l
+	}
+
+	for _, l := range all {
+		if l.same(byCookie[l.Cookie]) {
+			out = append(out, l)
+		}
+	}
+	return out
 }
 
 func (l Link) String() string { return l.Local.String() + " - " + l.Remote.String() }

@@ -137,10 +137,6 @@ func serve(t *testing.T, k *table, stopped error) *links.Cutter {
 
 func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 	client := links.Link{Local: netip.MustParseAddrPort("10.0.0.1:9042"), Remote: netip.MustParseAddrPort("10.0.0.2:50000"), Cookie: 7}
-	many := make([]links.Link, links.MaxCut+1)
-	for i := range many {
-		many[i] = in(2, uint64(i+1))
-	}
 	two := netip.MustParseAddr("10.0.0.2")
 	for what, q := range map[string]struct {
 		instance string
@@ -148,8 +144,6 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 		stopped  error
 	}{
 		"another Cassandra":   {"/other.yaml", []links.Link{in(2, 1)}, nil},
-		"none":                {"/c.yaml", nil, nil},
-		"too many":            {"/c.yaml", many, nil},
 		"a client of CQL":     {"/c.yaml", []links.Link{in(2, 1), client}, nil},
 		"two peers":           {"/c.yaml", []links.Link{in(2, 1), in(3, 3)}, nil},
 		"a host that is held": {"/c.yaml", []links.Link{in(2, 1)}, fault.New(fault.Refused, "helper-refused", "held").Do("release")},
@@ -165,6 +159,19 @@ func TestTheHelperRefusesWhatIsNotAnInternodeConnectionOfOnePeer(t *testing.T) {
 		if len(k.cut) > 0 {
 			t.Errorf("%s: %v were ended", what, k.cut)
 		}
+	}
+}
+
+func TestASweepOfManyPeersGoesToTheHelperInParts(t *testing.T) {
+	var many []links.Link
+	for i := range 2*links.MaxCut + 1 {
+		many = append(many, in(byte(2+i%100), uint64(i+1)))
+	}
+	k := &table{list: slices.Clone(many)}
+
+	got, err := serve(t, k, nil).CloseLinks(t.Context(), "/c.yaml", links.Action{Links: many})
+	if err != nil || got != len(many) || len(k.list) > 0 {
+		t.Errorf("got %d closed and %d left, %v; want %d and 0", got, len(k.list), err, len(many))
 	}
 }
 

@@ -14,15 +14,21 @@ const linksPerNode = 3
 
 // spacedReset turns the closing of a peer's connections into a reset that costs a request at most one replica.
 func spacedReset(v View, a Action) Action {
-	if due := v.Settled.Add(v.Spacing); v.Now.Before(due) {
-		return Action{Step: Wait, Again: due,
-			Reason: Reason{"spacing", fmt.Sprintf("the agent waits one request timeout (%s) before each reset", v.Spacing)}}
+	if wait, isEarly := spacing(v); isEarly {
+		return wait
 	}
 
 	if mayBeSeveralNodes(a, v.Present) {
 		a.Links = a.Links[:1]
 	}
 	return a
+}
+
+// spacing waits until one request timeout has passed since the previous cut.
+func spacing(v View) (wait Action, isEarly bool) {
+	due := v.Settled.Add(v.Spacing)
+	why := Reason{"spacing", fmt.Sprintf("the agent waits one request timeout (%s) before it closes further connections", v.Spacing)}
+	return Action{Step: Wait, Reason: why, Again: due}, v.Now.Before(due)
 }
 
 // mayBeSeveralNodes reports whether the peer's address may be shared, as behind NAT, a proxy or on loopback.
@@ -42,8 +48,7 @@ func mayBeSeveralNodes(a Action, present []Link) bool {
 
 // ignoredDrain reports whether drained connections are overdue. A peer could otherwise send on them for ever.
 func ignoredDrain(v View, c Cut) bool {
-	return c.Drained && !v.Now.Before(c.At.Add(max(DrainFor, v.Spacing))) &&
-		slices.ContainsFunc(v.Present, func(l Link) bool { return slices.ContainsFunc(c.Links, l.same) })
+	return c.Drained && !v.Now.Before(c.At.Add(max(DrainFor, v.Spacing))) && len(c.stillOpen(v.Present)) > 0
 }
 
 // spared reports whether a cut left old connections of its peer open in one direction. Traffic may keep to those, so a

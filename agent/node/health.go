@@ -48,6 +48,8 @@ type health struct {
 	soon  chan struct{}
 	// looked is when the last check ended.
 	looked time.Time
+	// watched is when the check was last repeated for a migration, without a report.
+	watched time.Time
 	// leaf is the certificate served at the last check. reloaded is when the stores were last reloaded.
 	leaf     []byte
 	reloaded time.Time
@@ -77,6 +79,11 @@ func (n *Node) watchHealth(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
+		case <-n.watchDue():
+			timer.Stop()
+			if !n.hasHealthChanged(ctx) {
+				continue
+			}
 		case <-n.selfCheckDue():
 			timer.Stop()
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/links"
 	"github.com/cassandra-security-manager/csm/agent/node/decide"
@@ -21,6 +22,9 @@ import (
 // LinksFile is the record of connections within the node's state folder.
 const LinksFile = "links.json"
 
+// maxReportedPeers keeps a report from growing with the ring.
+const maxReportedPeers = 32
+
 // linkWork is the main loop's state for connections that still use old certificates.
 type linkWork struct {
 	book       *links.Book
@@ -32,6 +36,7 @@ type linkWork struct {
 	// drain is nil until the helper has been asked. settled is links.View.Settled.
 	drain   *drainCheck
 	settled time.Time
+	called  links.RollCall
 	// clients are the connections of applications.
 	clients *links.Book
 	// sources are the local addresses of outgoing links, as last seen.
@@ -93,6 +98,8 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 		switch a.Step {
 		case links.CloseLinks:
 			err = n.endLinks(ctx, v, a)
+		case links.CallPeers:
+			n.callPeers(ctx)
 		case links.PeerReconnected:
 			n.links.settled = v.Now
 			err = n.links.book.Back()
@@ -114,12 +121,15 @@ func (n *Node) linkView(ctx context.Context) links.View {
 	v := links.View{Now: n.o.Clock.Now(), Uncuttable: n.links.uncuttable, Busy: n.links.busy, Asked: n.links.asked}
 	n.mu.Lock()
 	if n.target != nil {
-		v.Request = n.target.Cycle
+		v.Request, v.Orders = n.target.Cycle, links.OrdersFrom(n.target.CycleOrders)
 		if n.target.CycleUntil != nil {
 			v.Until = n.target.CycleUntil.AsTime()
 		}
 	}
 	n.mu.Unlock()
+
+	_, v.CanCall = n.o.Reloader.(reload.SchemaReader)
+	v.Called = n.links.called
 
 	n.checkDrain(ctx, v.Request)
 	p, ok := n.internode()
@@ -163,10 +173,38 @@ func (n *Node) linksClosed() links.Reason {
 	return links.Reason{}
 }
 
-// endLinks closes the connections of one peer, unless Cassandra is streaming.
+// callPeers makes Cassandra ask each member for its schema version. Cassandra dials only when it has a message, and a quiet pair of
+// a large ring exchanges none for many minutes.
+func (n *Node) callPeers(ctx context.Context) {
+	jvm, ok := n.o.Reloader.(reload.SchemaReader)
+	if !ok {
+		return
+	}
+
+	var versions map[netip.Addr]string
+	out, err := jvm.SchemaVersions(ctx)
+	if err == nil {
+		versions, err = cassandra.ParseSchemaVersions(out)
+	}
+	if err != nil {
+		n.log.Warn("failed to make Cassandra call its peers; waiting for gossip", "error", err)
+	}
+
+	n.links.called = links.RollCall{At: n.o.Clock.Now()}
+	for address, version := range versions {
+		if version == "" {
+			n.links.called.Silent = append(n.links.called.Silent, address)
+		}
+	}
+}
+
+// endLinks closes the connections of an action. Unless the request is urgent, it does nothing while Cassandra streams.
 func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error {
-	n.links.asked = v.Now
-	if n.links.busy = n.streaming(ctx); n.links.busy.Code != "" {
+	n.links.asked, n.links.busy = v.Now, links.Reason{}
+	if !v.Orders.Urgent {
+		n.links.busy = n.streaming(ctx)
+	}
+	if n.links.busy.Code != "" {
 		return nil
 	}
 	if closed := n.linksClosed(); closed.Code != "" {
@@ -175,7 +213,11 @@ func (n *Node) endLinks(ctx context.Context, v links.View, a links.Action) error
 	if n.o.Cutter == nil {
 		return n.links.book.Finish(v.Request, "no-helper", "this agent was started without a helper that may end connections")
 	}
-	begun := links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC(), Drained: a.Drain}
+	begun := links.Cut{Request: v.Request, Peer: a.Peer, Links: a.Links, At: n.o.Clock.Now().UTC(), Drained: a.Drain,
+		Method: v.Orders.Method, Addresses: a.Addresses}
+	if earlier := v.Memory.Cut; earlier != nil { // a reset after a drain
+		begun.Request, begun.Method = earlier.Request, earlier.Method
+	}
 	if err := n.links.book.Begin(begun); err != nil {
 		return err
 	}
@@ -214,10 +256,10 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	m := n.links.book.Memory()
 	f := &agentv1.LinkFacts{Unseen: clip.Bytes(m.Unseen, 500), Old: uint32(len(m.Old)), Cycled: m.Done, Result: m.Result,
 		Detail: clip.Bytes(m.Detail, 500)}
-	for _, p := range links.Peers(m.Old) {
-		if len(f.Peers) < 1000 {
-			f.Peers = append(f.Peers, p.AsSlice())
-		}
+	peers := links.Peers(m.Old)
+	f.FollowsOrders, f.PeerCount = true, uint32(len(peers))
+	for _, p := range peers[:min(len(peers), maxReportedPeers)] {
+		f.Peers = append(f.Peers, p.AsSlice())
 	}
 	for _, o := range m.Old {
 		if f.Since == nil || o.Since.Before(f.Since.AsTime()) {

@@ -22,6 +22,19 @@ type migration struct {
 	log    *linklog.Follower
 	// library belongs to the main loop.
 	library libraryCheck
+	// process is Cassandra's as it was first seen, because each reading of its start differs a little.
+	process cassandra.Process
+}
+
+// startOf returns when Cassandra started, in Unix seconds, or 0.
+func (m *migration) startOf(p cassandra.Process) int64 {
+	if p.ID != m.process.ID {
+		m.process = p
+	}
+	if m.process.Started.IsZero() {
+		return 0
+	}
+	return m.process.Started.Unix()
 }
 
 func (n *Node) openMigration() {
@@ -106,6 +119,7 @@ func (n *Node) checkLinks(ctx context.Context, inst *cassandra.Instance, t *agen
 		c = &agentv1.LinkCheck{Unseen: clip.Bytes(err.Error(), 500)}
 	}
 	c.Look, c.UsesDefaultRole = look, n.o.Instance.CQL.Username == tlschange.DefaultRole
+	c.Watches = t.Watch
 	if t.Handshake {
 		c.HandshakePeer, c.HandshakeError = n.dialPeers(ctx, inst, n.memberAddresses())
 	}

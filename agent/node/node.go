@@ -93,6 +93,8 @@ type Options struct {
 	Survey func(context.Context, *agentv1.HealthFacts, *agentv1.ClientFacts) error
 	// Examine lets the agent examine the running Cassandra (package observe).
 	Examine bool
+	// Try makes an attempt on a protection; nil tries the real ports, if Examine is set.
+	Try func(ctx context.Context, protection string) observe.Outcome
 	// Dialer opens connections to controllers and may be nil. Jitter returns a number in [0, 1); nil means random.
 	Dialer connection.Dialer
 	Jitter func() float64

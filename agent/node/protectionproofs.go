@@ -50,11 +50,14 @@ func (n *Node) proveProtections(ctx context.Context) {
 		p.facts = nil
 	}
 	n.mu.Unlock()
-	if !n.o.Examine || inst == nil || inst.Product != "" {
+	canTry := n.o.Examine || n.o.Try != nil
+	if !canTry || inst == nil || inst.Product != "" {
 		return
 	}
 
-	n.listListeners(ctx, inst, up, request)
+	if n.o.Examine {
+		n.listListeners(ctx, inst, up, request)
+	}
 	if len(required) == 0 || !up {
 		return
 	}
@@ -85,7 +88,21 @@ func (n *Node) tryProtections(ctx context.Context, inst *cassandra.Instance, nam
 		return
 	}
 
-	round := observe.Round{Node: n.observable(inst)}
+	try := n.o.Try
+	if try == nil {
+		try = n.newRound(ctx, inst).Try
+	}
+
+	for _, name := range names {
+		done := n.protections.own.Begin(name, inst.CQLPort().Address, n.o.Clock.Now)
+		outcome := try(ctx, name)
+		done()
+		n.protections.schedule.Record(name, outcome, n.now())
+	}
+}
+
+func (n *Node) newRound(ctx context.Context, inst *cassandra.Instance) *observe.Round {
+	round := &observe.Round{Node: n.observable(inst)}
 	if jvm, ok := n.o.Reloader.(reload.RuntimeReader); ok {
 		round.ReadRuntime = jvm.Runtime
 	}
@@ -100,13 +117,7 @@ func (n *Node) tryProtections(ctx context.Context, inst *cassandra.Instance, nam
 		n.examined = time.Time{}
 		round.Examined = n.examine(ctx, inst)
 	}
-
-	for _, name := range names {
-		done := n.protections.own.Begin(name, inst.CQLPort().Address, n.o.Clock.Now)
-		outcome := round.Try(ctx, name)
-		done()
-		n.protections.schedule.Record(name, outcome, n.now())
-	}
+	return round
 }
 
 // proofFacts is never nil, so that the controllers can tell this agent from one that makes no attempts. The caller holds n.mu.

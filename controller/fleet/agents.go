@@ -37,6 +37,8 @@ type Report struct {
 	Agent       *agentv1.AgentFacts
 	Instance    *agentv1.InstanceFacts
 	Stores      []*agentv1.StoreFacts
+	// SplitsClients may be set once ring.SchemaChanges is in force.
+	SplitsClients bool
 }
 
 // Encode converts the report to a command. Equal reports encode to equal bytes, so callers can skip unchanged reports.
@@ -51,6 +53,11 @@ func (r Report) Encode() (*clusterv1.AgentReported, error) {
 	}
 	if err := ring.EncodeHealth(c, r.Instance); err != nil {
 		return nil, err
+	}
+	if r.SplitsClients {
+		if err := ring.EncodeClientList(c, r.Instance.GetClients()); err != nil {
+			return nil, err
+		}
 	}
 	for _, s := range r.Stores {
 		b, err := proto.Marshal(s)
@@ -90,6 +97,10 @@ func (f *Fleet) proposeReport(ctx context.Context, report *clusterv1.AgentReport
 	r, err := state.ReplyAs[*clusterv1.AgentReportedReply](f.propose(ctx, "", actor, "", command(short)))
 	if err == nil && r.RingWanted && len(report.Ring) == 0 {
 		return fault.New(fault.Stale, "ring-view-lost", "the report names a view of the ring that the state no longer has").
+			Do("connect again")
+	}
+	if err == nil && r.ClientsWanted {
+		return fault.New(fault.Stale, "client-list-lost", "the report names a list of clients that the state no longer has").
 			Do("connect again")
 	}
 	if err == nil && r.RingWanted {
@@ -312,17 +323,24 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 	if err != nil {
 		return nil, n, err
 	}
-	if err := ring.ReportHealth(a, n.RingReporter(), c); err != nil {
+	var migration *agentv1.MigrationTarget
+	if instance.Migration.GetLinks() != nil {
+		if migration, err = nodetarget.Read(a.Context(), a.Querier(), n.Name); err != nil {
+			return nil, n, err
+		}
+	}
+	if err := ring.ReportHealth(a, n.RingReporter(), c, migration.GetLook()); err != nil {
 		return nil, n, err
 	}
-	if err := ring.ReportClients(a, n.RingReporter(), c); err != nil {
+	clientsWanted, err := ring.ReportClients(a, n.RingReporter(), c)
+	if err != nil {
 		return nil, n, err
 	}
 	if instance.Migration.GetStep() > 0 {
 		a.Touch(state.Signalled, nodetarget.ReportSignal)
 	}
 	a.Touch(state.Updated, n.Name)
-	return &clusterv1.AgentReportedReply{Node: n.Name, RingWanted: wanted}, n, nil
+	return &clusterv1.AgentReportedReply{Node: n.Name, RingWanted: wanted, ClientsWanted: clientsWanted}, n, nil
 }
 
 // evidenceOfCopy returns the evidence that two hosts or processes share one state folder, or "" if there is none.

@@ -2,7 +2,10 @@ package fleet
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -47,6 +50,29 @@ func RequestLinkCycle(a *state.Apply, node, reason string) (ring.LinkRequest, er
 	if l.Open(a.Now) {
 		return *l.Request, nil
 	}
+	return storeLinkRequest(a, n, reason)
+}
+
+// OrderLinkStage asks a node for one stage of a rotation. The caller decides which nodes may close connections together.
+func OrderLinkStage(a *state.Apply, node, reason string, stage ring.LinkStage, orders *agentv1.LinkOrders) error {
+	n, err := record.ReadNode(a, node)
+	if err != nil {
+		return err
+	}
+
+	encoded, err := proto.MarshalOptions{Deterministic: true}.Marshal(orders)
+	if err != nil {
+		return fmt.Errorf("encode the orders of %s: %w", node, err)
+	}
+	if _, err := a.Exec(`INSERT OR REPLACE INTO link_orders VALUES (?,?,?,?)`, node, a.Index, int(stage), encoded); err != nil {
+		return fmt.Errorf("store the orders of %s: %w", node, err)
+	}
+
+	_, err = storeLinkRequest(a, n, reason)
+	return err
+}
+
+func storeLinkRequest(a *state.Apply, n record.Node, reason string) (ring.LinkRequest, error) {
 	w := ring.LinkRequest{Generation: a.Index, Actor: a.Envelope.GetActor(), Reason: reason, Time: a.Now, Until: a.Now.Add(ring.CycleFor)}
 	if _, err := a.Exec(`INSERT INTO link_wishes (node, cluster, incarnation, generation, actor, reason, wished_ms, until_ms) VALUES (?,?,?,?,?,?,?,?)
 		ON CONFLICT (node) DO UPDATE SET incarnation = excluded.incarnation, generation = excluded.generation, actor = excluded.actor, reason = excluded.reason,

@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -30,7 +31,7 @@ func (f *Fleet) Forget(ctx context.Context, name, reason, actor string) error {
 // "cluster".
 var (
 	nodeTables = []string{"stores", "port_proofs", "ring_health", "ring_seen", "link_wishes", "removals", "clients_seen",
-		"clients_looked", "node_tokens", "join_requests", "pod_joins", "pod_names"}
+		"clients_looked", "node_tokens", "join_requests", "pod_joins", "pod_names", "link_orders", "client_lists"}
 	// A cluster's rows are deleted only after all its nodes are forgotten.
 	clusterTables = []string{"cluster_lives", "ring_looks", "ring_views", "external_anchors", "node_tokens", "join_requests", "pod_rules",
 		"pod_rule_options"}
@@ -135,6 +136,8 @@ var tenantData = []state.TenantData{
 		Tables: "node_tokens.cluster join_requests.cluster pod_joins.node pod_names.node", Since: state.ThoroughDeletion},
 	{Readable: "Proofs, requests to close connections, and freezes, with their reasons",
 		Tables: "port_proofs.node link_wishes.node freezes.scope freeze_alarms.scope", Since: state.ThoroughDeletion},
+	{Readable: "The addresses of the peers whose connections a node closes", Tables: "link_orders.node", Since: ring.SchemaLinkStages},
+	{Readable: "Hashes of the nodes' lists of clients", Tables: "client_lists.node", Since: ring.SchemaChanges},
 	{Readable: "The settings of clusters", Tables: "clusters", Kept: "a cluster prevents the deletion"},
 	{Readable: "Agents: identities, addresses, and the keys with which they joined",
 		Tables: "agents agent_copies possessions node_token_uses join_challenges", Kept: "a revoked identity must stay revoked"},

@@ -37,6 +37,8 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: ring.SchemaLeavers, SQL: ring.LeaversSchema, Opens: "rollouts that do not wait for nodes outside the ring"},
 			{Number: 1350, SQL: largeRingIndexes, Opens: "indexes for rings of hundreds of nodes"},
 			{Number: nodenames.SchemaShared, SQL: nodenames.SharedSchema, Opens: "names that all nodes of a cluster share"},
+			{Number: ring.SchemaLinkStages, SQL: ring.LinkStagesSchema, Opens: "rotations that close only the connections that they must, side by side"},
+			{Number: ring.SchemaChanges, SQL: ring.ClientListsSchema, Opens: "reports and restarts whose cost does not grow with the ring"},
 		},
 		Alterations: []state.Alteration{
 			{Number: move.SchemaParallelAfterAbsence, Opens: "a ring that was off for months renews its nodes side by side"},

@@ -2,14 +2,19 @@ package fleet
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
@@ -59,6 +64,33 @@ func (f *Fleet) Outlines(ctx context.Context, wanted func(node string) bool) (ou
 	})
 	slices.SortFunc(out, func(a, b Outline) int { return strings.Compare(a.Name, b.Name) })
 	return out, err
+}
+
+// Protections returns the clusters that have or had protections, sorted by name. Like Outlines, it reads only the nodes that have changed.
+func (f *Fleet) Protections(ctx context.Context) ([]protection.Cluster, error) {
+	nodes := map[string][]*protection.Node{}
+	err := f.eachVerdict(ctx, func(node string, v *verdict) {
+		if v.protections != nil {
+			cluster := resource.Parent(node)
+			nodes[cluster] = append(nodes[cluster], v.protections)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (all []protection.Cluster, _ error) {
+		for _, name := range slices.Sorted(maps.Keys(nodes)) {
+			declared, err := protection.Read(ctx, q, name)
+			if err != nil {
+				return nil, fmt.Errorf("read the protections of %s: %w", name, err)
+			}
+			if declared.Time > 0 || slices.ContainsFunc(nodes[name], (*protection.Node).HasDeclaration) {
+				all = append(all, protection.NewCluster(name, declared, nodes[name], f.clock.Now()))
+			}
+		}
+		return all, nil
+	})
 }
 
 // Explain returns Node.Why for each of the nodes. It depends on other nodes and on the time, so it is not cached.

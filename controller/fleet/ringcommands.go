@@ -83,12 +83,17 @@ func applyAskHealth(a *state.Apply, c *clusterv1.AskHealth) (*clusterv1.AskedHea
 	return &clusterv1.AskedHealth{Look: look}, err
 }
 
+// HasRingView reports whether the state has the ring view that a report names.
+func (f *Fleet) HasRingView(ctx context.Context, c *clusterv1.AgentReported) (bool, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) { return ring.HasView(ctx, q, c) })
+}
+
 // withoutKnownRing omits the ring view from a report if the state already has it.
 func (f *Fleet) withoutKnownRing(ctx context.Context, c *clusterv1.AgentReported) (*clusterv1.AgentReported, error) {
 	if len(c.Ring) == 0 {
 		return c, nil
 	}
-	held, err := state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (bool, error) { return ring.HasView(ctx, q, c) })
+	held, err := f.HasRingView(ctx, c)
 	if err != nil || !held {
 		return c, err
 	}

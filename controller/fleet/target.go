@@ -91,6 +91,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 		if t.Migration, err = nodetarget.Read(ctx, q, node); err != nil {
 			return nil, err
 		}
+		t.Look = max(t.Look, t.Migration.GetLook())
 		if t.Protection, err = protection.TargetFor(ctx, q, cluster, node, f.clock.Now()); err != nil {
 			return nil, err
 		}
@@ -106,7 +107,7 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 func withholdAfterRestore(ctx context.Context, q state.Querier, t *agentv1.Target) error {
 	status, err := restored.Read(ctx, q)
 	if status.Held {
-		t.Migration, t.Cycle, t.CycleUntil = nil, 0, nil
+		t.Migration, t.Cycle, t.CycleUntil, t.CycleOrders = nil, 0, nil, nil
 	}
 	return err
 }

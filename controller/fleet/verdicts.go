@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -30,12 +31,24 @@ type verdicts struct {
 	byNode map[string]*verdict
 	// byNode includes all changes up to this revision of the state.
 	revision uint64
+	// hasPostponed is true if they lack a change of the whole system. See AfterFreeze.
+	hasPostponed bool
+}
+
+type afterFreezeKey struct{}
+
+// AfterFreeze returns a context for the answer to a freeze of the system, which must not wait until every node is judged again. Its
+// summaries judge the nodes whose certificates expire soon, and leave the others to the next reader.
+func AfterFreeze(ctx context.Context) context.Context {
+	return context.WithValue(ctx, afterFreezeKey{}, true)
 }
 
 // A verdict holds the outline of one node. It also holds the inputs that can change without a change to the node's rows.
 type verdict struct {
 	Outline
 	version string
+	// protections is nil unless the node has an agent that is expected to report.
+	protections *protection.Node
 	// controller holds the agent's stream according to the state. orphaned is true if it was unreachable.
 	controller string
 	orphaned   bool
@@ -48,6 +61,10 @@ func verdictOf(n Node, now time.Time) *verdict {
 	v := &verdict{Outline: outlineOf(n, now), orphaned: n.Agent.orphaned, made: now}
 	if n.expectsAgent() {
 		v.version = n.Agent.Version
+	}
+	if n.expectsAgent() && n.Incarnation > 0 {
+		v.protections = &protection.Node{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running,
+			Facts: n.reported.GetMigration(), Version: n.Instance.Version, Datacenter: n.Instance.Datacenter}
 	}
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
@@ -95,6 +112,7 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 	if err != nil {
 		return err
 	}
+	c.postponeSystem(changed, ctx.Value(afterFreezeKey{}) != nil, f.clock.Now())
 	nodes, err := f.outdatedNodes(ctx, changed)
 	if err != nil {
 		return err
@@ -104,11 +122,34 @@ func (f *Fleet) eachVerdict(ctx context.Context, visit func(node string, v *verd
 			return err
 		}
 	}
-	c.revision = revision
+	c.revision, c.hasPostponed = revision, c.hasPostponed && !changed.scopes[record.System]
 	for node, v := range c.byNode {
 		visit(node, v)
 	}
 	return nil
+}
+
+// postponeSystem takes a change of the whole system out of changed, or puts a postponed one back.
+func (c *verdicts) postponeSystem(changed changedNames, postpone bool, now time.Time) {
+	if !changed.scopes[record.System] && !c.hasPostponed {
+		return
+	}
+	if !postpone || c.revision == 0 {
+		changed.scopes[record.System] = true
+		return
+	}
+
+	c.hasPostponed = true
+	delete(changed.scopes, record.System)
+
+	expiresSoon := func(s StoreOutline) bool {
+		return !s.NotAfter.IsZero() && s.NotAfter.Before(now.Add(health.LeafWarning))
+	}
+	for node, v := range c.byNode {
+		if slices.ContainsFunc(v.Stores, expiresSoon) {
+			changed.nodes[node] = true
+		}
+	}
 }
 
 // changedNames holds the resources that appear in the change feed.

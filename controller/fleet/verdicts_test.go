@@ -98,3 +98,27 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	after("a lost controller", "agent-awayleaf-expires", all)
 	after("no change", "agent-awayleaf-expires", 0)
 }
+
+func TestTheAnswerToAFreezeLeavesTheNodesToTheNextReader(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for i := range 30 {
+		w.joined(fmt.Sprint("n", i))
+	}
+	store := &countingStore{Store: w.log.Store}
+	f := fleet.New(store, w.log, w.log.Clock, nil)
+	holds := func(string) bool { return true }
+	f.SetReachable(holds)
+
+	_, first := f.Troubles(ctx)
+	frozen := w.Freeze(ctx, "system", "incident", time.Time{}, "ada")
+	store.queries = 0
+	_, answer := f.Troubles(fleet.AfterFreeze(ctx))
+	if err := errors.Join(first, frozen, answer); err != nil || store.queries > 2 {
+		t.Errorf("the answer: got %d queries, %v; want at most 2", store.queries, err)
+	}
+
+	if _, err := w.troublesOfAll(f, holds); err != nil {
+		t.Errorf("the next reader: %v", err)
+	}
+}

@@ -33,7 +33,7 @@ func linkHealth(s *LinkStatus, add func(Level, string, string, ...any)) {
 		add(Yellow, fmt.Sprintf("put it right, then `csm node cycle-links` again: %s", s.Result),
 			"internode connections were not cycled to the end: %s", s.Detail)
 	case s.Old > 0:
-		add(Green, "", "%d internode connections with %d peers use certificates from before %s; only a rotation needs to close them",
+		add(Green, "", "%d internode connections with %d peers use certificates from before %s; only a leaked key needs them closed",
 			s.Old, len(s.Peers), s.Since.UTC().Format(time.RFC3339))
 	}
 }

@@ -1,6 +1,7 @@
 package agentapi
 
 import (
+	"bytes"
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
@@ -41,19 +42,40 @@ func (s *Server) checkQuorum(ctx context.Context) error {
 	}
 }
 
-// completeRing fills in the hash of the ring view if the agent omitted an unchanged view. It adds the view itself if
-// the report that contained it is not recorded yet.
-func (p *pusher) completeRing(m *agentv1.Report, report *clusterv1.AgentReported) {
-	if m.RingUnchanged && len(report.RingSha256) == 0 {
+// completeRing fills in the hash of a ring view that the agent omitted. It adds the view itself if the report that contained it is not
+// recorded yet. isKnown is false if neither this stream nor the state has the view.
+func (p *pusher) completeRing(ctx context.Context, m *agentv1.Report, report *clusterv1.AgentReported) (isKnown bool, _ error) {
+	switch {
+	case len(report.RingSha256) > 0:
+	case m.RingUnchanged, len(m.RingSha256) > 0 && bytes.Equal(m.RingSha256, p.ringSum):
 		report.RingSha256, report.Ring = p.ringSum, p.pending.GetRing()
+	case len(m.RingSha256) > 0:
+		report.RingSha256 = m.RingSha256
+		if held, err := p.s.Fleet.HasRingView(ctx, report); err != nil || !held {
+			return false, err
+		}
 	}
+
 	p.ringSum = report.RingSha256
+	return true, nil
 }
 
-// sumOfReport hashes a report without the body of its ring view. RingSha256 covers that body.
+// completeClients leaves the list of clients in a report only until the state has it.
+func (p *pusher) completeClients(m *agentv1.Report, report *clusterv1.AgentReported) {
+	if len(report.ClientListSha256) == 0 {
+		return
+	}
+
+	if !m.ClientsUnchanged && !bytes.Equal(report.ClientListSha256, p.clientsSum) {
+		p.clientsSum, p.clients = report.ClientListSha256, report.ClientList
+	}
+	report.ClientListSha256, report.ClientList = p.clientsSum, p.clients
+}
+
+// sumOfReport hashes a report without the bodies that their hashes cover.
 func sumOfReport(r *clusterv1.AgentReported) sum {
-	body := r.Ring
-	defer func() { r.Ring = body }()
-	r.Ring = nil
+	view, clients := r.Ring, r.ClientList
+	defer func() { r.Ring, r.ClientList = view, clients }()
+	r.Ring, r.ClientList = nil, nil
 	return sumOf(r)
 }

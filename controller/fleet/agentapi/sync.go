@@ -19,6 +19,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -46,6 +47,10 @@ type pusher struct {
 	resumed bool
 	// heldTarget is the hash of the target that the agent had at Hello. ringSum is the hash of its last ring view.
 	heldTarget, ringSum []byte
+	// takesHashes is Control.takes_hashes. clientsSum is the hash of the agent's last list of clients, and clients is that list
+	// until the state has it.
+	takesHashes         bool
+	clientsSum, clients []byte
 
 	lastTarget sum
 	generation uint64 // of lastTarget
@@ -97,8 +102,9 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 		return fault.New(fault.Refused, "protocol-newer", "the agent speaks version %d of the protocol, this controller %d", v, Protocol).
 			Do("update the controllers before the agents")
 	}
+	takesHashes := s.Store.InForce(ring.SchemaChanges)
 	report, err := fleet.Report{UID: c.UID, Incarnation: c.Incarnation, Agent: hello.Agent, Instance: hello.Instance,
-		Stores: hello.Stores}.Encode()
+		Stores: hello.Stores, SplitsClients: takesHashes}.Encode()
 	if err != nil {
 		return err
 	}
@@ -112,7 +118,8 @@ func (s *Server) Sync(stream agentv1.AgentService_SyncServer) error {
 	connected := false
 	defer func() { s.closeSession(x, connected) }()
 	p := &pusher{s: s, x: x, stream: stream, at: map[string]time.Time{}, reported: sumOfReport(report), reportedAt: s.Clock.Now(),
-		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256}
+		region: hello.GetAgent().GetChoice().GetRegion(), heldTarget: hello.TargetSha256, ringSum: report.RingSha256,
+		takesHashes: takesHashes, clientsSum: report.ClientListSha256}
 	p.watchTarget(leafNames(c.Node, hello.Stores))
 	p.watches.proofs = s.Store.Watch(record.ProofSignal(c.Node))
 	defer p.close()
@@ -173,7 +180,8 @@ func (p *pusher) receive(ctx context.Context) <-chan received {
 
 func (p *pusher) run(ctx context.Context) error {
 	in := p.receive(ctx)
-	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true}); err != nil {
+	if err := p.sendControl(&agentv1.Control{ServerTime: timestamppb.New(p.s.Clock.Now()), KeepsRing: true,
+		TakesHashes: p.takesHashes}); err != nil {
 		return err
 	}
 	for _, push := range []func(context.Context) error{p.checkIdentity, p.pushSystemCA, p.pushTarget, p.pushProofs, p.pushControllers} {
@@ -241,11 +249,17 @@ func (p *pusher) handleMessage(ctx context.Context, r received) error {
 		delete(p.at, "return")
 		poke(p.x.places)
 	}
-	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores}.Encode()
+	report, err := fleet.Report{UID: p.x.UID, Incarnation: p.x.Incarnation, Agent: m.Agent, Instance: m.Instance, Stores: m.Stores,
+		SplitsClients: p.takesHashes}.Encode()
 	if err != nil {
 		return err
 	}
-	p.completeRing(m, report)
+	p.completeClients(m, report)
+	if isKnown, err := p.completeRing(ctx, m, report); err != nil {
+		return err
+	} else if !isKnown {
+		return p.sendControl(&agentv1.Control{SendRing: true})
+	}
 	// Skip an unchanged report only if none is pending. If the facts changed and changed back, record them again: a
 	// move's report may have stored the intermediate facts.
 	if sumOfReport(report) == p.reported && p.pending == nil {
@@ -277,6 +291,9 @@ func (p *pusher) flushReport(ctx context.Context) error {
 	err := p.s.Fleet.Reported(ctx, p.pending)
 	switch {
 	case err == nil:
+		if bytes.Equal(p.pending.ClientListSha256, p.clientsSum) {
+			p.clients = nil
+		}
 		p.reported, p.pending = sumOfReport(p.pending), nil
 	case fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Unknown):
 		p.at["report"] = now.Add(5 * time.Second)

@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func ringOf(members byte) *agentv1.RingView {
@@ -151,5 +152,39 @@ func TestAReportWithoutItsRingKeepsAViewThatIsStillPending(t *testing.T) {
 	})
 	if err != nil || v == nil || len(v.Members) != 3 {
 		t.Errorf("%+v, %v", v, err)
+	}
+}
+
+func TestAReportThatNamesAnUnknownRingIsAskedForIt(t *testing.T) {
+	w := newWorld(t).listen()
+	a := w.join("n1")
+	a.open()
+	if !next(t, a.control, "first message").TakesHashes {
+		t.Fatal("the controller does not offer to take hashes")
+	}
+
+	// The dropped report is the only one with the list.
+	a.hello.Instance.Clients = &agentv1.ClientFacts{Encrypted: 1, Seen: []*agentv1.SeenClient{{Address: []byte{10, 9, 0, 1}, User: "shop"}}}
+	report := &agentv1.Report{Agent: a.hello.Agent, Instance: a.hello.Instance, Stores: a.hello.Stores, RingSha256: make([]byte, 32)}
+	w.must(a.stream.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: report}}))
+	if got := next(t, a.control, "the request for the ring"); !got.SendRing {
+		t.Fatalf("got %v, want send_ring", got)
+	}
+
+	changed := w.log.Store.Watch(a.node)
+	defer changed.Close()
+	w.log.Clock.Advance(time.Minute)
+	report.Instance.Ring, report.Instance.Clients.Seen = ringOf(3), nil
+	report.RingSha256, report.ClientsUnchanged = nil, true
+	w.must(a.stream.Send(&agentv1.SyncRequest{Message: &agentv1.SyncRequest_Report{Report: report}}))
+	select {
+	case <-changed.C():
+	case <-time.After(patience):
+		t.Fatal("the second report was not recorded")
+	}
+
+	seen, err := w.fleet.Clients(t.Context(), resource.Parent(a.node))
+	if err != nil || len(seen.Clients) != 1 {
+		t.Errorf("got the clients %+v, %v; want shop", seen.Clients, err)
 	}
 }

@@ -19,8 +19,8 @@ import (
 func nodeCycleLinks(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "cycle-links NODE", Short: "Close internode connections that still use pre-reload certificates",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Long: "Connections that were open before a reload keep using the old certificates. A rotation closes them itself before it retires a CA; use this command to do it\n" +
-			"for one node. The node closes its old connections to one peer at a time, never while Cassandra streams, and waits until the peer has reconnected.\n" +
+		Long: "Connections that were open before a reload keep using the old certificates. An emergency rotation closes them all, and a routine one leaves most open. This\n" +
+			"command closes them for one node. The node closes its old connections to one peer at a time, never while Cassandra streams, and waits until the peer has reconnected.\n" +
 			"Client connections are never closed.\n" +
 			"--dry-run shows what would be closed, and whether the node would refuse. With --wait the command shows progress: exit code 0 when no old connection is\n" +
 			"left, 1 when it ended otherwise, 9 when --timeout ended first.",
@@ -66,7 +66,7 @@ func oldLinks(n api.Node) string {
 	}
 	shown := l.Peers
 	if len(shown) > 8 {
-		shown = append(append([]string{}, shown[:8]...), fmt.Sprintf("and %d more", len(l.Peers)-8))
+		shown = append(append([]string{}, shown[:8]...), fmt.Sprintf("and %d more", max(l.PeerCount, len(l.Peers))-8))
 	}
 	return fmt.Sprintf("%s: %d internode connections still use certificates from before %s, with %s", cli.Short(n.Name),
 		l.Old, l.SinceTime.UTC().Format(time.RFC3339), strings.Join(shown, ", "))

@@ -31,6 +31,7 @@ func (r *run) advance(f facts) []Reason {
 	if r.Ended != 0 {
 		return nil
 	}
+	r.Asleep = false
 	r.followMembership(f)
 	r.noteReports(f)
 	busy := r.restartReasons(f)
@@ -43,7 +44,11 @@ func (r *run) advance(f facts) []Reason {
 	case len(busy) > 0:
 		return busy
 	case r.passInProgress():
-		return r.refreshHealth(f, r.restartNext(f))
+		return r.restartNext(f)
+	}
+	if r.Watching { // the gates after a pass need new answers from all nodes
+		r.stopWatching()
+		r.requestHealth(f)
 	}
 	if r.Turning && f.checksPeers {
 		r.Level = r.observedLevel(f)
@@ -116,7 +121,7 @@ func (r *run) noteReports(f facts) {
 		case m.Done:
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
-			r.requestHealth(f)
+			r.noteRestart(f, m)
 		case phase == agentv1.StepPhase_STEP_PHASE_FAILED:
 			m.Until, trouble = 0, name+" failed: "+n.Migration.Detail
 		case m.Until != 0 && !isRestarting(n) && n.Connected && f.now.After(time.UnixMilli(m.Until).Add(restartPermitSlack)):
@@ -177,13 +182,18 @@ func (r *run) refreshHealth(f facts, reasons []Reason) []Reason {
 	if slices.ContainsFunc(r.members, func(m *member) bool { return m.Until != 0 }) {
 		return reasons
 	}
-	age := f.now.Sub(time.UnixMilli(r.Asked))
-	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minHealthPause)
-	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(unrelatedToHealth, x.Code) })
-	if age >= ring.HealthRequestInterval || helps && age >= pause && f.allAnswered(r.Look) {
+	if r.isRequestDue(f, reasons, r.Asked, f.healthInterval(), f.allAnswered(r.Look)) {
 		r.requestHealth(f)
 	}
 	return reasons
+}
+
+// isRequestDue reports whether the health request of the time asked must be repeated.
+func (r *run) isRequestDue(f facts, reasons []Reason, asked int64, interval time.Duration, isAnswered bool) bool {
+	age := f.now.Sub(time.UnixMilli(asked))
+	pause := max(f.now.Sub(time.UnixMilli(r.Progress))/8, minHealthPause)
+	helps := slices.ContainsFunc(reasons, func(x Reason) bool { return !slices.Contains(unrelatedToHealth, x.Code) })
+	return age >= interval || helps && age >= pause && isAnswered
 }
 
 var checkingReason = Reason{Code: "checking", Message: "waiting for the agents to check the ring"}

@@ -59,7 +59,7 @@ func applyStart(a *state.Apply, c *clusterv1.StartMigration) (*clusterv1.Migrati
 		event = event.With("skipped", strings.Join(r.Secure.Skipped, " "))
 	}
 	a.Record(event)
-	return r.advanceAndStore(a, func(facts) error { return nil })
+	return r.advanceAndStore(a, nil)
 }
 
 func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.MigrationReply, error) {
@@ -69,7 +69,7 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceMigration) (*clusterv1.Mig
 		return &clusterv1.MigrationReply{Migration: c.Migration}, err
 	}
 	a.Touch(state.Updated, r.name)
-	return r.advanceAndStore(a, func(facts) error { return nil })
+	return r.advanceAndStore(a, nil)
 }
 
 func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationReply, error) {
@@ -214,16 +214,24 @@ func networkOf(client string) (string, error) {
 	return p.Masked().String(), nil
 }
 
-// advanceAndStore calls change, advances the run, records audit events and stores the result.
+// advanceAndStore calls change unless it is nil, advances the run, records audit events and stores the result.
 func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
-	f, err := readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
+	var f facts
+	var err error
+	if change == nil {
+		f, err = r.readFactsToAdvance(a.Context(), a.Querier(), a.Now)
+	} else {
+		f, err = readFacts(a.Context(), a.Querier(), r.Spec, a.Now)
+	}
 	if err != nil {
 		return nil, err
 	}
 	f.index = a.Index
 	reached := r.milestones()
-	if err := change(f); err != nil {
-		return nil, err
+	if change != nil {
+		if err := change(f); err != nil {
+			return nil, err
+		}
 	}
 	before, leave := r.auditValues(), map[string]int64{}
 	for _, m := range r.members {

@@ -39,6 +39,9 @@ func (r *run) accessReasons(f facts, next *member) []Reason {
 			period = r.Spec.Quiet
 		}
 	}
+	if period == 0 && r.needsNoNewLists(f) {
+		return append(out, blindNodes(f, true)...)
+	}
 	watching := r.watchAllClients(f, period, resource.Last(n.Node)+" asks for logins")
 	if len(watching) == 0 && period > 0 {
 		s.Cleared = append(s.Cleared, n.Datacenter)

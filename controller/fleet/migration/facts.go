@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
@@ -53,11 +54,40 @@ type facts struct {
 	// seesAuthReads is true once schemaLocalLogins is in force. datacenterSizes has the size of each node's data centre.
 	seesAuthReads   bool
 	datacenterSizes map[string]int
+	// sparesRing is true once ring.SchemaChanges is in force.
+	sparesRing bool
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
+	if f, err = readFactsWithoutClients(ctx, q, s, now); err == nil {
+		f.clients, err = ring.Clients(ctx, q, s.Cluster)
+	}
+	return f, err
+}
+
+// readFactsToAdvance leaves out the clients if advance cannot reach a gate that needs them. Each node has hundreds.
+func (r *run) readFactsToAdvance(ctx context.Context, q state.Querier, now time.Time) (facts, error) {
+	f, err := readFactsWithoutClients(ctx, q, r.Spec, now)
+	if err != nil {
+		return f, err
+	}
+
+	staysInPass := func(m *member) bool {
+		n := f.node(m.node)
+		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE
+	}
+	if r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass) {
+		f.clients, err = ring.Clients(ctx, q, r.Spec.Cluster)
+	}
+	return f, err
+}
+
+func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
 	f = facts{now: now, index: math.MaxUint64, width: 1, frozen: map[string]string{}}
 	if f.checksPeers, err = state.InForce(ctx, q, schemaPeerGates); err != nil {
+		return f, err
+	}
+	if f.sparesRing, err = state.InForce(ctx, q, ring.SchemaChanges); err != nil {
 		return f, err
 	}
 	if err := f.readProtections(ctx, q, s.Cluster); err != nil {
@@ -78,8 +108,8 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 		return f, err
 	}
 	f.nameMembers(s.Cluster)
-	if f.clients, err = ring.Clients(ctx, q, s.Cluster); err != nil || !s.ByRack {
-		return f, err
+	if !s.ByRack {
+		return f, nil
 	}
 	placement, err := ring.PlacementOf(ctx, q, s.Cluster)
 	f.width, f.whyNarrow = rotation.RackWidth(f.nodes, placement)

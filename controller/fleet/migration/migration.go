@@ -167,7 +167,10 @@ func (m Migrations) Watch(ctx context.Context) error {
 	due, err := state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (due []string, err error) {
 		runs, err := readRuns(ctx, q, `end_ms = 0`)
 		for _, r := range runs {
-			f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+			if r.Asleep && !rollout.IsInWindow(r.Spec.Windows, m.Clock.Now()) {
+				continue
+			}
+			f, err := r.readFactsToAdvance(ctx, q, m.Clock.Now())
 			if err != nil {
 				return nil, err
 			}

@@ -17,7 +17,7 @@ import (
 func (r *run) restartNext(f facts) []Reason {
 	next := r.nextMembers(f)
 	if waits := r.accessReasons(f, next[0]); len(waits) > 0 {
-		return waits
+		return r.refreshHealth(f, waits)
 	}
 	// One node tries the new settings first. The others are then prepared together, and only their restarts take turns.
 	tried := r.Back || slices.ContainsFunc(r.members, func(m *member) bool { return m.Done && m.Step != 0 })
@@ -33,7 +33,7 @@ func (r *run) restartNext(f facts) []Reason {
 		waits = append(waits, r.unpreparedReasons(f, m)...)
 	}
 	if waits = r.ringReasons(f, next, waits); len(waits) > 0 {
-		return waits
+		return r.refreshForRestart(f, next, waits)
 	}
 	for _, m := range next {
 		if !f.node(m.node).Migration.Hook {
@@ -43,7 +43,7 @@ func (r *run) restartNext(f facts) []Reason {
 			m.Until = f.now.Add(restartPermitTTL).UnixMilli()
 		}
 	}
-	return append(waits, r.restartReasons(f)...)
+	return r.refreshForRestart(f, next, append(waits, r.restartReasons(f)...))
 }
 
 // ringReasons adds to waits why the ring cannot spare these members now. It can always spare one that is cut off.
@@ -120,25 +120,36 @@ func pathsOf(n *move.Standing) tlschange.Paths {
 
 // healthReasons returns the health problems that block a restart of these nodes. Only reports since the last restart count.
 func (r *run) healthReasons(f facts, next []*member) (out []Reason) {
+	if r.asksWitnesses(f) {
+		return r.witnessReasons(f, next)
+	}
 	if !r.hasRecentRequest(f) {
 		return []Reason{checkingReason}
 	}
-	weighed := f.health.Weigh(ring.Need{Look: r.Look})
-	for _, m := range next {
-		for _, h := range weighed.Holds(m.node) {
-			x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown}
-			if h.Code == "health-unknown" {
-				x = checkingReason
-			}
-			if !slices.Contains(out, x) {
-				out = append(out, x)
-			}
-		}
-	}
+	out = holdsSince(f, next, r.Look)
 	// Reports from two members are enough for a reload. A restart waits for all of them, because any member may have begun
 	// a repair.
 	if len(out) == 0 && !f.allAnswered(r.Look) {
 		return []Reason{checkingReason}
+	}
+	return out
+}
+
+// holdsSince returns what the answers to some health requests, and to all later ones, have against a restart of these nodes.
+func holdsSince(f facts, next []*member, looks ...uint64) (out []Reason) {
+	for _, look := range looks {
+		weighed := f.health.Weigh(ring.Need{Look: look})
+		for _, m := range next {
+			for _, h := range weighed.Holds(m.node) {
+				x := Reason{Code: h.Code, Message: h.Text, Shown: h.Shown}
+				if h.Code == "health-unknown" {
+					x = checkingReason
+				}
+				if !slices.Contains(out, x) {
+					out = append(out, x)
+				}
+			}
+		}
 	}
 	return out
 }

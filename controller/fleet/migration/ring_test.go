@@ -35,6 +35,9 @@ type node struct {
 	look    uint64
 	// cutOff makes the others see the node as down until it restarts.
 	cutOff bool
+	// cannotWatch makes its agent ignore MigrationTarget.watch.
+	cannotWatch bool
+	works       []*agentv1.Work
 }
 
 // ring is a real state with scripted agents.
@@ -139,9 +142,9 @@ func (r *ring) check(n *node, t *agentv1.Target) {
 		m.Up = i >= len(r.nodes) || !r.nodes[i].down && !r.nodes[i].cutOff
 		n.Instance.Ring.Members = append(n.Instance.Ring.Members, m)
 	}
-	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: &agentv1.Placement{Replicas: 3}}
+	n.Instance.Health = &agentv1.HealthFacts{Time: now, Look: t.Look, Placement: &agentv1.Placement{Replicas: 3}, Works: n.works}
 	n.Instance.Clients = &agentv1.ClientFacts{Time: now, Seen: n.clients, Unseen: n.clientsUnseen}
-	n.facts.Links = &agentv1.LinkCheck{Look: t.Look, Encrypted: 4}
+	n.facts.Links = &agentv1.LinkCheck{Look: t.Look, Encrypted: 4, Watches: t.Migration.GetWatch() && !n.cannotWatch}
 	if n.plainFrom != "" {
 		n.facts.Links.Plaintext, n.facts.Links.PlaintextPeers = 1, []string{n.plainFrom}
 	}

@@ -38,6 +38,13 @@ type run struct {
 	Look      uint64
 	Asked     int64
 	Handshake bool
+	// Watching is true while the agents report changes unasked, so that their answers to Look stay valid. WitnessLook is the newest
+	// request to a few nodes since the last restart, or 0, and WitnessAsked its time.
+	Watching     bool   `json:",omitempty"`
+	WitnessLook  uint64 `json:",omitempty"`
+	WitnessAsked int64  `json:",omitempty"`
+	// Asleep is true while the next restart waits for a window.
+	Asleep bool `json:",omitempty"`
 	// All nodes have listed their clients from Watched until Listed, with no gap longer than maxListingGap.
 	Watched, Listed int64
 	// Allowed holds the clients that do not block the next pass, as networks or allClients.
@@ -61,6 +68,9 @@ type member struct {
 	Weakened bool `json:",omitempty"`
 	// LocalLoginsFrom is the first level with StageLocalLogins, or 0 if the stage leaves the node alone.
 	LocalLoginsFrom int `json:",omitempty"`
+	// Look is the newest health request that went to this node and a few others. Recent is true if it was among the last to restart.
+	Look   uint64 `json:",omitempty"`
+	Recent bool   `json:",omitempty"`
 }
 
 func (r *run) member(node string) *member {
@@ -122,6 +132,7 @@ func (r *run) passTo(level int) int {
 
 func (r *run) setState(to, note string, now time.Time) {
 	r.State, r.Note, r.Since, r.Ended = to, note, now.UnixMilli(), 0
+	r.stopWatching()
 	if to == Done || to == RolledBack || to == Aborted {
 		r.Ended = r.Since
 	}
@@ -132,7 +143,7 @@ func (r *run) targetOf(m *member) *agentv1.MigrationTarget {
 	if r.Ended != 0 {
 		return nil
 	}
-	t := &agentv1.MigrationTarget{Handshake: r.Handshake}
+	t := &agentv1.MigrationTarget{Handshake: r.Handshake, Look: m.Look, Watch: r.Watching}
 	if r.Secure != nil && r.Secure.Proving && !r.Back {
 		t.Attempts = r.attempts()
 	}

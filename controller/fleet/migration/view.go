@@ -88,6 +88,17 @@ func (m Migrations) Live(ctx context.Context) ([]Migration, error) {
 	return m.readViews(ctx, nil, `end_ms = 0`)
 }
 
+// Halted returns the migrations that have halted, without their progress. It reads no node.
+func (m Migrations) Halted(ctx context.Context) ([]Migration, error) {
+	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out []Migration, err error) {
+		runs, err := readRuns(ctx, q, `end_ms = 0 AND run ->> 'State' = ?`, Halted)
+		for _, r := range runs {
+			out = append(out, r.toMigration())
+		}
+		return out, err
+	})
+}
+
 // readViews describes the migrations that match a condition. selected may be nil.
 func (m Migrations) readViews(ctx context.Context, selected func(string) bool, where string, args ...any) ([]Migration, error) {
 	return state.Read(ctx, m.Store, func(ctx context.Context, q state.Querier) (out []Migration, err error) {

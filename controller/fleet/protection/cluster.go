@@ -1,9 +1,11 @@
 package protection
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
@@ -32,8 +34,9 @@ type Node struct {
 	Name               string
 	Connected, Running bool
 	Facts              *agentv1.MigrationFacts
-	// Version is Cassandra's. Only ReadCluster sets it, and DatacenterSize.
+	// Version is Cassandra's. Only the nodes of a Cluster have it, and their data centre.
 	Version        string
+	Datacenter     string
 	DatacenterSize int
 }
 
@@ -55,12 +58,40 @@ func ReadCluster(ctx context.Context, q state.Querier, name string, now time.Tim
 	}
 	nodes = slices.DeleteFunc(nodes, func(n move.Standing) bool { return n.Incarnation == 0 || n.Agent == record.Revoked })
 
-	sizes := DatacenterSizes(nodes)
-	for _, n := range nodes {
-		c.Nodes = append(c.Nodes, Node{n.Node, n.Connected, n.Running, n.Migration, n.Version, sizes[n.Node]})
-	}
-	return c, nil
+	return NewCluster(name, c.Declared, nodesOf(nodes), now), nil
 }
+
+func nodesOf(standings []move.Standing) (nodes []*Node) {
+	for _, n := range standings {
+		nodes = append(nodes, &Node{Name: n.Node, Connected: n.Connected, Running: n.Running, Facts: n.Migration, Version: n.Version,
+			Datacenter: n.Datacenter})
+	}
+	return nodes
+}
+
+// NewCluster sorts nodes and copies them into a cluster.
+func NewCluster(name string, d Declared, nodes []*Node, now time.Time) Cluster {
+	slices.SortFunc(nodes, func(a, b *Node) int { return strings.Compare(a.Name, b.Name) })
+
+	counts := map[string]int{}
+	for _, n := range nodes {
+		counts[n.Datacenter]++
+	}
+
+	c := Cluster{Name: name, Declared: d, Now: now, Nodes: slices.Grow([]Node(nil), len(nodes))}
+	for _, n := range nodes {
+		own := *n
+		own.DatacenterSize = counts[n.Datacenter]
+		if n.Datacenter == "" { // only the running Cassandra knows what a cloud's snitch says
+			own.DatacenterSize = cmp.Or(int(n.Facts.GetDoors().GetDatacenterMembers()), counts[""])
+		}
+		c.Nodes = append(c.Nodes, own)
+	}
+	return c
+}
+
+// HasDeclaration reports whether the agent knows of required protections.
+func (n *Node) HasDeclaration() bool { return len(n.Facts.GetGuard().GetRequired()) > 0 }
 
 // Required returns the declared protections, and those that a restore has lost.
 func (c Cluster) Required() []string {
@@ -70,15 +101,16 @@ func (c Cluster) Required() []string {
 // forgotten returns the further protections that most agents know from a later declaration. A single node must not be able to
 // impose any on the others.
 func (c Cluster) forgotten() []string {
-	return slices.DeleteFunc(without(Names(), c.Declared.Required), func(name string) bool {
-		knowing := 0
-		for _, n := range c.Nodes {
-			if slices.Contains(n.laterList(c.Declared), name) {
-				knowing++
+	knowing := map[string]int{}
+	for _, n := range c.Nodes {
+		later := n.laterList(c.Declared)
+		for i, name := range later {
+			if slices.Index(later, name) == i { // a repeated name counts once
+				knowing[name]++
 			}
 		}
-		return 2*knowing <= len(c.Nodes)
-	})
+	}
+	return slices.DeleteFunc(without(Names(), c.Declared.Required), func(name string) bool { return 2*knowing[name] <= len(c.Nodes) })
 }
 
 // Model returns the settings from which a repair takes its values.

@@ -1,7 +1,6 @@
 package protection
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,17 +29,9 @@ func LoginsNeedQuorum(level, version string) bool {
 
 // DatacenterSizes returns, for each node, the number of nodes in its data centre.
 func DatacenterSizes(nodes []move.Standing) map[string]int {
-	counts := map[string]int{}
-	for _, n := range nodes {
-		counts[n.Datacenter]++
-	}
-
 	sizes := map[string]int{}
-	for _, n := range nodes {
-		sizes[n.Node] = counts[n.Datacenter]
-		if n.Datacenter == "" { // only the running Cassandra knows what a cloud's snitch says
-			sizes[n.Node] = cmp.Or(int(n.Migration.GetDoors().GetDatacenterMembers()), counts[""])
-		}
+	for _, n := range NewCluster("", Declared{}, nodesOf(nodes), time.Time{}).Nodes {
+		sizes[n.Name] = n.DatacenterSize
 	}
 	return sizes
 }
@@ -48,8 +39,11 @@ func DatacenterSizes(nodes []move.Standing) map[string]int {
 // loginConditions outlasts a rollback, because the second replica of system_auth does.
 func (c Cluster) loginConditions() []health.Condition {
 	at := slices.IndexFunc(c.Nodes, func(n Node) bool {
+		if n.DatacenterSize != 2 {
+			return false
+		}
 		s := n.running()
-		return n.DatacenterSize == 2 && s != nil && s.HasLogins() && LoginsNeedQuorum(s.AuthReads, n.Version)
+		return s != nil && s.HasLogins() && LoginsNeedQuorum(s.AuthReads, n.Version)
 	})
 	if at < 0 || c.Declared.Time == 0 {
 		return nil

@@ -5,6 +5,7 @@ package removal
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,19 +94,21 @@ func Update(a *state.Apply, cluster, by string) error {
 	if err != nil {
 		return err
 	}
-	hosts := make(map[string]string, len(nodes))
-	for _, n := range nodes {
-		hosts[n.node] = n.id
-	}
 	known := map[string]bool{}
 	old, err := List(a.Context(), a.Querier(), cluster)
 	if err != nil {
 		return err
 	}
 	if len(old) == 0 {
-		if v, err := ring.ViewOf(a.Context(), a.Querier(), by); err != nil || v != nil && v.SeesAll(hosts) {
+		v, err := ring.ViewOf(a.Context(), a.Querier(), by)
+		isUnseen := func(n hostID) bool { return v == nil || !v.Sees(n.id) }
+		if err != nil || !slices.ContainsFunc(nodes, isUnseen) {
 			return err
 		}
+	}
+	hosts := make(map[string]string, len(nodes))
+	for _, n := range nodes {
+		hosts[n.node] = n.id
 	}
 	for _, r := range old {
 		known[r.node] = true

@@ -72,6 +72,9 @@ type Look struct {
 	Truncated bool `json:"truncated,omitempty"`
 	// FreshUnseen explains why the node cannot tell which connections were opened under its current leaf.
 	FreshUnseen string `json:"freshUnseen,omitempty" doc:"why connections from before the node's newest leaf cannot be told from those made since"`
+
+	// The clients that were last written at listed were seen again at confirmed.
+	listed, confirmed time.Time
 }
 
 // SeenClients lists the CQL clients of a cluster.
@@ -81,20 +84,36 @@ type SeenClients struct {
 	Looks []Look `json:"looks"`
 }
 
-// ReportClients stores the clients that a node saw, if the report has changed.
-func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error {
+// ReportClients stores the clients that a node saw, if the report has changed. wanted is true if the report has only the hash of a
+// list that the state lacks.
+func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) (wanted bool, _ error) {
 	if len(c.Clients) == 0 {
-		return nil
+		return false, nil
 	}
 	var was []byte
 	ok, err := state.Found(a.QueryRow(`SELECT facts FROM clients_looked WHERE node = ?`, n.Node).Scan(&was))
-	if err != nil || ok && bytes.Equal(was, c.Clients) {
-		return err
+	if err != nil {
+		return false, err
 	}
+
+	list, err := readClientList(a, n.Node, c)
+	isRepeated := ok && bytes.Equal(was, c.Clients) && (list.isSame || len(list.sum) == 0)
+	if err != nil || isRepeated || list.isMissing {
+		return list.isMissing, err
+	}
+
 	var f agentv1.ClientFacts
-	if err := proto.Unmarshal(c.Clients, &f); err != nil {
-		return fault.Wrap(err, fault.Invalid, "bad-facts", "the clients cannot be read")
+	if err := proto.Unmarshal(slices.Concat(c.Clients, list.body), &f); err != nil { // a concatenation merges messages
+		return false, fault.Wrap(err, fault.Invalid, "bad-facts", "the clients cannot be read")
 	}
+	if err := list.record(a, n.Node); err != nil {
+		return false, err
+	}
+	return false, storeClients(a, n, c.Clients, &f, list.isSame)
+}
+
+// storeClients leaves the rows of an unchanged list alone.
+func storeClients(a *state.Apply, n Reporter, encoded []byte, f *agentv1.ClientFacts, isSameList bool) error {
 	now := a.Now.UnixMilli()
 	var looked int64
 	if f.Time != nil {
@@ -102,7 +121,7 @@ func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error
 	}
 	if _, err := a.Exec(`INSERT INTO clients_looked (node, cluster, facts, looked_ms, reason, unseen, truncated, fresh_unseen, seen_ms) VALUES (?,?,?,?,?,?,?,?,?) ON CONFLICT (node) DO UPDATE SET
 		cluster = excluded.cluster, facts = excluded.facts, looked_ms = excluded.looked_ms, reason = excluded.reason, unseen = excluded.unseen, truncated = excluded.truncated, fresh_unseen = excluded.fresh_unseen, seen_ms = excluded.seen_ms`,
-		n.Node, n.Cluster, c.Clients, looked, f.Reason, f.Unseen, state.Flag(f.Truncated), freshUnseen(&f), now); err != nil {
+		n.Node, n.Cluster, encoded, looked, f.Reason, f.Unseen, state.Flag(f.Truncated), freshUnseen(f), now); err != nil || isSameList {
 		return err
 	}
 	for _, s := range f.Seen {
@@ -122,7 +141,7 @@ func ReportClients(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error
 			return err
 		}
 	}
-	_, err = a.Exec(`DELETE FROM clients_seen WHERE node = ? AND (last_ms < ? OR last_ms < coalesce((SELECT last_ms FROM clients_seen WHERE node = ? ORDER BY last_ms DESC LIMIT 1 OFFSET ?), 0))`,
+	_, err := a.Exec(`DELETE FROM clients_seen WHERE node = ? AND (last_ms < ? OR last_ms < coalesce((SELECT last_ms FROM clients_seen WHERE node = ? ORDER BY last_ms DESC LIMIT 1 OFFSET ?), 0))`,
 		n.Node, now-clientKept.Milliseconds(), n.Node, maxClientsPerNode)
 	return err
 }
@@ -176,16 +195,18 @@ func readClientRows(ctx context.Context, q state.Querier, first, last string) (o
 }
 
 var clientLooks = derived.List[Look]{Name: "looks for clients", Read: readClientLooks, Child: func(l *Look) string { return l.Node },
-	From: map[string]string{"nodes": "name", "clients_looked": "node"}}
+	From: map[string]string{"nodes": "name", "clients_looked": "node", "client_lists": "node"}}
 
 func readClientLooks(ctx context.Context, q state.Querier, first, last string) ([]Look, error) {
 	return state.Collect(ctx, q, func(r state.Scanner) (l Look, err error) {
-		var looked int64
-		err = r.Scan(&l.Node, &looked, &l.Reason, &l.Unseen, &l.Truncated, &l.FreshUnseen)
-		l.Time = state.Time(looked)
+		var looked, listed, confirmed int64
+		err = r.Scan(&l.Node, &looked, &l.Reason, &l.Unseen, &l.Truncated, &l.FreshUnseen, &listed, &confirmed)
+		l.Time, l.listed, l.confirmed = state.Time(looked), state.Time(listed), state.Time(confirmed)
 		return l, err
-	}, `SELECT n.name, coalesce(l.looked_ms, 0), coalesce(l.reason, 'not-told'), coalesce(l.unseen, 'its agent has not told yet'), coalesce(l.truncated, 0), coalesce(l.fresh_unseen, '')
-		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`,
+	}, `SELECT n.name, coalesce(l.looked_ms, 0), coalesce(l.reason, 'not-told'), coalesce(l.unseen, 'its agent has not told yet'), coalesce(l.truncated, 0), coalesce(l.fresh_unseen, ''),
+		coalesce(c.listed_ms, 0), coalesce(l.seen_ms, 0)
+		FROM nodes n LEFT JOIN clients_looked l ON l.node = n.name LEFT JOIN client_lists c ON c.node = n.name
+		WHERE n.name BETWEEN ? AND ? AND n.incarnation > 0 ORDER BY n.name`,
 		first, last)
 }
 
@@ -196,14 +217,23 @@ func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients,
 		return SeenClients{}, err
 	}
 	looks, err := clientLooks.Of(ctx, q, cluster)
-	return SeenClients{Clients: joinClients(nodes), Looks: looks}, err
+	return SeenClients{Clients: joinClients(nodes, looks), Looks: looks}, err
 }
 
 // joinClients merges the nodes' records of each client. It is pure.
-func joinClients(nodes [][]clientRow) (out []Client) {
+func joinClients(nodes [][]clientRow, looks []Look) (out []Client) {
 	at := map[clientKey]int{}
 	for _, rows := range nodes {
+		var look Look
+		if i, found := slices.BinarySearchFunc(looks, rows[0].Node, func(l Look, node string) int { return cmp.Compare(l.Node, node) }); found {
+			look = looks[i]
+		}
+
 		for _, x := range rows {
+			if x.Last.Equal(look.listed) {
+				x.Last = look.confirmed
+			}
+
 			i, ok := at[x.clientKey]
 			if !ok {
 				i = len(out)

@@ -19,16 +19,11 @@ func GoneNodes(views []View, hosts map[string]string) map[string][]string {
 	return out
 }
 
-// SeesAll reports whether the view counts and contains all these hosts. If so, GoneNodes returns none of them, whatever the
-// other views say.
-func (v View) SeesAll(hosts map[string]string) bool {
+// Sees reports whether the view counts and contains a host. If so, GoneNodes does not return it, whatever the other views say.
+func (v View) Sees(hostID string) bool {
 	if !v.Counts {
 		return false
 	}
-	for _, id := range hosts {
-		if _, ok := v.shared.byID[id]; !ok {
-			return false
-		}
-	}
-	return true
+	_, found := v.shared.byID[hostID]
+	return found
 }

@@ -2,6 +2,7 @@ package ring
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"time"
 
@@ -29,6 +30,31 @@ CREATE TABLE link_wishes (
 CREATE INDEX link_wishes_cluster ON link_wishes (cluster, node);
 `
 
+// From SchemaLinkStages on, a rotation closes connections in stages, on several nodes at once.
+const SchemaLinkStages = 9995
+
+// LinkStagesSchema adds to the request of the same generation. "orders" is an agentv1.LinkOrders.
+const LinkStagesSchema = `
+CREATE TABLE link_orders (
+	node TEXT PRIMARY KEY,
+	generation INTEGER NOT NULL,
+	stage INTEGER NOT NULL,
+	orders BLOB NOT NULL
+) STRICT, WITHOUT ROWID;
+`
+
+// LinkStage says which connections a request closes. It is stored, so the numbers never change.
+type LinkStage int
+
+// The stages. All but the first follow each other in this order.
+const (
+	PeerByPeer   LinkStage = iota // all, one peer at a time
+	Redial                        // those to one peer in each data centre
+	WithinRack                    // those with the node's own rack
+	BetweenRacks                  // those with the other racks, one rack at a time
+	Remaining                     // all that are left, at once
+)
+
 // CycleFor is how long a node has to cycle its links. A node that streams for longer needs a new request.
 const CycleFor = time.Hour
 
@@ -40,7 +66,8 @@ type NodeLinks struct {
 	// count comes from the kernel.
 	Unseen     string       `json:"unseen,omitempty" doc:"why they are not known"`
 	Old        uint32       `json:"old" doc:"how many there are, in both directions"`
-	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end"`
+	Peers      []string     `json:"peers,omitempty" doc:"addresses at the other end; a current agent lists the first 32"`
+	PeerCount  int          `json:"peerCount,omitempty" doc:"how many peers there are, if the list is not complete"`
 	Since      time.Time    `json:"sinceTime,omitzero" doc:"end of the reload that the oldest has outlived, by the node's clock"`
 	Recorded   time.Time    `json:"recordTime,omitzero" doc:"end of the newest reload at which they were noted, by the node's clock"`
 	Uncuttable string       `json:"uncuttable,omitempty" doc:"why the host cannot end a connection"`
@@ -54,6 +81,10 @@ type NodeLinks struct {
 	Drains      bool          `json:"-"`
 	Undrainable string        `json:"-"`
 	Spacing     time.Duration `json:"-"`
+	// FollowsOrders is true if the agent knows the stages. Only Links sets Listen and Port, which are those of Cassandra.
+	FollowsOrders bool       `json:"-"`
+	Listen        netip.Addr `json:"-"`
+	Port          uint32     `json:"-"`
 }
 
 // LinkRequest asks a node to close its old connections, one peer at a time.
@@ -63,6 +94,7 @@ type LinkRequest struct {
 	Reason     string    `json:"reason,omitempty"`
 	Time       time.Time `json:"time"`
 	Until      time.Time `json:"untilTime"`
+	Stage      LinkStage `json:"-"`
 }
 
 // Open reports whether the request to close connections is still pending.
@@ -77,7 +109,10 @@ func LinksFrom(node string, f *agentv1.LinkFacts) *NodeLinks {
 	}
 	l := &NodeLinks{Node: node, Unseen: f.Unseen, Old: f.Old, Uncuttable: f.Uncuttable, Cycled: f.Cycled, Result: f.Result,
 		Detail: f.Detail, Waits: f.Waits, WaitsFor: f.WaitsFor,
-		Drains: f.Drains, Undrainable: f.Undrainable, Spacing: time.Duration(f.SpacingMs) * time.Millisecond}
+		Drains: f.Drains, Undrainable: f.Undrainable, Spacing: time.Duration(f.SpacingMs) * time.Millisecond, FollowsOrders: f.FollowsOrders}
+	if int(f.PeerCount) > len(f.Peers) {
+		l.PeerCount = int(f.PeerCount)
+	}
 	for _, p := range f.Peers {
 		if a, ok := netip.AddrFromSlice(p); ok {
 			l.Peers = append(l.Peers, a.Unmap().String())
@@ -103,7 +138,7 @@ func Links(ctx context.Context, q state.Querier, cluster string) ([]NodeLinks, e
 }
 
 var nodeLinks = derived.List[NodeLinks]{Name: "links", Read: readLinks, Child: func(l *NodeLinks) string { return l.Node },
-	From: map[string]string{"nodes": "name", "link_wishes": "node"}}
+	From: map[string]string{"nodes": "name", "link_wishes": "node", "link_orders": "node"}}
 
 func readLinks(ctx context.Context, q state.Querier, first, last string) ([]NodeLinks, error) {
 	type row struct {
@@ -125,6 +160,8 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 			l = unknownLinks(name)
 		}
 		x.NodeLinks = *l
+		x.Listen, _ = netip.ParseAddr(f.ListenAddress) // zero if the agent has reported none
+		x.Port = f.StoragePort
 		return x, nil
 	}, `SELECT name, incarnation, instance FROM nodes WHERE name BETWEEN ? AND ? AND incarnation > 0 ORDER BY name`, first, last)
 	if err != nil {
@@ -145,8 +182,9 @@ func LinkRequestOf(ctx context.Context, q state.Querier, node string, incarnatio
 	var w LinkRequest
 	var requested, until int64
 	ok, err := state.Found(q.QueryRowContext(ctx,
-		`SELECT generation, actor, reason, wished_ms, until_ms FROM link_wishes WHERE node = ? AND incarnation = ?`, node, incarnation).
-		Scan(&w.Generation, &w.Actor, &w.Reason, &requested, &until))
+		`SELECT w.generation, w.actor, w.reason, w.wished_ms, w.until_ms, coalesce(o.stage, 0) FROM link_wishes w
+		LEFT JOIN link_orders o ON o.node = w.node AND o.generation = w.generation WHERE w.node = ? AND w.incarnation = ?`, node, incarnation).
+		Scan(&w.Generation, &w.Actor, &w.Reason, &requested, &until, &w.Stage))
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -158,8 +196,19 @@ func LinkRequestOf(ctx context.Context, q state.Querier, node string, incarnatio
 // it has completed.
 func AddLinkRequest(ctx context.Context, q state.Querier, t *agentv1.Target, now time.Time) error {
 	w, err := LinkRequestOf(ctx, q, t.Node, t.Incarnation)
-	if err == nil && w != nil && now.Before(w.Until) {
-		t.Cycle, t.CycleUntil = w.Generation, timestamppb.New(w.Until)
+	if err != nil || w == nil || !now.Before(w.Until) {
+		return err
 	}
-	return err
+
+	t.Cycle, t.CycleUntil = w.Generation, timestamppb.New(w.Until)
+	if w.Stage == PeerByPeer {
+		return nil
+	}
+
+	var orders []byte
+	if err := q.QueryRowContext(ctx, `SELECT orders FROM link_orders WHERE node = ?`, t.Node).Scan(&orders); err != nil {
+		return fmt.Errorf("read the orders of %s: %w", t.Node, err)
+	}
+	t.CycleOrders = &agentv1.LinkOrders{}
+	return proto.Unmarshal(orders, t.CycleOrders)
 }

@@ -99,8 +99,9 @@ func dropUnsatisfiable(h *agentv1.HealthFacts) *agentv1.HealthFacts {
 	return out
 }
 
-// ReportHealth stores a node's health report if it has changed. An identical report keeps the earlier timestamp.
-func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error {
+// ReportHealth stores a node's health report if it has changed. An identical report keeps the earlier timestamp. ownLook is the
+// newest request that went to this node without the whole ring, or 0.
+func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported, ownLook uint64) error {
 	if len(c.Health) == 0 {
 		return nil
 	}
@@ -122,6 +123,7 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 	if asked > 0 && h.Look >= asked {
 		a.Touch(state.Signalled, HealthSignal)
 	}
+	asked = max(asked, ownLook)
 	_, err = a.Exec(`INSERT INTO ring_health (node, cluster, incarnation, look, health, seen_ms) VALUES (?,?,?,?,?,?) ON CONFLICT (node) DO UPDATE SET
 		cluster = excluded.cluster, incarnation = excluded.incarnation, look = excluded.look, health = excluded.health, seen_ms = excluded.seen_ms`,
 		n.Node, n.Cluster, n.Incarnation, min(h.Look, asked), c.Health, a.Now.UnixMilli())
@@ -130,12 +132,12 @@ func ReportHealth(a *state.Apply, n Reporter, c *clusterv1.AgentReported) error 
 
 // HasReport reports whether the state already has the view, the health and the clients of a report.
 func HasReport(ctx context.Context, q state.Querier, node string, c *clusterv1.AgentReported) (bool, error) {
-	var view, health, clients []byte
+	var view, health, clients, list []byte
 	err := q.QueryRowContext(ctx, `SELECT (SELECT sha256 FROM ring_seen WHERE node = ?1 AND incarnation = ?2),
-		(SELECT health FROM ring_health WHERE node = ?1 AND incarnation = ?2), (SELECT facts FROM clients_looked WHERE node = ?1)`,
-		node, c.Incarnation).Scan(&view, &health, &clients)
+		(SELECT health FROM ring_health WHERE node = ?1 AND incarnation = ?2), (SELECT facts FROM clients_looked WHERE node = ?1),
+		(SELECT sha256 FROM client_lists WHERE node = ?1)`, node, c.Incarnation).Scan(&view, &health, &clients, &list)
 	same := func(held, reported []byte) bool { return len(reported) == 0 || bytes.Equal(held, reported) }
-	return same(view, c.RingSha256) && same(health, c.Health) && same(clients, c.Clients), err
+	return same(view, c.RingSha256) && same(health, c.Health) && same(clients, c.Clients) && same(list, c.ClientListSha256), err
 }
 
 // LastHealthRequest returns the number of a cluster's newest health request, or 0 if there is none.

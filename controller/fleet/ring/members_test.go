@@ -99,7 +99,7 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 				v.Members = append(v.Members, normal(m))
 			}
 			v.Counts, v.shared = rapid.Bool().Draw(t, "counts"), newSharedView(v.Members)
-			views, calm = append(views, v), calm || v.SeesAll(hosts)
+			views, calm = append(views, v), calm || !slices.ContainsFunc(ids, func(id string) bool { return !v.Sees(hosts["n"+id]) })
 		}
 		if g := GoneNodes(views, hosts); calm && len(g) > 0 {
 			t.Errorf("%v are gone", g)
@@ -107,10 +107,10 @@ func TestWhileOneSeesEverybodyNobodyIsGone(t *testing.T) {
 	})
 	v := gossipOf("n1", "1", normal("1"), normal("2"))
 	v.shared = newSharedView(v.Members)
-	if !v.SeesAll(knownHosts([]string{"1", "2"})) || v.SeesAll(knownHosts([]string{"1", "3"})) {
+	if hosts := knownHosts([]string{"2", "3"}); !v.Sees(hosts["n2"]) || v.Sees(hosts["n3"]) {
 		t.Error("a visible member is not")
 	}
-	if v.Counts = false; v.SeesAll(nil) {
+	if v.Counts = false; v.Sees(v.hostID) {
 		t.Error("a view that does not count calms")
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 
+	lru "github.com/hashicorp/golang-lru"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -207,27 +208,14 @@ func readViewRows(ctx context.Context, q state.Querier, first, last string) ([]v
 
 // withMembers loads each distinct member list once. Loading it per node would repeat up to 1,000 members in each row.
 func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, error) {
-	type decoded struct {
-		shared *sharedView
-		whole  bool
-		failed string
-	}
-	known := map[string]*decoded{}
+	known := map[string]*decodedView{}
 	out := make([]View, 0, len(rows))
 	for _, x := range rows {
 		d, ok := known[string(x.sum)]
 		if !ok {
-			var encoded []byte
-			switch ok, err := state.Found(q.QueryRowContext(ctx, `SELECT view FROM ring_views WHERE cluster = ? AND sha256 = ?`,
-				x.cluster, x.sum).Scan(&encoded)); {
-			case err != nil:
+			var err error
+			if d, err = readView(ctx, q, x); err != nil {
 				return nil, err
-			case ok:
-				var v agentv1.RingView
-				if err := proto.Unmarshal(encoded, &v); err != nil {
-					return nil, fault.Wrap(err, fault.Internal, "bad-row", "the ring that %s sees cannot be read", x.view.Node)
-				}
-				d = &decoded{newSharedView(decodePeers(&v)), !v.Truncated && v.Error == "", v.Error}
 			}
 			known[string(x.sum)] = d
 		}
@@ -240,6 +228,40 @@ func withMembers(ctx context.Context, q state.Querier, rows []viewRow) ([]View, 
 		out = append(out, x.view)
 	}
 	return out, nil
+}
+
+// A decodedView is shared, and must not be modified.
+type decodedView struct {
+	shared *sharedView
+	whole  bool
+	failed string
+}
+
+// decodedViews holds recent views by their hash, because all nodes of a ring report the same one. An entry cannot be outdated.
+var decodedViews, _ = lru.New(64) // fails only for a size below one
+
+// readView returns nil if the state lacks the view.
+func readView(ctx context.Context, q state.Querier, x viewRow) (*decodedView, error) {
+	cached, _ := decodedViews.Get(string(x.sum))
+	d, isDecoded := cached.(*decodedView)
+
+	var encoded []byte
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT iif(?, NULL, view) FROM ring_views WHERE cluster = ? AND sha256 = ?`,
+		isDecoded, x.cluster, x.sum).Scan(&encoded))
+	switch {
+	case !found:
+		return nil, err
+	case isDecoded:
+		return d, nil
+	}
+
+	var v agentv1.RingView
+	if err := proto.Unmarshal(encoded, &v); err != nil {
+		return nil, fault.Wrap(err, fault.Internal, "bad-row", "the ring that %s sees cannot be read", x.view.Node)
+	}
+	d = &decodedView{newSharedView(decodePeers(&v)), !v.Truncated && v.Error == "", v.Error}
+	decodedViews.Add(string(x.sum), d)
+	return d, nil
 }
 
 func decodePeers(v *agentv1.RingView) []Peer {

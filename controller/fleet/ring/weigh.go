@@ -217,6 +217,9 @@ func unprobedSuffix(ws []Witness) string {
 	return ""
 }
 
+// Objects reports whether the witness has a problem with its member.
+func (w Witness) Objects() bool { return len(MemberHealth{}.reportProblems([]Witness{w})) > 0 }
+
 func (w Witness) probeAnswers() []ProbeAnswer {
 	if w.Probe == nil {
 		return nil

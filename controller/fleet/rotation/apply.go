@@ -105,7 +105,7 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 			err = m.prepareAndEnter(a, r, d.Next)
 		}
 	case Cycle:
-		err = m.cycleLinks(a, r, d.Node)
+		err = closeLinks(a, r, v, d)
 	}
 	return &clusterv1.AdvanceRotationReply{Action: string(d.Action)}, err
 }

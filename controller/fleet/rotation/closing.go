@@ -3,6 +3,7 @@ package rotation
 import (
 	"context"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ const schemaRestartChoice = 9861
 
 // timePerPair is about how long an agent takes to close the connections with one peer and see them return.
 const timePerPair = 1500 * time.Millisecond
+
+// timePerStage is about how long a request and its answer take. timePerRack is Cassandra's default request timeout, and the drain.
+const timePerStage, timePerRack = 3 * time.Second, 6 * time.Second
 
 // checkRestartChoice names the cause where Apply, like older controllers, would take ExceptClosing for an unknown client.
 func (r *Rotations) checkRestartChoice(ctx context.Context, except []string) error {
@@ -55,22 +59,66 @@ func (s *viewLoader) planClosing(members []PlanMember) ([]string, error) {
 		return nil, fmt.Errorf("read the schema: %w", err)
 	}
 
+	v := View{Emergency: s.r.emergency, Relaxed: s.r.relaxed}
+	if v.Members, _, err = s.loadMembers(); err != nil {
+		return nil, fmt.Errorf("read the members of %s: %w", s.r.cluster, err)
+	}
+	if err := s.addStages(&v); err != nil {
+		return nil, err
+	}
+
 	choice := "to end the old connections by your own rolling restart instead, add `--except " + ExceptClosing + "` to the start command"
 	if !upgraded {
 		choice += ", after `csm system finalize-upgrade`"
 	}
-	return append(closingNotes(members, links), choice), nil
+	return slices.Concat(v.stageNotes(links), lossNotes(v, links), []string{choice}), nil
 }
 
-// closingNotes tells the operator what closing the old internode connections can cost, and how long it takes.
-func closingNotes(members []PlanMember, links map[string]ring.NodeLinks) []string {
+// stageNotes tells the operator which old internode connections are closed, and how long that takes.
+func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
+	var pairwise time.Duration
+	datacenters, staged := map[string]bool{}, 0
+	for _, m := range v.Members {
+		if datacenters[m.Datacenter] = true; v.closesPairwise(m) {
+			pairwise += (timePerPair + links[m.Node].Spacing) * time.Duration(len(v.Members)-1) / 2 // one node of each pair closes for both
+		} else {
+			staged++
+		}
+	}
+
+	if staged == 0 {
+		return []string{"before the retire, CSM closes old internode connections, one pair of nodes at a time: about " + roughly(pairwise)}
+	}
+	if pairwise > 0 {
+		notes = append(notes, fmt.Sprintf("%d of %d nodes close all their old connections, one peer at a time, which adds about %s; "+
+			"upgrade their agents", len(v.Members)-staged, len(v.Members), roughly(pairwise)))
+	}
+
+	// The batches grow from one node to their full width.
+	batches := (staged+v.redialWidth()-1)/v.redialWidth() + bits.Len(uint(min(v.redialWidth(), staged))) - 1
+	redials := time.Duration(batches) * (timePerStage + time.Duration(len(datacenters))*timePerPair)
+
+	const repairs = "It does not wait for streams: a repair in progress can fail or stall, and must then be started again"
+	switch {
+	case !v.Emergency:
+		return append(notes, "before the retire, each node closes its connections to one peer in each data centre, and must dial it again: about "+
+			roughly(redials)+". All other connections stay open with their old certificates; if a key has leaked, add --emergency")
+	case v.sweepsAtOnce():
+		return append(notes, "before the retire, CSM closes all old internode connections at once: about "+roughly(redials+timePerStage+timePerRack)+
+			". The racks allow no safe order in this time, so a query of that moment can time out at any consistency level. "+repairs)
+	}
+
+	sweeps := time.Duration(v.Racks+2)*timePerStage + time.Duration(v.Racks*(v.Racks-1)/2+2)*timePerRack
+	return append(notes, "before the retire, CSM closes all old internode connections, one pair of racks at a time: about "+roughly(redials+sweeps)+
+		". A query can lose the messages of one replica. "+repairs)
+}
+
+// lossNotes tells the operator what closing a connection can cost.
+func lossNotes(v View, links map[string]ring.NodeLinks) (notes []string) {
 	var resetting, unknown []string
 	var why string
-	var took time.Duration
-	for _, m := range members {
-		l := links[m.Node]
-		took += (timePerPair + l.Spacing) * time.Duration(len(members)-1) / 2 // one node of each pair closes for both
-		switch {
+	for _, m := range v.Members {
+		switch l := links[m.Node]; {
 		case l.Undrainable != "":
 			resetting, why = append(resetting, m.Name), m.Name+": "+l.Undrainable
 		case !l.Drains:
@@ -78,8 +126,7 @@ func closingNotes(members []PlanMember, links map[string]ring.NodeLinks) []strin
 		}
 	}
 
-	notes := []string{"before the retire, CSM closes old internode connections, one pair of nodes at a time: about " + roughly(took)}
-	if len(resetting)+len(unknown) < len(members) {
+	if len(resetting)+len(unknown) < len(v.Members) {
 		notes = append(notes, "a drained connection delivers what was sent. It can lose a message that is partly sent (over 64 KiB, "+
 			"or on a congested link), and a query that depends on that one message then times out")
 	}

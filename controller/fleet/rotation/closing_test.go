@@ -100,3 +100,45 @@ func TestARollingRestartIsRefusedAsOlderControllersRefuseIt(t *testing.T) {
 	_, err = w.rotations.Control(ctx, r.Name, "resume", "a test", ann, rotation.ExceptClosing)
 	w.must(err)
 }
+
+func TestARoutineRotationLeavesMostConnectionsOpen(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 3)
+	facts := func(cycled uint64, result string) *agentv1.LinkFacts {
+		return &agentv1.LinkFacts{Old: 4, Drains: true, FollowsOrders: true, Cycled: cycled, Result: result, Detail: result}
+	}
+	for _, m := range w.nodes {
+		m.instance.Datacenter, m.instance.Rack = "dc1", "r1"
+	}
+	w.reportLinks(facts(0, ""), w.nodes...)
+
+	p, err := w.rotations.Plan(ctx, w.wanted(young))
+	w.must(err)
+	if got, want := strings.Join(p.Notes, "\n"), "All other connections stay open"; !strings.Contains(got, want) {
+		t.Errorf("got the notes %q, want %q", got, want)
+	}
+
+	r := w.start(young)
+	for i := 0; i < 40 && w.get(r.Name).Phase != phases.Reissued; i++ {
+		w.run(10)
+	}
+
+	for left := len(w.nodes); left > 0; left-- {
+		w.run(2)
+		waits := slices.DeleteFunc(w.get(r.Name).Reasons, func(x rotation.Reason) bool { return x.Code != "links" })
+		asked := slices.DeleteFunc(slices.Clone(w.nodes), func(m *member) bool { return m.target().Cycle <= m.instance.Links.Cycled })
+		if len(waits) != left || len(asked) != 1 {
+			t.Fatalf("got %d reasons and %d open requests, want %d and 1", len(waits), len(asked), left)
+		}
+
+		target := asked[0].target()
+		if got := target.CycleOrders; got.GetMethod() != agentv1.LinkMethod_LINK_METHOD_REDIAL || len(got.Groups) != 1 || got.Urgent {
+			t.Fatalf("got the orders %v, want a redial of one peer", got)
+		}
+		w.reportLinks(facts(target.Cycle, "done"), asked[0])
+	}
+
+	if got := w.get(r.Name).Reasons; slices.ContainsFunc(got, func(x rotation.Reason) bool { return x.Code == "links" }) {
+		t.Errorf("after all redials: got %v, want no wait for links", got)
+	}
+}

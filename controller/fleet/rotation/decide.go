@@ -3,6 +3,7 @@ package rotation
 import (
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 )
 
@@ -24,8 +25,9 @@ type Decision struct {
 	Action Action
 	// Next is the phase to enter.
 	Next phases.Phase
-	// Node is the full name of the node whose old connections must be closed.
-	Node string
+	// Nodes are the members that must close the connections of Stage now.
+	Nodes []Member
+	Stage ring.LinkStage
 	// Reasons say why the rotation waits.
 	Reasons []Reason
 }
@@ -46,8 +48,8 @@ func (g Gates) Decide(v View) Decision {
 	}
 	if v.Phase == phases.Reissued {
 		reasons := g.Ask(StepRetire, v, "")
-		if node := nextNodeToCycle(v); node != "" && v.Frozen == "" && !v.ByRestart {
-			return Decision{Action: Cycle, Node: node, Reasons: reasons}
+		if stage, nodes := nextToClose(v); len(nodes) > 0 && v.Frozen == "" && !v.ByRestart {
+			return Decision{Action: Cycle, Nodes: nodes, Stage: stage, Reasons: reasons}
 		}
 		if v.relaxes(relaxByHand) {
 			if len(reasons) == 0 {

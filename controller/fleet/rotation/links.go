@@ -2,9 +2,11 @@ package rotation
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
@@ -42,25 +44,96 @@ func (m *Member) setOldLinks(all map[string]ring.NodeLinks, now time.Time) {
 	}
 }
 
-// nextNodeToCycle returns the next node whose old connections must be closed. Nodes go one at a time, once every leaf is
-// proved.
-func nextNodeToCycle(v View) string {
-	next := ""
-	for _, m := range v.Members {
-		switch {
-		case m.Cycling:
-			return ""
-		case next == "" && m.OldLinks > 0 && m.Links == "" && m.Active && m.Up:
-			next = m.Node
-		}
-	}
-	return next
-}
-
-// cycleLinks asks a node to close its old connections, and records that in the timeline.
-func (m machine) cycleLinks(a *state.Apply, r row, node string) error {
-	if _, err := fleet.RequestLinkCycle(a, node, shortName(r.name)); err != nil {
+// addStages adds what the stages need. Until the upgrade is finalized, all members close their connections peer by peer.
+func (s *viewLoader) addStages(v *View) error {
+	if inForce, err := state.InForce(s.ctx, s.q, ring.SchemaLinkStages); !inForce {
 		return err
 	}
-	return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", shortName(node)))
+
+	links, err := s.loadLinks()
+	if err != nil {
+		return fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
+	}
+	if v.RackWidth, err = s.rackWidth(); err != nil {
+		return fmt.Errorf("read how %s places its replicas: %w", s.r.cluster, err)
+	}
+
+	racks, ports := map[rack]bool{}, map[uint32]bool{}
+	for _, m := range v.Members {
+		if racks[m.rack()] = true; m.Node != "" {
+			ports[links[m.Node].Port] = true
+		}
+	}
+	v.Racks = len(racks)
+
+	for i := range v.Members {
+		m := &v.Members[i]
+		if n := move.StandingOf(s.standings, m.Node); n != nil {
+			m.closing.encryption = n.Internode.GetMode()
+		}
+
+		// An agent finds only the connections to its own port number.
+		knowsEncryptedPeers := m.closing.encryption == "all" || m.Datacenter != "" && m.Rack != ""
+		m.closing.followsOrders = links[m.Node].FollowsOrders && len(ports) == 1 && knowsEncryptedPeers
+		m.setStage(links[m.Node], s.r.generation)
+	}
+	return nil
+}
+
+// rackWidth returns how many nodes of a rack hold different data.
+func (s *viewLoader) rackWidth() (int, error) {
+	placement, err := ring.PlacementOf(s.ctx, s.q, s.r.cluster)
+	if err != nil {
+		return 1, err
+	}
+	if width, _ := maxParallelNodes(s.standings, placement); width == 1 {
+		return 1, nil
+	}
+	return ringWidth(s.ctx, s.q, s.standings)
+}
+
+// setStage counts only a request since the index at which the phase began.
+func (m *Member) setStage(l ring.NodeLinks, phaseBegan uint64) {
+	m.closing.listen = l.Listen
+	if l.Request == nil || m.OldLinks < 0 {
+		return
+	}
+	if l.Request.Generation < phaseBegan && !m.Cycling {
+		m.Links = l.Uncuttable
+		return
+	}
+
+	isAnswered := l.Cycled >= l.Request.Generation
+	m.closing.stage = l.Request.Stage
+	m.closing.isDone = isAnswered && l.Result == "done"
+	m.closing.cannotDial = isAnswered && l.Result == "not-back" && m.OldLinks > 0
+	m.Redialled = m.closing.isDone || l.Request.Stage > ring.Redial
+}
+
+// closeLinks asks the members of a decision to close connections, and records that in the timeline.
+func closeLinks(a *state.Apply, r row, v View, d Decision) error {
+	first, reason := d.Nodes[0], shortName(r.name)
+	if d.Stage == ring.PeerByPeer {
+		if _, err := fleet.RequestLinkCycle(a, first.Node, reason); err != nil {
+			return err
+		}
+		return addEvent(a, r, fmt.Sprintf("%s ends its connections from before the swap, one peer after the other", first.Name))
+	}
+
+	var names []string
+	racks := addressesByRack(v.Members)
+	for _, m := range d.Nodes {
+		if err := fleet.OrderLinkStage(a, m.Node, reason, d.Stage, v.ordersFor(m, d.Stage, racks)); err != nil {
+			return err
+		}
+		names = append(names, m.Name)
+	}
+	return addEvent(a, r, stageTitles[d.Stage]+": "+strings.Join(firstOf(names, 3), ", "))
+}
+
+var stageTitles = map[ring.LinkStage]string{
+	ring.Redial:       "dialling a peer in each data centre under the new CA",
+	ring.WithinRack:   "closing the old connections within each rack",
+	ring.BetweenRacks: "closing the old connections with other racks",
+	ring.Remaining:    "closing all remaining old connections",
 }

@@ -68,6 +68,9 @@ type View struct {
 	// ByRestart is true if an operator has chosen to end them by a rolling restart. MayChooseRestart is true once all
 	// controllers know that choice.
 	ByRestart, MayChooseRestart bool
+	// RackWidth is how many nodes of a rack may redial at once, and Racks counts the racks of all data centres. Both are set only
+	// where closing is planned or due.
+	RackWidth, Racks int
 }
 
 // Member is one member of the ring.
@@ -77,6 +80,7 @@ type Member struct {
 	// Node is the full name. It is empty if CSM does not know the member.
 	Node        string
 	HostID      string
+	Address     string
 	Incarnation uint64
 	// Active is true if the agent's identity is valid and may act.
 	Active  bool
@@ -96,6 +100,9 @@ type Member struct {
 	Links    string
 	// Cycling is true while a request to close them is open.
 	Cycling bool
+	// Redialled is true if its Cassandra has dialled its peers since all leaves were replaced.
+	Redialled bool
+	closing   closingState
 	// Unprovable says why its internode port cannot be proved. It is empty if it can.
 	Unprovable string
 	// Waiting is true if the node has our stores but its Cassandra has never started, so gossip does not list it.

@@ -63,7 +63,7 @@ type Rotation struct {
 	Asides   []Aside         `json:"setAside,omitempty"`
 	Timeline []TimelineEntry `json:"timeline,omitempty"`
 
-	ClosesLinks bool `json:"closesLinks,omitempty" doc:"CSM is closing the old internode connections, which can take days"`
+	ClosesLinks bool `json:"closesLinks,omitempty" doc:"CSM is closing the old internode connections"`
 }
 
 // MemberState is the progress of one member.

@@ -93,6 +93,10 @@ func (m Member) word(r *Reason, byRestart bool) {
 		r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
 		r.Remedy = "CSM closes them, one node at a time. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
 			"`, or restart Cassandra there"
+		if m.closing.followsOrders {
+			r.Remedy = "CSM closes those that must end. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
+				"`, or restart Cassandra there"
+		}
 		if byRestart {
 			r.Remedy = "you chose a rolling restart: in phase reissued, restart Cassandra on one node at a time"
 		}

@@ -113,6 +113,11 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 			m.Stores = markKeepOurs(m.Stores)
 		}
 	}
+	if s.r.phase == phases.Reissued {
+		if err := s.addStages(&v); err != nil {
+			return v, err
+		}
+	}
 	v.Rollout, err = s.loadRollout(waves)
 	return v, err
 }
@@ -154,7 +159,7 @@ func (s *viewLoader) loadMembers() ([]Member, []ring.Doubt, error) {
 	}
 	out := slices.Grow([]Member(nil), len(ring.Members))
 	for _, m := range ring.Members {
-		x := Member{Name: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up,
+		x := Member{Name: m.Address, Address: m.Address, Node: m.Node, HostID: m.HostID, Incarnation: m.Incarnation, Active: m.Active, Up: m.Up,
 			State: m.State, Version: m.Version,
 			Datacenter: m.Datacenter, Rack: m.Rack, Stores: stores[m.Node]}
 		if m.Node != "" {

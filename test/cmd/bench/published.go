@@ -91,6 +91,19 @@ var published = map[string][]row{
 	},
 	"root": {
 		{"Replace the root of 1,000 nodes", "root of 1000 simulated nodes replaced"},
+		{"Links closed in that rotation", "links closed in a routine rotation"},
+	},
+	"emergency": {
+		{"End every old connection in an emergency", "emergency: every old connection ended"},
+	},
+	"ring-cost": {
+		{"Status after one node has changed", "status after one report"},
+		{"Metrics after one node has changed", "metrics after one report"},
+		{"A freeze, until its answer", "a freeze, until its answer"},
+		{"Allocations when one node goes down", "allocations when one node goes down"},
+		{"Raft entries for one restart", "Raft entries for one restart"},
+		{"Raft entries in a minute outside a migration's window", "Raft entries in a minute outside a migration's window"},
+		{"One report with 200 unchanged clients", "a report with unchanged clients"},
 	},
 	"push": {
 		{"First push over SSH to 100 hosts", "push over SSH, until every agent is removed"},

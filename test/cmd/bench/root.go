@@ -3,11 +3,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
@@ -16,13 +19,15 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )
 
-// rootNodes is the size of the ring whose root is replaced. Agents of a ring above smallRing join more slowly.
-const rootNodes, smallRing = 1000, 60
+// rootNodes is the size of the ring whose root is replaced.
+const rootNodes = 1000
 
 // change is the replacement of the root of one cluster.
 type change struct {
 	control *controllers.Plane
 	cluster string
+	// isEmergency relaxes all that can be relaxed.
+	isEmergency bool
 }
 
 func (c change) path() string {
@@ -41,11 +46,12 @@ func (c change) next(ctx context.Context) error {
 // begin starts the rotation without rests between waves.
 func (c change) begin(ctx context.Context) error {
 	var plan rotation.RotationPlan
-	if err := c.control.API.Do(ctx, http.MethodPost, c.path()+":plan", map[string]any{"authority": nextAuthority}, &plan); err != nil {
+	if err := c.control.API.Do(ctx, http.MethodPost, c.path()+":plan", object{"authority": nextAuthority, "emergency": c.isEmergency},
+		&plan); err != nil {
 		return err
 	}
 	return c.control.API.Do(ctx, http.MethodPost, c.path(),
-		map[string]any{"authority": nextAuthority, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
+		map[string]any{"authority": nextAuthority, "emergency": c.isEmergency, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
 }
 
 // now is the one rotation that there is.
@@ -77,55 +83,58 @@ func (c change) retire(ctx context.Context, except ...string) error {
 	})
 }
 
-// root measures how long the root of a large ring takes to be replaced: simulated nodes of three data centres with three racks each, whose
-// reload takes 3 s.
+// A rotationCost is what the replacement of one ring's root took.
+type rotationCost struct {
+	took, closing, processor time.Duration
+	closedLinks              int64
+}
+
+// root compares a routine replacement of the root in a large ring and in a tenth of it.
 func (b *bench) root(ctx context.Context) error {
-	p, release, err := b.plane(ctx, "root", 3)
-	if err != nil {
-		return err
-	}
-	defer release()
-	if err := b.authority(ctx, p); err != nil {
-		return err
-	}
-	e := &crowd{b: b, p: p, agents: rootNodes}
-	if b.agents > 0 {
-		e.agents = b.agents
-	}
-	dir, err := os.MkdirTemp("/dev/shm", "csm-root-")
-	if err != nil {
-		return fmt.Errorf("agents' folders are kept in memory: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	defer e.stop()
-	r := fleetsim.Ring{Cluster: "large", First: 1, Nodes: e.agents, Datacenters: 3, Racks: 3}
-	body := map[string]string{"id": r.Cluster, "authority": authorityID, "cassandraName": r.Cluster, "region": "eu-west"}
-	if err := p.API.Do(ctx, http.MethodPost, filepath.Dir(clusterPath), body, nil); err != nil {
-		return err
-	}
-	s, err := fleetsim.Over(p, dir, 1,
-		fleetsim.Pace{Reload: 3 * time.Second, Ask: 20 * time.Millisecond, Handshake: 20 * time.Millisecond, Boot: time.Second}, r)
-	if err != nil {
-		return err
-	}
-	if s.Ramp = fleetRamp; e.agents > smallRing {
-		s.Ramp = fleetRamp / 2
-	}
-	if err := fleetsim.Lay(ctx, s, fleetsim.TokensOf(p)); err != nil {
-		return err
-	}
-	e.specs = []fleetsim.Spec{s}
-	if err := e.start(ctx, func(a fleetsim.Agent) bool { return a.Open && a.Moves > 0 }); err != nil {
-		return err
-	}
-	began := time.Now()
-	for err := proven(ctx, p, r); err != nil; err = proven(ctx, p, r) { // first proofs go one node after the other
-		if pause(ctx, 5*time.Second) != nil || time.Since(began) > time.Minute+time.Duration(e.agents)*time.Second {
+	large := cmp.Or(b.agents, rootNodes)
+
+	var costs [2]rotationCost
+	for i, nodes := range []int{large / 10, large} {
+		err := b.withRing(ctx, nodes, clientHosts, 3, func(r *largeRing) (err error) {
+			costs[i], err = r.replaceRoot(ctx, false)
 			return err
+		})
+		if err != nil {
+			return fmt.Errorf("%d nodes: %w", nodes, err)
 		}
 	}
-	fmt.Fprintf(os.Stderr, "  first proofs took %s\n", time.Since(began).Round(time.Second))
-	return e.replaced(ctx, change{p, r.Cluster})
+
+	small, took, load := costs[0], costs[1].took, rotationLoad(large)
+	b.add(figure{Name: fmt.Sprintf("root of %d simulated nodes replaced", large), Value: took.Minutes(), Unit: "min",
+		Peer: "a tenth of the nodes", PeerValue: num(small.took.Minutes()),
+		Goal: "< 30 min, <= 12 x", Holds: yes(took < 30*time.Minute && took <= 12*small.took), Load: load})
+	b.addGrowth("controllers' processor time for that", "s", 12, small.processor.Seconds(), costs[1].processor.Seconds(), load)
+	b.addGrowth("links closed in a routine rotation", "links", 10, float64(small.closedLinks), float64(costs[1].closedLinks), load)
+	return nil
+}
+
+// emergency measures how long a large ring needs to end every connection that predates its new leaves.
+func (b *bench) emergency(ctx context.Context) error {
+	nodes := cmp.Or(b.agents, rootNodes)
+	return b.withRing(ctx, nodes, clientHosts, 3, func(r *largeRing) error {
+		cost, err := r.replaceRoot(ctx, true)
+		if err != nil {
+			return err
+		}
+		if all := int64(nodes * (nodes - 1)); cost.closedLinks < all {
+			return fmt.Errorf("closed links: got %d, want at least %d", cost.closedLinks, all)
+		}
+
+		b.add(figure{Name: "emergency: every old connection ended", Value: cost.closing.Minutes(), Unit: "min", Goal: "< 60 min",
+			Holds: yes(cost.closing < time.Hour), Load: rotationLoad(nodes)})
+		b.add(figure{Name: "emergency: root replaced", Value: cost.took.Minutes(), Unit: "min", Load: rotationLoad(nodes)})
+		return nil
+	})
+}
+
+func rotationLoad(nodes int) string {
+	return fmt.Sprintf("%d simulated nodes with %d client hosts, in three data centres with three racks each; a reload takes 3 s, "+
+		"no rest between waves; three controllers", nodes, clientHosts)
 }
 
 // proven asks whether each store of a ring is in use. An agent may not hear the answer to its last report on a busy machine.
@@ -159,46 +168,58 @@ func proven(ctx context.Context, p *controllers.Plane, r fleetsim.Ring) error {
 	return nil
 }
 
-// replaced changes the root and tells how long each phase took.
-func (e *crowd) replaced(ctx context.Context, c change) error {
+// replaceRoot runs a whole rotation, and says how long each phase took.
+func (r *largeRing) replaceRoot(ctx context.Context, isEmergency bool) (cost rotationCost, _ error) {
+	c := change{control: r.p, cluster: r.ring.Cluster, isEmergency: isEmergency}
 	if err := c.next(ctx); err != nil {
-		return err
+		return cost, err
 	}
-	before, err := e.usage()
+
+	before, err := r.usage()
 	if err != nil {
-		return err
+		return cost, err
 	}
 	began := time.Now()
-	if err := controllers.Eventually(ctx, 5*time.Minute, func() error { return c.begin(ctx) }); err != nil {
+	if err := every(ctx, 2*time.Second, 5*time.Minute, func() error { return c.begin(ctx) }); err != nil {
+		return cost, err
+	}
+
+	for _, phase := range []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire} {
+		since := time.Now()
+		if err := every(ctx, 5*time.Second, time.Hour, func() error { return c.hasLeft(ctx, phase) }); err != nil {
+			return cost, err
+		}
+
+		fmt.Fprintf(os.Stderr, "  %s took %s\n", phase, time.Since(since).Round(time.Second))
+		if phase == phases.Reissued {
+			cost.closing = time.Since(since)
+		}
+	}
+
+	after, err1 := r.usage()
+	closed, err2 := r.closedLinks(ctx)
+	cost.took, cost.processor, cost.closedLinks = time.Since(began), after.CPU-before.CPU, closed
+	return cost, errors.Join(err1, err2)
+}
+
+// hasLeft returns nil once the rotation is past a phase. It retires the old root when nothing else is in the way.
+func (c change) hasLeft(ctx context.Context, phase phases.Phase) error {
+	var list struct{ Items []rotation.Rotation }
+	if err := c.control.API.Do(ctx, http.MethodGet, c.path(), nil, &list); err != nil {
 		return err
 	}
-	for was, since := phases.Distribute, time.Now(); was != phases.Done; {
-		if err := pause(ctx, 2*time.Second); err != nil {
-			r, _ := c.now(context.WithoutCancel(ctx))
-			return fmt.Errorf("phase %s: %+v: %w", r.Phase, r.Reasons, err)
-		}
-		r, err := c.now(ctx)
-		if err == nil && r.State == "halted" {
-			return fmt.Errorf("phase %s: %+v", r.Phase, r.Reasons[:min(1, len(r.Reasons))])
-		}
-		if err != nil || r.Phase == was {
-			continue // a controller that is busy answers the next time
-		}
-		fmt.Fprintf(os.Stderr, "  %s took %s\n", was, time.Since(since).Round(time.Second))
-		if was, since = r.Phase, time.Now(); was == phases.Reissued {
-			if err := c.retire(ctx); err != nil {
-				return err
-			}
-		}
+
+	order := []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done}
+	if len(list.Items) == 1 && slices.Index(order, list.Items[0].Phase) > slices.Index(order, phase) {
+		return nil
 	}
-	took := time.Since(began)
-	after, err := e.usage()
-	if err != nil {
-		return err
+	if phase != phases.Reissued || c.isEmergency {
+		return fmt.Errorf("still in phase %s", phase)
 	}
-	load := fmt.Sprintf("%d simulated nodes in three data centres with three racks each, a reload takes 3 s, no rest between waves; three controllers, which used %.0f s of CPU",
-		e.agents, (after.CPU - before.CPU).Seconds())
-	e.b.add(figure{Name: fmt.Sprintf("root of %d simulated nodes replaced", e.agents), Value: took.Minutes(), Unit: "min",
-		Goal: "< 10 min", Holds: yes(took < 10*time.Minute), Load: load})
-	return nil
+
+	r, err := c.now(ctx)
+	if err != nil || len(r.Reasons) > 1 { // the last reason is that a person must retire
+		return errors.Join(err, fmt.Errorf("phase %s: %d reasons", r.Phase, len(r.Reasons)))
+	}
+	return c.retire(ctx)
 }

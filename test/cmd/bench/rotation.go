@@ -49,7 +49,7 @@ func (b *bench) rotation(ctx context.Context) error {
 	if err := s.up(ctx); err != nil {
 		return err
 	}
-	l := &live{bench: b, site: s, change: change{s.Plane, siteCluster}}
+	l := &live{bench: b, site: s, change: change{control: s.Plane, cluster: siteCluster}}
 	if err := l.application(ctx, authorityID, authorityID); err != nil {
 		return err
 	}

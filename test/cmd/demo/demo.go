@@ -28,13 +28,18 @@ type story struct {
 	tell func(ctx context.Context, d *demo) bool
 	// isDrill sizes the load by the machine, and ends a failed run with a verdict in place of the logs.
 	isDrill bool
+	// isEmergency makes the drill's rotation close every old connection.
+	isEmergency bool
 }
 
 // stories by their names for -story.
 var stories = map[string]story{
-	"renewal":  {"from three empty controllers to a proved ring", []string{"dc1", "dc1", "dc1"}, 0, tellRenewal, false},
-	"rotation": {"the root of a living ring is replaced", []string{"dc1", "dc2", "dc1", "dc2", "dc1", "dc2"}, 1, tellRotation, true},
+	"renewal":   {"from three empty controllers to a proved ring", []string{"dc1", "dc1", "dc1"}, 0, tellRenewal, false, false},
+	"rotation":  {"the root of a living ring is replaced", twoDatacenters, 1, tellRotation, true, false},
+	"emergency": {"the root of a living ring is replaced after a leak", twoDatacenters, 1, tellRotation, true, true},
 }
+
+var twoDatacenters = []string{"dc1", "dc2", "dc1", "dc2", "dc1", "dc2"}
 
 // demo is everything that runs, and what was seen of it.
 type demo struct {

@@ -75,7 +75,7 @@ func tellRotation(ctx context.Context, d *demo) bool {
 		{"distribute", "every truststore takes the new root, while the leader of the controllers is killed", r.distribute},
 		{"reissue", "leaves of the new root, while an agent and a node are killed and one more node bootstraps", r.reissue},
 		{"clients", "the applications take certificates of the new root", r.clients},
-		{"links", "connections that live on old certificates are ended", r.cycled},
+		{"links", "each node dials under the new root; an emergency also ends all old connections", r.cycled},
 		{"retire", "the old root is withdrawn, by hand", r.retire},
 		{"end", "no query failed that would not have failed without a rotation", r.end},
 	} {
@@ -103,7 +103,7 @@ func (d *drill) plan(ctx context.Context, _ *demo) (string, error) {
 	// Agents tell of the ring half a minute after it has come up, and again when a busy host was too slow for nodetool.
 	var p rotation.RotationPlan
 	if err := controllers.Eventually(ctx, 4*time.Minute, func() (err error) {
-		p, err = mustJSON[rotation.RotationPlan](ctx, d.demo, "csm", "rotation", "plan", "-c", clusterShort, "--to", nextShort)
+		p, err = mustJSON[rotation.RotationPlan](ctx, d.demo, "csm", d.withTarget("rotation", "plan", "-c", clusterShort)...)
 		if err == nil && len(p.Members) != len(d.ring.Nodes) {
 			err = fmt.Errorf("%d members are known of %d", len(p.Members), len(d.ring.Nodes))
 		}
@@ -113,6 +113,14 @@ func (d *drill) plan(ctx context.Context, _ *demo) (string, error) {
 		return "", err
 	}
 	return fmt.Sprintf("plan %s…: %s, %d members, %d applications would break", brief(p.Hash), p.Kind, len(p.Members), len(p.Clients)), nil
+}
+
+// withTarget adds the new CA to a command. An emergency keeps the waits for clients, which the drill shows too.
+func (d *drill) withTarget(args ...string) []string {
+	if args = append(args, "--to", nextShort); d.isEmergency {
+		args = append(args, "--emergency", "--keep", "canary", "--keep", "seen", "--keep", "by-hand")
+	}
+	return args
 }
 
 // hash asks a command for its plan.
@@ -139,14 +147,14 @@ func (d *drill) wrongOrder(ctx context.Context, _ *demo) (string, error) {
 }
 
 func (d *drill) distribute(ctx context.Context, _ *demo) (string, error) {
-	hash, err := d.hash(ctx, "plan", "--to", nextShort)
+	hash, err := d.hash(ctx, d.withTarget("plan")...)
 	if err != nil {
 		return "", err
 	}
 	d.Began, d.began = time.Now(), d.marks()
 	d.stopWatch = d.watchFailures(ctx)
-	started, err := mustJSON[rotation.Rotation](ctx, d.demo, "csm", "rotation", "start", "-c", clusterShort, "--to",
-		nextShort, "--plan", hash, "--bake", "0s", "--reason", "drill")
+	started, err := mustJSON[rotation.Rotation](ctx, d.demo, "csm",
+		d.withTarget("rotation", "start", "-c", clusterShort, "--plan", hash, "--bake", "0s", "--reason", "drill")...)
 	if err != nil {
 		return "", err
 	}
@@ -299,7 +307,7 @@ func (d *drill) clients(ctx context.Context, _ *demo) (string, error) {
 	return "a retire before was refused: " + cut(o.stderr, 120), nil
 }
 
-// cycled waits until no node holds connections from before the swap: they are ended one peer after the other, without a restart.
+// cycled waits until the connections allow the retire. An emergency must leave no old one, and a routine rotation most.
 func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 	began := time.Now()
 	err := controllers.Eventually(ctx, 8*time.Minute, func() error {
@@ -316,8 +324,28 @@ func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 		}
 		return nil
 	})
-	return fmt.Sprintf("no connection from before the swap is left, and every client has come back, after %.1f s",
-		time.Since(began).Seconds()), err
+	if err != nil {
+		return "", err
+	}
+
+	r, err := d.look(ctx)
+	if err != nil {
+		return "", err
+	}
+	old := 0
+	for _, m := range r.Members {
+		old += m.OldLinks
+	}
+	for _, e := range r.Timeline {
+		if e.Phase == "reissued" {
+			d.screen.note("%s %s", e.Time.Format(time.TimeOnly), e.Message)
+		}
+	}
+
+	if d.isEmergency != (old == 0) {
+		return "", fmt.Errorf("%d ends of old connections are left; emergency: %t", old, d.isEmergency)
+	}
+	return fmt.Sprintf("%d ends of old connections stay, and every client has come back, after %.1f s", old, time.Since(began).Seconds()), nil
 }
 
 func (d *drill) retire(ctx context.Context, _ *demo) (string, error) {

@@ -21,7 +21,7 @@ func main() {
 	bin := flag.String("bin", "build/bin", "folder of csm-controller, csm-agent and csm")
 	dir := flag.String("dir", "build/run", "work folder; it is emptied first")
 	cache := flag.String("cache", "build/cassandra", "folder where Cassandra's jars are kept")
-	name := flag.String("story", "renewal", "what is told: renewal or rotation")
+	name := flag.String("story", "renewal", "what is told: renewal, rotation or emergency")
 	delay := flag.Duration("delay", 0, "delay between the nodes, each way; the programs then run in network namespaces")
 	only := flag.String("only", "", "run only the scenarios whose names contain this (for work on the demonstration itself)")
 	attended := term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stdout.Fd())) && os.Getenv("CI") != "true"
@@ -29,7 +29,7 @@ func main() {
 	flag.Parse()
 	told, known := stories[*name]
 	if !known {
-		fmt.Fprintf(os.Stderr, "there is no story %q: renewal or rotation\n", *name)
+		fmt.Fprintf(os.Stderr, "there is no story %q: renewal, rotation or emergency\n", *name)
 		os.Exit(2)
 	}
 	if *delay > 0 {

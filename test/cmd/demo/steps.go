@@ -243,15 +243,16 @@ func startLoad(ctx context.Context, d *demo) (string, error) {
 		float64(r.Connections)/r.Took.Seconds()), ctx.Err()
 }
 
-// startLoads starts a load for each data centre, which keeps to it when there are several.
+// startLoads starts a load for each data centre, which keeps to it when there are several. So do its replicas, which leaves the
+// links between data centres quiet.
 func (d *demo) startLoads(ctx context.Context, rate int) error {
-	hosts, replication := map[string][]string{}, map[string]int{}
+	hosts := map[string][]string{}
 	for _, n := range d.ring.Nodes {
 		hosts[n.Datacenter] = append(hosts[n.Datacenter], n.Address.String())
-		replication[n.Datacenter]++
 	}
 	d.load, d.loads = nil, map[string]*workload.Load{}
 	for _, dc := range slices.Sorted(maps.Keys(hosts)) {
+		replication := map[string]int{dc: len(hosts[dc])}
 		o := workload.Options{Hosts: hosts[dc], Keyspace: "load_" + dc, Replication: replication, TLS: d.client.config, Rate: rate}
 		if len(hosts) > 1 {
 			o.Datacenter, o.NewSessions = dc, max(1, rate/100)

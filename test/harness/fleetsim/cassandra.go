@@ -12,8 +12,10 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -32,12 +34,13 @@ type ring struct {
 	Ring
 	hosts   map[string]*host // by address
 	vouched *vouched
+	wires   wires
 
 	mu      sync.Mutex
 	waiting int // members without stores: a ring is started when each has its own
 	status  string
-	listed  int // members in status
-	up      int
+	// changes counts the starts and stops of members. status describes the ring after listed of them.
+	listed, changes int
 }
 
 // host is one Cassandra as far as its agent can tell: it reads its files when it starts and when it is told to, serves what it
@@ -46,6 +49,8 @@ type host struct {
 	spec   Spec
 	ring   *ring
 	number int
+	// closed counts the links that its agent has closed, and restarts the calls of its hook.
+	closed, restarts atomic.Int64
 
 	mu      sync.Mutex
 	random  *rand.Rand
@@ -54,6 +59,8 @@ type host struct {
 	stored  bool      // its stores were there once
 	boots   time.Time // when it will be up; zero before its ring starts
 	up      bool
+	started time.Time
+	starts  int
 	served  [32]byte
 	chain   []*x509.Certificate
 	trusted []*x509.Certificate
@@ -101,6 +108,9 @@ func (h *host) read() (*cassandra.Instance, []cassandra.Finding, error) {
 	if err == nil {
 		i.Process.Version = version
 		h.mu.Lock()
+		if h.spec.Lifelike && h.up {
+			i.Process.ID, i.Process.Started = strconv.Itoa(h.starts), h.started
+		}
 		h.inst, h.files = i, files
 		h.mu.Unlock()
 	}
@@ -121,11 +131,17 @@ func stampFiles(dir string, names ...string) string {
 
 // detect reports whether Cassandra is up. It starts when every member of its ring has its stores.
 func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
+	if h.spec.Lifelike && there(filepath.Join(h.spec.folder(h.ring.Ring, h.number), stopFile)) {
+		h.stop()
+		return cassandra.Presence{CQLExpected: true}
+	}
+	needsNoStores := h.spec.Lifelike && h.spec.Mode == "observe"
+
 	h.mu.Lock()
 	up, stored, inst, boots := h.up, h.stored, h.inst, h.boots
 	h.mu.Unlock()
 	if !up && inst != nil {
-		if !stored && there(inst.Stores[0].KeystorePath) {
+		if !stored && (needsNoStores || there(inst.Stores[0].KeystorePath)) {
 			h.mu.Lock()
 			h.stored = true
 			h.mu.Unlock()
@@ -137,9 +153,11 @@ func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 			h.boots = boots
 			h.mu.Unlock()
 		}
-		if !boots.IsZero() && !time.Now().Before(boots) && h.load() == nil {
-			up = true
-			h.ring.started()
+		if !boots.IsZero() && !time.Now().Before(boots) && (needsNoStores || h.load() == nil) {
+			h.mu.Lock()
+			up, h.up, h.started, h.starts, h.files = true, true, time.Now(), h.starts+1, ""
+			h.mu.Unlock()
+			h.ring.changed()
 		}
 	}
 	return cassandra.Presence{Internode: up, CQL: up, CQLExpected: true}
@@ -197,9 +215,10 @@ func (h *host) Netstats(ctx context.Context) (string, error) {
 	return "Mode: NORMAL\nNot sending any streams.\n", h.take(ctx, h.spec.Pace.Ask)
 }
 
-// survey is what is read over CQL: three replicas of all, each in a rack of its own, nothing under way and no client.
+// survey is what is read over CQL: three replicas of all, each in a rack of its own, nothing under way, and the clients.
 func (h *host) survey(ctx context.Context, f *agentv1.HealthFacts, c *agentv1.ClientFacts) error {
 	f.Source, f.Placement = "cql", &agentv1.Placement{Replicas: 3}
+	c.Seen, c.Encrypted = h.clients(), uint32(2*h.spec.Clients)
 	h.mu.Lock()
 	c.LeafSha256 = bytes.Clone(h.served[:])
 	h.mu.Unlock()
@@ -248,7 +267,7 @@ func (h *host) ask(q probe.Request) probe.Result {
 	return r
 }
 
-// arrived counts a member that has its stores; started one that is up.
+// arrived counts a member that has its stores; changed one that starts or stops.
 func (r *ring) arrived() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -261,17 +280,17 @@ func (r *ring) complete() bool {
 	return r.waiting <= 0
 }
 
-func (r *ring) started() {
+func (r *ring) changed() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.up++
+	r.changes++
 }
 
 // list is what nodetool status prints. Members of a ring that starts are in it from the first on.
 func (r *ring) list() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.listed == r.up && r.status != "" {
+	if r.listed == r.changes && r.status != "" {
 		return r.status
 	}
 	var b strings.Builder
@@ -286,7 +305,7 @@ func (r *ring) list() string {
 		fmt.Fprintf(&b, "%sN  %s  104.5 KiB  16  ?  00000000-0000-4000-8000-%012x  %s\n",
 			map[bool]string{true: "U", false: "D"}[up], Address(n), n, rack)
 	}
-	r.status, r.listed = b.String(), r.up
+	r.status, r.listed = b.String(), r.changes
 	return r.status
 }
 

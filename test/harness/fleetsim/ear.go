@@ -29,6 +29,10 @@ type Agent struct {
 	Failed int `json:"failed"`
 	// Said is the last failure.
 	Said string `json:"said,omitempty"`
+	// Running is true while its Cassandra is up. Restarts counts the calls of its hook, and ClosedLinks the links that it has closed.
+	Running     bool  `json:"running"`
+	Restarts    int   `json:"restarts"`
+	ClosedLinks int64 `json:"closedLinks"`
 }
 
 // ear hears what an agent does.

@@ -36,6 +36,11 @@ type Spec struct {
 	Faults Faults `json:"faults"`
 	// Mode of the agents, as in agent.yaml; empty is manage. One that observes joins, has its stream and its target, and installs nothing.
 	Mode string `json:"mode,omitempty"`
+	// Lifelike gives each node a process that can restart, internode links, logins, and attempts on its protections. Its Cassandra also
+	// runs in mode observe.
+	Lifelike bool `json:"lifelike,omitempty"`
+	// Clients is how many client hosts are connected to each node.
+	Clients int `json:"clients,omitempty"`
 }
 
 // Ring is a cluster of Cassandra. Nodes are numbered from First through the whole fleet: the number is name and address.
@@ -111,6 +116,11 @@ func Lay(ctx context.Context, s Spec, tokens Tokens) error {
 		ring   Ring
 		number int
 	}
+	if s.Lifelike {
+		if err := s.layHook(); err != nil {
+			return err
+		}
+	}
 	work := make(chan host)
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -147,6 +157,9 @@ func (s Spec) lay(ctx context.Context, r Ring, number int, tokens Tokens) error 
 	yaml := fmt.Sprintf("cluster_name: %s\nendpoint_snitch: GossipingPropertyFileSnitch\nlisten_address: %s\nrpc_address: %[2]s\n"+
 		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, %[3]s}\nclient_encryption_options: {enabled: true, %[3]s}\n",
 		r.Cluster, Address(number), section)
+	if s.Lifelike {
+		yaml += securedAccess
+	}
 	dc, rack := r.place(number)
 	return errors.Join(os.MkdirAll(filepath.Join(dir, "tls"), 0o700),
 		os.WriteFile(filepath.Join(dir, "cassandra.yaml"), []byte(yaml), 0o600),

@@ -42,6 +42,9 @@ func New(s Spec) *Sim {
 	v := newVouched()
 	for _, r := range s.Rings {
 		ring := &ring{Ring: r, hosts: map[string]*host{}, vouched: v, waiting: r.Nodes}
+		if s.Lifelike {
+			ring.wires.all = make([]link, r.Nodes*r.Nodes)
+		}
 		for k := range r.Nodes {
 			h := newHost(s, ring, r.First+k)
 			ring.hosts[Address(h.number).String()] = h
@@ -94,7 +97,7 @@ func (s *Sim) run(ctx context.Context, a *agent) error {
 	conf := s.spec.config(a.ring.Ring, a.number)
 	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(s.spec.source(a.number), 0)),
 		Timeout: 20 * time.Second, KeepAlive: -1}
-	n, err := node.Open(node.Options{Config: conf, Instance: conf.Cassandra[0], Reloader: a.host, Clock: clockwork.NewRealClock(),
+	o := node.Options{Config: conf, Instance: conf.Cassandra[0], Reloader: a.host, Clock: clockwork.NewRealClock(),
 		Logger:  slog.New(&listening{ear: a.ear, to: s.Log.WithAttrs([]slog.Attr{slog.String("node", Name(a.number))})}),
 		Install: install.Options{Probe: a.probe}, Read: a.read, Probe: a.probe, Detect: a.detect, Links: noLinks{}, Survey: a.survey,
 		Machine:   func() (m [32]byte) { binary.BigEndian.PutUint64(m[:], uint64(a.number)); return m },
@@ -102,7 +105,13 @@ func (s *Sim) run(ctx context.Context, a *agent) error {
 		Dialer: func(ctx context.Context, address string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		},
-		Notify: func(_ string, did decide.Action, err error) { a.ear.did(did, err) }})
+		Notify: func(_ string, did decide.Action, err error) { a.ear.did(did, err) }}
+	if s.spec.Lifelike {
+		if err := (lifelike{a.host}).equip(&o); err != nil {
+			return err
+		}
+	}
+	n, err := node.Open(o)
 	if err != nil {
 		return err
 	}
@@ -115,6 +124,7 @@ func (s *Sim) tell(w http.ResponseWriter, _ *http.Request) {
 	all := make([]Agent, len(s.agents))
 	for i, a := range s.agents {
 		all[i] = a.ear.now()
+		all[i].Running, all[i].Restarts, all[i].ClosedLinks = a.isUp(), int(a.restarts.Load()), a.closed.Load()
 	}
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(all)

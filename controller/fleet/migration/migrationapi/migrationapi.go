@@ -42,12 +42,10 @@ var migrationHalted = health.Define(health.Kind{Type: "migration-halted", Scope:
 	Doc: "A migration to TLS has halted."})
 
 func conditions(ctx context.Context, m migration.Migrations) (out []health.Condition, err error) {
-	live, err := m.Live(ctx)
-	for _, x := range live {
-		if x.State == migration.Halted {
-			out = append(out, migrationHalted.On(x.Cluster, "the migration has halted: %s", x.Note).From(x.StateTime).
-				Fix("see {}", "csm migration status"))
-		}
+	halted, err := m.Halted(ctx)
+	for _, x := range halted {
+		out = append(out, migrationHalted.On(x.Cluster, "the migration has halted: %s", x.Note).From(x.StateTime).
+			Fix("see {}", "csm migration status"))
 	}
 	return out, err
 }

@@ -3,17 +3,14 @@ package protectionapi
 
 import (
 	"context"
-	"fmt"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/internal/listener"
 )
 
@@ -24,53 +21,23 @@ var permissions = rest.Permissions{
 }
 
 type service struct {
-	env feature.Env
-	// judged holds the conditions of each cluster, which need the reports of all its nodes.
-	judged *watched.Cache[health.Condition]
+	env   feature.Env
+	fleet *fleet.Fleet
 }
 
-const clustersWithNodes = `SELECT name FROM clusters c WHERE EXISTS (SELECT 1 FROM nodes WHERE cluster = c.name) ORDER BY name`
-
 // Feature returns the routes, conditions and metrics of protections.
-func Feature(env feature.Env) feature.Feature {
-	s := service{env, &watched.Cache[health.Condition]{Store: env.Store}}
+func Feature(env feature.Env, f *fleet.Fleet) feature.Feature {
+	s := service{env, f}
 	return feature.Feature{Permissions: permissions, Events: protection.Events, Routes: s.routes, Conditions: s.conditions,
 		Metrics: []feature.Metrics{{Descs: []*prometheus.Desc{lost, tested, ports}, Collect: s.collect}}}
 }
 
-func (s service) clusters(ctx context.Context) ([]protection.Cluster, error) {
-	return state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (all []protection.Cluster, err error) {
-		names, err := state.Collect(ctx, q, state.Text, clustersWithNodes)
-		if err != nil {
-			return nil, fmt.Errorf("list clusters: %w", err)
-		}
-
-		for _, name := range names {
-			c, err := protection.ReadCluster(ctx, q, name, s.env.Clock.Now())
-			if err != nil {
-				return nil, err
-			}
-			if len(c.Required()) > 0 {
-				all = append(all, c)
-			}
-		}
-		return all, nil
-	})
-}
-
-func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
-	names, err := state.Select(ctx, s.env.Store, state.Text, clustersWithNodes)
-	if err != nil {
-		return nil, fmt.Errorf("list clusters: %w", err)
+func (s service) conditions(ctx context.Context) (out []health.Condition, _ error) {
+	all, err := s.fleet.Protections(ctx)
+	for _, c := range all {
+		out = append(out, c.Conditions()...)
 	}
-
-	now := s.env.Clock.Now()
-	return s.judged.Collect(names, now, func(name string) ([]health.Condition, time.Time, error) {
-		c, err := state.Read(ctx, s.env.Store, func(ctx context.Context, q state.Querier) (protection.Cluster, error) {
-			return protection.ReadCluster(ctx, q, name, now)
-		})
-		return c.Conditions(), now.Add(10 * time.Minute), err
-	})
+	return out, err
 }
 
 var (
@@ -101,8 +68,12 @@ func collectPorts(to chan<- prometheus.Metric, c protection.Cluster) {
 }
 
 func (s service) collect(ctx context.Context, to chan<- prometheus.Metric) error {
-	all, err := s.clusters(ctx)
+	all, err := s.fleet.Protections(ctx)
 	for _, c := range all {
+		if len(c.Required()) == 0 {
+			continue
+		}
+
 		collectPorts(to, c)
 		for _, p := range c.Protections() {
 			switch {

@@ -74,7 +74,7 @@ func (s *api) systemVerb(id, verb, summary string, do func(ctx context.Context, 
 			if err := rest.Effect(do(ctx, in.Body)); err != nil {
 				return nil, err
 			}
-			st, err := s.status(ctx)
+			st, err := s.status(fleet.AfterFreeze(ctx))
 			return &rest.Body[Status]{Body: st}, err
 		})
 }

@@ -2631,7 +2631,8 @@ type NodeLinks struct {
 	Cycled     int64        `json:"cycled,omitzero"` // generation of the newest finished request
 	Detail     string       `json:"detail,omitzero"`
 	Old        int64        `json:"old"`                 // how many there are, in both directions
-	Peers      []string     `json:"peers,omitzero"`      // addresses at the other end
+	PeerCount  int64        `json:"peerCount,omitzero"`  // how many peers there are, if the list is not complete
+	Peers      []string     `json:"peers,omitzero"`      // addresses at the other end; a current agent lists the first 32
 	RecordTime time.Time    `json:"recordTime,omitzero"` // end of the newest reload at which they were noted, by the node's clock
 	Result     string       `json:"result,omitzero"`     // how it ended; done: none was left
 	SinceTime  time.Time    `json:"sinceTime,omitzero"`  // end of the reload that the oldest has outlived, by the node's clock
@@ -3639,7 +3640,7 @@ type Rotated struct {
 type Rotation struct {
 	AuthorityAfter  string            `json:"authorityAfter"`
 	AuthorityBefore string            `json:"authorityBefore"`
-	ClosesLinks     bool              `json:"closesLinks,omitzero"` // CSM is closing the old internode connections, which can take days
+	ClosesLinks     bool              `json:"closesLinks,omitzero"` // CSM is closing the old internode connections
 	Cluster         string            `json:"cluster"`
 	CreateTime      time.Time         `json:"createTime"`
 	Creator         string            `json:"creator"`

@@ -1,0 +1,108 @@
+package migration_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// restartingRing is large enough to have witnesses. Its first node has restarted.
+func restartingRing(t *testing.T, prepare func(*ring)) *ring {
+	r := newRing(t, 14, plaintext)
+	r.spec.Goal = migration.Restart
+	prepare(r)
+
+	r.start()
+	r.untilRestarts(1)
+	return r
+}
+
+func (r *ring) untilRestarts(count int) {
+	r.t.Helper()
+	for range 60 {
+		if len(r.restarts) >= count {
+			return
+		}
+		r.turn()
+	}
+	r.t.Fatalf("got the restarts %v, want %d: %+v", r.restarts, count, r.status().Awaits)
+}
+
+// askedSince returns the nodes that have answered a later request than look.
+func (r *ring) askedSince(look uint64) (names []string) {
+	for _, n := range r.nodes {
+		if n.look > look {
+			names = append(names, n.name)
+		}
+	}
+	return names
+}
+
+func (r *ring) newestLook() (look uint64) {
+	for _, n := range r.nodes {
+		look = max(look, n.look)
+	}
+	return look
+}
+
+func TestARestartAsksAFewWitnessesAndTheAgentsThatCannotWatch(t *testing.T) {
+	t.Parallel()
+	r := restartingRing(t, func(r *ring) { r.nodes[8].cannotWatch = true })
+	look := r.newestLook()
+
+	r.untilRestarts(2)
+	asked := r.askedSince(look)
+	for _, want := range append([]string{"n9"}, r.restarts...) {
+		if !slices.Contains(asked, want) {
+			t.Errorf("got the witnesses %v, want %s among them", asked, want)
+		}
+	}
+	if got, limit := len(asked), 7; got > limit {
+		t.Errorf("got %d witnesses, want at most %d", got, limit)
+	}
+}
+
+func TestARepairThatAnUnaskedNodeReportsHoldsTheNextRestart(t *testing.T) {
+	t.Parallel()
+	r := restartingRing(t, func(*ring) {})
+	first := r.restarts[0]
+
+	busy := r.nodes[8]
+	busy.works = []*agentv1.Work{{Kind: "repair"}}
+	busy.Instance.Health.Works = busy.works
+	r.stuckAt("repair", first)
+
+	busy.works = nil // its agent says so when it is asked again
+	r.untilRestarts(1)
+}
+
+func TestAMigrationOutsideItsWindowWritesNothing(t *testing.T) {
+	t.Parallel()
+	r := newRing(t, 3, plaintext)
+	opens := r.Clock.Now().UTC().Add(2 * time.Hour)
+	r.spec.Goal, r.spec.Windows = migration.Restart, []string{opens.Format("15:04") + "-" + opens.Add(time.Hour).Format("15:04")}
+	r.start()
+	r.stuckAt("outside of its windows", "")
+
+	revision := func() uint64 {
+		n, err := state.Read(t.Context(), r.Store, state.Revision)
+		r.must(err)
+		return n
+	}
+	before := revision()
+	for range 12 {
+		r.w.Log.Clock.Advance(5 * time.Minute)
+		r.must(r.Watch(t.Context()))
+	}
+	if got := revision(); got != before {
+		t.Errorf("entries in an hour: got %d, want 0", got-before)
+	}
+
+	r.w.Log.Clock.Advance(time.Hour)
+	r.until(migration.Done)
+	r.restarted("n1 n2 n3")
+}

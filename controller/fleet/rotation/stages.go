@@ -1,0 +1,214 @@
+package rotation
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+// This file decides which members close which connections. It is pure, and README.md argues the stages.
+
+const (
+	// maxPairwiseRing is the largest ring that closes all its connections pair by pair within half an hour.
+	maxPairwiseRing = 40
+	// maxSweptRacks is the most racks that are swept against each other within half an hour.
+	maxSweptRacks = 24
+)
+
+// closingState is how far a member has come with its connections.
+type closingState struct {
+	followsOrders bool
+	// encryption is internode_encryption. listen may differ from the address in gossip.
+	encryption string
+	listen     netip.Addr
+
+	// stage is that of the newest request in this phase.
+	stage              ring.LinkStage
+	isDone, cannotDial bool
+}
+
+// A rack is named with its data centre.
+type rack string
+
+func (m Member) rack() rack { return rack(m.Datacenter + "/" + m.Rack) }
+
+// sweepsByRack reports whether an emergency closes connections so that no query loses two replicas.
+func (v View) sweepsByRack() bool {
+	return v.RackWidth > 1 && (v.Racks <= maxSweptRacks || !v.relaxes(relaxWidth))
+}
+
+// sweepsAtOnce reports whether an emergency gives that up, because no safe way is fast enough.
+func (v View) sweepsAtOnce() bool {
+	return !v.sweepsByRack() && v.relaxes(relaxWidth) && len(v.Members) > maxPairwiseRing
+}
+
+// closesPairwise reports whether a member closes all its connections, one peer at a time.
+func (v View) closesPairwise(m Member) bool {
+	sweeps := v.sweepsByRack() || v.sweepsAtOnce()
+	return !m.closing.followsOrders || v.Emergency && !sweeps
+}
+
+// dueStage returns the next stage of a member that has no open request.
+func (v View) dueStage(m Member) (_ ring.LinkStage, isDue bool) {
+	canClose := m.Links == "" && m.Active && m.Up
+	switch {
+	case m.OldLinks <= 0 || !canClose:
+		return 0, false
+	case v.closesPairwise(m):
+		return ring.PeerByPeer, true
+	case !m.Redialled:
+		return ring.Redial, true
+	case !v.Emergency:
+		return 0, false
+	case v.sweepsAtOnce():
+		return ring.Remaining, true
+	case !m.closing.isDone:
+		return m.closing.stage, true
+	}
+	return min(max(m.closing.stage+1, ring.WithinRack), ring.Remaining), true
+}
+
+// nextToClose returns the members to ask now. A stage begins when the previous one has ended on all members.
+func nextToClose(v View) (ring.LinkStage, []Member) {
+	var open []Member
+	due := map[ring.LinkStage][]Member{}
+	for _, m := range v.Members {
+		stage, isDue := v.dueStage(m)
+		switch {
+		case m.closing.cannotDial && m.isGated(): // each further cut might cost it another peer
+			return 0, nil
+		case m.Cycling:
+			open = append(open, m)
+		case isDue:
+			due[stage] = append(due[stage], m)
+		}
+	}
+
+	// A sweep does not wait for streams, and would fail a bootstrap that the retire must wait for anyway.
+	isUnsettled := func(m Member) bool { return m.isGated() && m.State != "normal" }
+	switch {
+	case len(due[ring.Redial]) > 0:
+		return ring.Redial, v.nextToRedial(due[ring.Redial], open)
+	case len(open) > 0:
+		return 0, nil
+	case len(due) == 1 && len(due[ring.PeerByPeer]) > 0:
+		return ring.PeerByPeer, due[ring.PeerByPeer][:1]
+	case slices.ContainsFunc(v.Members, isUnsettled):
+		return 0, nil
+	case len(due[ring.WithinRack]) > 0:
+		return ring.WithinRack, due[ring.WithinRack]
+	case len(due[ring.BetweenRacks]) > 0:
+		return ring.BetweenRacks, inRackOf(due[ring.BetweenRacks][0], due[ring.BetweenRacks])
+	}
+	return ring.Remaining, due[ring.Remaining]
+}
+
+// nextToRedial lets members of one rack redial together, but never more than have done it.
+func (v View) nextToRedial(due, open []Member) []Member {
+	redialled := 0
+	for _, m := range v.Members {
+		if m.Redialled {
+			redialled++
+		}
+	}
+
+	width := min(v.redialWidth(), max(redialled, 1))
+	isOtherStage := func(m Member) bool { return m.closing.stage != ring.Redial }
+	if 2*len(open) > width || slices.ContainsFunc(open, isOtherStage) {
+		return nil
+	}
+
+	due = inRackOf(slices.Concat(open, due[:1])[0], due)
+	return due[:min(len(due), width-len(open))]
+}
+
+func (v View) redialWidth() int {
+	if v.sweepsAtOnce() {
+		return max(v.RackWidth, wideLeaf)
+	}
+	return max(v.RackWidth, 1)
+}
+
+func inRackOf(one Member, all []Member) []Member {
+	return slices.DeleteFunc(slices.Clone(all), func(m Member) bool { return m.rack() != one.rack() })
+}
+
+// ordersFor returns what an agent is told for a stage.
+func (v View) ordersFor(m Member, stage ring.LinkStage, racks map[rack][][]byte) *agentv1.LinkOrders {
+	o := &agentv1.LinkOrders{Method: agentv1.LinkMethod_LINK_METHOD_SWEEP, Urgent: v.Emergency}
+	add := func(addresses [][]byte) { o.Groups = append(o.Groups, &agentv1.PeerGroup{Addresses: addresses}) }
+
+	switch stage {
+	case ring.Redial:
+		o.Method = agentv1.LinkMethod_LINK_METHOD_REDIAL
+		for _, peer := range v.peersToRedial(m) {
+			add(peer.addresses())
+		}
+	case ring.WithinRack:
+		add(racks[m.rack()])
+	case ring.BetweenRacks:
+		for _, name := range slices.Sorted(maps.Keys(racks)) {
+			if name != m.rack() {
+				add(racks[name])
+			}
+		}
+	}
+	return o
+}
+
+// peersToRedial returns one peer of each data centre to which m has an encrypted link. It prefers other racks, because the members
+// of its own redial at the same time.
+func (v View) peersToRedial(m Member) (peers []Member) {
+	byDatacenter := map[string][]Member{}
+	for _, p := range v.Members {
+		isServing := p.Up && p.State == "normal" && p.Address != ""
+		if isServing && p.Node != m.Node && m.encryptsTo(p) {
+			byDatacenter[p.Datacenter] = append(byDatacenter[p.Datacenter], p)
+		}
+	}
+
+	position := slices.IndexFunc(v.Members, func(p Member) bool { return p.Node == m.Node })
+	for _, name := range slices.Sorted(maps.Keys(byDatacenter)) {
+		all := byDatacenter[name]
+		if others := slices.DeleteFunc(slices.Clone(all), func(p Member) bool { return p.rack() == m.rack() }); len(others) > 0 {
+			all = others
+		}
+		peers = append(peers, all[position%len(all)])
+	}
+	return peers
+}
+
+func (m Member) encryptsTo(peer Member) bool {
+	switch m.closing.encryption {
+	case "none":
+		return false
+	case "dc":
+		return peer.Datacenter != m.Datacenter
+	case "rack":
+		return peer.rack() != m.rack()
+	}
+	return true
+}
+
+// addresses returns the address in gossip first. With prefer_local, peers dial the listen address instead.
+func (m Member) addresses() (all [][]byte) {
+	gossip, err := netip.ParseAddr(m.Address)
+	if err == nil {
+		all = append(all, gossip.AsSlice())
+	}
+	if listen := m.closing.listen; listen.IsValid() && !listen.IsUnspecified() && listen != gossip {
+		all = append(all, listen.AsSlice())
+	}
+	return all
+}
+
+func addressesByRack(members []Member) map[rack][][]byte {
+	racks := map[rack][][]byte{}
+	for _, m := range members {
+		racks[m.rack()] = append(racks[m.rack()], m.addresses()...)
+	}
+	return racks
+}

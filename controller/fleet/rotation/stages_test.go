@@ -1,0 +1,160 @@
+package rotation
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+)
+
+// stagedRing has two data centres with three racks each, and old connections on every member.
+func stagedRing(nodes int) View {
+	v := View{Phase: phases.Reissued, RackWidth: wideLeaf, Racks: 6}
+	for i := range nodes {
+		name := fmt.Sprint("n", i)
+		v.Members = append(v.Members, Member{Name: name, Node: name, Address: fmt.Sprintf("10.0.%d.%d", i/250, i%250+1), Active: true, Up: true,
+			State: "normal", Datacenter: fmt.Sprint("dc", i%2), Rack: fmt.Sprint("r", i/2%3), OldLinks: 2 * (nodes - 1),
+			closing: closingState{followsOrders: true, encryption: "all"}})
+	}
+	return v
+}
+
+func asEmergency(v View) View {
+	v.Emergency, v.Relaxed = true, relaxable
+	return v
+}
+
+// closeAll answers each request at once, and calls see for it. No member's connections end before the last stage.
+func closeAll(t *testing.T, v View, see func(ring.LinkStage, []Member)) View {
+	t.Helper()
+	for range 10 * len(v.Members) {
+		stage, asked := nextToClose(v)
+		if len(asked) == 0 {
+			return v
+		}
+		see(stage, asked)
+
+		for i := range v.Members {
+			if m := &v.Members[i]; slices.ContainsFunc(asked, func(a Member) bool { return a.Node == m.Node }) {
+				m.Redialled, m.closing.stage, m.closing.isDone = true, stage, true
+				if stage == ring.Remaining || stage == ring.PeerByPeer {
+					m.OldLinks = 0
+				}
+			}
+		}
+	}
+	t.Fatal("the requests do not end")
+	return v
+}
+
+func linkReasons(v View) []Reason { return eachMember(linksGate)(v, "") }
+
+func TestARoutineRotationRedialsOnePeerInEachDatacenter(t *testing.T) {
+	const nodes = 120
+	v, redialled, peers := stagedRing(nodes), 0, 0
+	if got := len(linkReasons(v)); got != nodes {
+		t.Fatalf("members that hold the retire at first: got %d, want %d", got, nodes)
+	}
+
+	v = closeAll(t, v, func(stage ring.LinkStage, asked []Member) {
+		if limit := min(wideLeaf, max(redialled, 1)); stage != ring.Redial || len(inRackOf(asked[0], asked)) > limit {
+			t.Fatalf("got stage %d for %d members, want a redial of at most %d", stage, len(asked), limit)
+		}
+		redialled += len(inRackOf(asked[0], asked))
+
+		for _, m := range asked {
+			all := v.peersToRedial(m)
+			if peers += len(all); len(inRackOf(m, all)) > 0 || all[0].Datacenter == all[1].Datacenter {
+				t.Errorf("%s in %s: got peers in %s and %s, want another rack of each data centre", m.Name, m.rack(), all[0].rack(), all[1].rack())
+			}
+		}
+	})
+
+	if redialled != nodes || peers != 2*nodes {
+		t.Errorf("got %d members that redial %d peers, rack by rack; want %d and %d", redialled, peers, nodes, 2*nodes)
+	}
+	if got := linkReasons(v); len(got) > 0 {
+		t.Errorf("after the redials: got %v, want an open gate", got[0])
+	}
+	if got := len(linkReasons(asEmergency(v))); got != nodes {
+		t.Errorf("members that would hold an emergency: got %d, want %d", got, nodes)
+	}
+}
+
+func TestARedialUsesOnlyEncryptedLinksToPeersThatAreUp(t *testing.T) {
+	v := stagedRing(6)
+	m := v.Members[0]
+	m.closing.encryption = "dc"
+	v.Members[1].Up, v.Members[3].State = false, "joining"
+	v.Members[5].closing.listen = netip.MustParseAddr("192.168.0.6")
+
+	got := v.ordersFor(m, ring.Redial, nil).Groups
+	want := [][]byte{{10, 0, 0, 6}, {192, 168, 0, 6}}
+	if len(got) != 1 || !slices.EqualFunc(got[0].Addresses, want, slices.Equal) {
+		t.Errorf("got %v, want only the addresses %v", got, want)
+	}
+}
+
+func TestAnEmergencyChoosesTheSafestOrderThatEndsWithinAnHour(t *testing.T) {
+	byRack := []ring.LinkStage{ring.Redial, ring.WithinRack, ring.BetweenRacks, ring.Remaining}
+	atOnce, pairwise := []ring.LinkStage{ring.Redial, ring.Remaining}, []ring.LinkStage{ring.PeerByPeer}
+
+	for name, c := range map[string]struct {
+		nodes  int
+		change func(*View)
+		want   []ring.LinkStage
+	}{
+		"each rack holds one replica":  {120, func(*View) {}, byRack},
+		"one agent is older":           {120, func(v *View) { v.Members[0].closing.followsOrders = false }, append(byRack, ring.PeerByPeer)},
+		"a small ring without racks":   {maxPairwiseRing, func(v *View) { v.RackWidth = 1 }, pairwise},
+		"a large ring without racks":   {120, func(v *View) { v.RackWidth = 1 }, atOnce},
+		"the operator keeps the width": {120, func(v *View) { v.RackWidth, v.Relaxed = 1, nil }, pairwise},
+		"very many racks":              {120, func(v *View) { v.Racks = maxSweptRacks + 1 }, atOnce},
+	} {
+		v := asEmergency(stagedRing(c.nodes))
+		c.change(&v)
+
+		var got []ring.LinkStage
+		v = closeAll(t, v, func(stage ring.LinkStage, asked []Member) {
+			got = append(got, stage)
+			if stage == ring.BetweenRacks && len(inRackOf(asked[0], asked)) != len(asked) {
+				t.Errorf("%s: several racks close their links with other racks at once", name)
+			}
+		})
+
+		if got = slices.Compact(got); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the stages %v, want %v", name, got, c.want)
+		}
+		if reasons := linkReasons(v); len(reasons) > 0 {
+			t.Errorf("%s: got %v, want an open gate", name, reasons[0])
+		}
+	}
+}
+
+func TestNoFurtherLinkIsClosedWhileThatIsUnsafe(t *testing.T) {
+	redialled := func(v *View) {
+		for i := range v.Members {
+			v.Members[i].Redialled, v.Members[i].closing.stage, v.Members[i].closing.isDone = true, ring.Redial, true
+		}
+	}
+
+	for name, change := range map[string]func(*View){
+		"the first redial runs":   func(v *View) { v.Members[3].Cycling, v.Members[3].closing.stage = true, ring.Redial },
+		"a member cannot dial":    func(v *View) { v.Members[3].closing.cannotDial, v.Members[3].Links = true, "no answer" },
+		"the last redial runs":    func(v *View) { redialled(v); v.Members[3].Cycling = true },
+		"a member joins the ring": func(v *View) { redialled(v); v.Members[3].State = "joining" },
+		"an operator's own request": func(v *View) {
+			redialled(v)
+			v.Members[2].Redialled, v.Members[3].Cycling, v.Members[3].closing.stage = false, true, 0
+		},
+	} {
+		v := asEmergency(stagedRing(12))
+		change(&v)
+		if stage, asked := nextToClose(v); len(asked) > 0 {
+			t.Errorf("%s: got stage %d for %d members, want no request", name, stage, len(asked))
+		}
+	}
+}
