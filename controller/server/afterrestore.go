@@ -30,6 +30,7 @@ var afterRestore = map[string]restorePolicy{
 	"fleet":       {refused: "cycleNodeLinks"},
 	"migration":   {waits: "migrations", refused: "startMigration secureMigration setMigrationLogins resumeMigration backMigration"},
 	"outbox":      {waits: "deletions in the ledger's keyspace"},
+	"peers":       {waits: "new peer CAs"},
 	"push":        {waits: "pushes that no renewal needs"},
 	"refresh":     {waits: "self-renewals of applications", refused: "issueSelfRenewal"},
 	"rollout":     {waits: "rollouts", refused: "startRollout resumeRollout rollbackRollout"},

@@ -27,7 +27,7 @@ func (s *Server) ClaimMove(ctx context.Context, r *agentv1.ClaimMoveRequest) (*a
 		return nil, fault.New(fault.Refused, "not-your-node", "the claim is for incarnation %d, the caller is %d",
 			r.Incarnation, c.Incarnation)
 	}
-	anchors, err := peers.Anchors(ctx, s.Store, c.Cluster, r.Store, s.Clock.Now())
+	anchors, err := peers.AnchorsForClaim(ctx, s.Store, c.Cluster, r, s.Clock.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -127,10 +127,13 @@ func (s *Server) IssueProbe(ctx context.Context, r *agentv1.IssueProbeRequest) (
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.Issuer.Issue(ctx,
-		issuance.Request{RequestID: t.Task, Actor: c.id.String(), Tenant: resource.Segment(t.Prober, "tenants"), Authority: t.Authority,
-			Region: t.Region, Template: move.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober,
-			Incarnation: t.Incarnation, Task: t.Task, PeersOf: peers.SignerOf(t.Prober, t.Store)})
+	probe := issuance.Request{RequestID: t.Task, Actor: c.id.String(), Tenant: resource.Segment(t.Prober, "tenants"), Authority: t.Authority,
+		Region: t.Region, Template: move.TemplateProbe, CSR: r.Csr, Names: names, Node: t.Prober,
+		Incarnation: t.Incarnation, Task: t.Task, PeersOf: peers.SignerOf(t.Prober, t.Store)}
+	if resource.Segment(t.Authority, "issuers") != "" { // the rotation of a peer CA names its successor
+		probe.Authority, probe.PeersOf, probe.PeerCA = resource.Parent(t.Authority), c.Cluster, t.Authority
+	}
+	out, err := s.Issuer.Issue(ctx, probe)
 	if err != nil {
 		return nil, err
 	}

@@ -74,7 +74,7 @@ func probeAllowed(a *state.Apply, c *clusterv1.RecordCertificate) error {
 		return record.OldIncarnation(n, c.Incarnation)
 	case c.Template != TemplateProbe || c.Claim != "" || c.Store != "" || c.NotAfterMs-now > MaxProbeLife.Milliseconds():
 		return fault.New(fault.Refused, "not-a-probe", "what answers a task is a probe's certificate of minutes, and nothing else")
-	case resource.Parent(c.Issuer) != t.authority:
+	case resource.Parent(c.Issuer) != t.authority && c.Issuer != t.authority: // a task may name a peer CA
 		return fault.New(fault.Stale, "other-authority", "the task asks for a certificate of %s", t.authority).Do("ask again")
 	}
 	if err := (record.Caller{Node: n.Name, State: n.Agent.State, Reason: n.Agent.Reason}).Allowed(); err != nil {

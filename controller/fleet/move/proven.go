@@ -50,7 +50,9 @@ type Proven struct {
 	// issued the installed leaf. It is empty for another CA's leaf.
 	Leaf      []byte
 	Authority string
-	Ports     []PortProven
+	// Issuer is the issuer of that authority.
+	Issuer string
+	Ports  []PortProven
 	// Kept is the other CA's leaf that ours replaced. It is nil if there was none or it is no longer needed.
 	Kept *PreviousLeaf
 
@@ -138,7 +140,7 @@ func readProven(ctx context.Context, q state.Querier, first, last string) ([]Pro
 			x.Kept = previousLeafOf(kept, &f)
 		}
 		if bytes.Equal(x.leaf, wanted) && issuer != "" {
-			x.Authority = resource.Parent(issuer)
+			x.Authority, x.Issuer = resource.Parent(issuer), issuer
 		}
 		for _, port := range f.Ports {
 			x.Ports = append(x.Ports,

@@ -47,6 +47,17 @@ func SetAuthority(a *state.Apply, node, store, authority string) error {
 	return errNoStore(node, store)
 }
 
+// AdoptLeaf lets a store keep a leaf that the state does not know through a move of trust. That leaf was issued after the backup of a
+// restored state, and its CA may be lost, so it cannot be renewed first. Call it only in Apply.
+func AdoptLeaf(a *state.Apply, node, store string) error {
+	s, _, err := record.ReadStore(a, node, store)
+	if err != nil || s.Foreign() || len(s.Leaf) == 0 || bytes.Equal(s.Leaf, s.Wanted) {
+		return err
+	}
+	_, err = a.Exec(`UPDATE stores SET wanted_sha256 = leaf_sha256, issuer = '' WHERE name = ?`, s.Name)
+	return err
+}
+
 // Withdraw cancels an unclaimed move request and restores the store's previous generation and authority. It returns
 // false and changes nothing if a move is open or the request was completed or superseded.
 func Withdraw(a *state.Apply, node, store string, generation, before uint64, authority string) (withdrawn bool, err error) {

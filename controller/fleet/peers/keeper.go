@@ -74,16 +74,20 @@ func (k *Keeper) Upkeep(ctx context.Context) error {
 
 func (k *Keeper) createMissing(ctx context.Context, cluster, region string) error {
 	missing, err := k.readMissing(ctx, cluster)
-	for _, ca := range missing {
-		err = errors.Join(err, k.Authorities.CreatePeer(ctx, ca.name, ca.root, cluster, region))
+	for _, s := range missing {
+		err = errors.Join(err, k.Authorities.CreatePeer(ctx, s.Next, s.Root.Name, cluster, region))
 	}
 	return err
 }
 
-func (k *Keeper) readMissing(ctx context.Context, cluster string) ([]missingCA, error) {
-	return state.Read(ctx, k.Store, func(ctx context.Context, q state.Querier) ([]missingCA, error) {
-		_, missing, err := read(ctx, q, cluster, k.Clock.Now())
-		return missing, err
+func (k *Keeper) readMissing(ctx context.Context, cluster string) ([]Slot, error) {
+	return state.Read(ctx, k.Store, func(ctx context.Context, q state.Querier) ([]Slot, error) {
+		if running, err := readReplacement(ctx, q, cluster); err != nil || running.phase != "" { // it brings the next one
+			return nil, err
+		}
+
+		slots, err := Slots(ctx, q, cluster, k.Clock.Now())
+		return slices.DeleteFunc(slots, func(s Slot) bool { return !s.isMissing() }), err
 	})
 }
 
@@ -107,7 +111,7 @@ func (k *Keeper) Conditions(ctx context.Context) (out []health.Condition, _ erro
 			out = append(out, peerCAMissing.On(cluster, "the internode ports of %s get no certificates, because CSM cannot create their CA: %v",
 				resource.Last(cluster), failed[cluster].err).
 				Fix("it tries again every five minutes; it needs a new key where {} shows the CA's keys",
-					"csm ca get "+resource.Last(resource.Parent(missing[0].root))))
+					"csm ca get "+resource.Last(missing[0].Root.Authority)))
 		}
 	}
 	return out, nil

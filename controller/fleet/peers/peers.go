@@ -1,12 +1,13 @@
 // Package peers keeps one peer CA for each root that a cluster trusts, once a node of the cluster has a peer store.
 //
-// A peer CA signs only for the internode ports of its cluster. It follows its root through the trust bundle, so a rotation
-// replaces it under the same gates. README.md explains the design.
+// A peer CA signs only for the internode ports of its cluster. It follows its root through the trust bundle, and a rotation can
+// also replace it alone. The package never creates one in place of a peer CA that the ring trusts. README.md explains the design.
 package peers
 
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -16,10 +17,12 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
-	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
+
+// IsStore reports whether a store trusts peer CAs.
+func IsStore(store string) bool { return tlschange.PeerTrustOfStore(store) != tlschange.NoPeerCA }
 
 // SignerOf returns the cluster whose peer CA signs for a store of a node, or "" if an ordinary CA does.
 func SignerOf(node, store string) string {
@@ -29,56 +32,104 @@ func SignerOf(node, store string) string {
 	return resource.Parent(node)
 }
 
-// A missingCA is a peer CA that a cluster needs. Both fields are full names.
-type missingCA struct{ name, root string }
+// Sum returns the SHA-256 of an issuer's certificate.
+func Sum(i *authority.Issuer) []byte {
+	sum := certificate.Fingerprint(i.Certificate.Raw)
+	return sum[:]
+}
 
-// read returns the cluster's peer CAs in DER, and those that it still needs.
-func read(ctx context.Context, q state.Querier, cluster string, now time.Time) (anchors [][]byte, missing []missingCA, _ error) {
+// A Slot is the place of one root on the internode ports of a cluster. Issuers have their stored state, which is never Revoked.
+type Slot struct {
+	Root authority.Issuer
+	// All holds the peer CAs that the slot has had, the oldest first. Next is the full name for another one.
+	All  []authority.Issuer
+	Next string
+	// Signer signs for the stores, and Standby is ready to succeed it. Each may be nil.
+	Signer, Standby *authority.Issuer
+	// Lost holds the stores that trust a peer CA which the state does not know, and not Signer.
+	Lost []Stranger
+
+	isValid bool
+}
+
+// isMissing reports whether the slot needs its first peer CA.
+func (s Slot) isMissing() bool { return s.isValid && s.Signer == nil && len(s.Lost) == 0 }
+
+// HasStores reports whether a node of the cluster has a peer store.
+func HasStores(ctx context.Context, q state.Querier, cluster string) (yes bool, err error) {
+	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM stores WHERE `+state.Below("node")+` AND store GLOB 'peers*')`,
+		cluster).Scan(&yes)
+	return yes, err
+}
+
+// Slots returns a slot for each root that the cluster trusts.
+func Slots(ctx context.Context, q state.Querier, cluster string, now time.Time) ([]Slot, error) {
 	// Several authorities may stand under one company's root, and a rotation between them changes no anchor.
 	roots, err := authority.ReadIssuers(ctx, q, state.Below("name")+` AND kind = 'root' AND sha256 IN
 		(SELECT sha256 FROM trust_anchors JOIN clusters c USING (trust_domain) WHERE c.name = ?2)`, resource.Parent(cluster), cluster)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the roots of %s: %w", cluster, err)
+		return nil, fmt.Errorf("read the roots of %s: %w", cluster, err)
 	}
 
-	for _, root := range roots {
-		peer, next, err := readPeer(ctx, q, root, cluster)
-		switch {
-		case err != nil:
-			return nil, nil, fmt.Errorf("read a peer CA of %s: %w", cluster, err)
-		case peer != nil:
-			anchors = append(anchors, peer.Certificate.Raw)
-		case root.State == authority.Active && now.Before(root.Certificate.NotAfter):
-			missing = append(missing, missingCA{next, root.Name})
+	slots := make([]Slot, len(roots))
+	for i, root := range roots {
+		slots[i] = Slot{Root: root, isValid: root.State == authority.Active && now.Before(root.Certificate.NotAfter)}
+		if err := slots[i].read(ctx, q, cluster); err != nil {
+			return nil, fmt.Errorf("read a peer CA of %s: %w", cluster, err)
 		}
 	}
-	return anchors, missing, nil
+	return slots, nil
 }
 
-// readPeer returns the cluster's peer CA for a root, or else the name for a new one. That of a deleted cluster of the same name
-// counts only while a node may trust it: a running ring that has joined again could not link under another.
-func readPeer(ctx context.Context, q state.Querier, root authority.Issuer, cluster string) (_ *authority.Issuer, next string, _ error) {
-	all, err := authority.ReadIssuers(ctx, q, `authority = ? AND name GLOB ?`, root.Authority, fmt.Sprintf("*/peers-%.32s-*", resource.Last(cluster)))
+// SlotOf returns the slot whose peer CA signs while the cluster uses the authority ca. It is nil if that authority cannot sign.
+func SlotOf(ctx context.Context, q state.Querier, cluster string, ca *authority.Authority, now time.Time) (*Slot, error) {
+	var region string
+	if err := q.QueryRowContext(ctx, `SELECT region FROM clusters WHERE name = ?`, cluster).Scan(&region); err != nil {
+		return nil, fmt.Errorf("read the region of %s: %w", cluster, err)
+	}
+
+	root := ca.AnchorOf(ca.Signing(region, now))
+	slots, err := Slots(ctx, q, cluster, now)
+	if i := slices.IndexFunc(slots, func(s Slot) bool { return root != nil && s.Root.Name == root.Name }); i >= 0 {
+		return &slots[i], nil
+	}
+	return nil, err
+}
+
+func (s *Slot) read(ctx context.Context, q state.Querier, cluster string) error {
+	issuers, err := authority.ReadIssuers(ctx, q, `authority = ? AND name GLOB ?`, s.Root.Authority,
+		fmt.Sprintf("*/peers-%.32s-*", resource.Last(cluster)))
 	if err != nil {
-		return nil, "", err
+		return err
 	}
-	peer, next := authority.NewestPeer(all, root.Name, cluster)
-	if peer == nil {
-		return nil, next, nil
-	}
+	s.All, s.Next = authority.PeersOf(issuers, s.Root.Name, cluster)
 
 	var created int64
 	if err := q.QueryRowContext(ctx, `SELECT created_ms FROM clusters WHERE name = ?`, cluster).Scan(&created); err != nil {
-		return nil, "", err
+		return err
 	}
-	if peer.CreateTime.UnixMilli() >= created {
-		return peer, next, nil
+	isOwn := func(i *authority.Issuer) bool { return i.CreateTime.UnixMilli() >= created }
+	if n := len(s.All) - 1; n >= 0 && s.All[n].Standby && s.All[n].State == authority.Active && isOwn(&s.All[n]) {
+		s.Standby = &s.All[n]
 	}
 
-	if trusted, err := mayBeTrusted(ctx, q, peer, cluster); err != nil || !trusted {
-		return nil, next, err
+	// The CA of a deleted cluster of the same name counts only while a node may trust it: a running ring that has joined again
+	// could not link under another.
+	if s.Signer = authority.SigningPeer(s.All); s.Signer != nil && !isOwn(s.Signer) {
+		trusted, err := mayBeTrusted(ctx, q, s.Signer, cluster)
+		if err != nil {
+			return err
+		}
+		if !trusted {
+			s.Signer = nil
+		}
 	}
-	return peer, next, nil
+
+	if s.isValid {
+		s.Lost, err = strangersWithout(ctx, q, cluster, s.Signer)
+		s.Lost = slices.DeleteFunc(s.Lost, func(x Stranger) bool { return !record.Contains(x.roots, Sum(&s.Root)) })
+	}
+	return err
 }
 
 // mayBeTrusted reports whether a peer store of the cluster has this CA, or has a truststore that its agent cannot read.
@@ -88,31 +139,14 @@ func mayBeTrusted(ctx context.Context, q state.Querier, peer *authority.Issuer, 
 		return false, err
 	}
 
-	sum := certificate.Fingerprint(peer.Certificate.Raw)
 	for _, data := range rows {
 		f := &agentv1.StoreFacts{}
 		if err := proto.Unmarshal(data, f); err != nil {
 			return false, err
 		}
-		if record.Contains(f.Anchors, sum[:]) || len(f.TruststoreSha256) > 0 && len(f.Anchors) == 0 {
+		if record.Contains(f.Anchors, Sum(peer)) || len(f.TruststoreSha256) > 0 && len(f.Anchors) == 0 {
 			return true, nil
 		}
 	}
 	return false, nil
-}
-
-// Anchors returns the peer CAs that a store must trust, or none for an ordinary store. It fails while one is missing.
-func Anchors(ctx context.Context, db state.Viewer, cluster, store string, now time.Time) ([][]byte, error) {
-	if tlschange.PeerTrustOfStore(store) == tlschange.NoPeerCA {
-		return nil, nil
-	}
-
-	return state.Read(ctx, db, func(ctx context.Context, q state.Querier) ([][]byte, error) {
-		anchors, missing, err := read(ctx, q, cluster, now)
-		if len(missing) > 0 {
-			return nil, fault.New(fault.Unavailable, "no-peer-ca", "the controllers have not created the peer CA of %s yet", resource.Last(cluster)).
-				Do("they create it once a node has the store peers; if this lasts, `csm doctor` says why")
-		}
-		return anchors, err
-	})
 }

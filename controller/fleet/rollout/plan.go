@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // defaultMoveTime is the assumed duration of a move before any was measured: claim, key, certificate, reload and proof.
@@ -147,6 +148,9 @@ func MakePlan(s Spec, nodes []move.Standing, now time.Time, pace Pace) (Plan, er
 		for _, st := range n.Stores {
 			if s.Kind == Back && !st.Kept {
 				continue // it has no previous leaf to restore, or has already restored it
+			}
+			if s.PeersOnly && tlschange.PeerTrustOfStore(st.Store) == tlschange.NoPeerCA {
+				continue
 			}
 			m.Stores = append(m.Stores, st.Store)
 			m.generations = append(m.generations, st.Generation)

@@ -90,6 +90,8 @@ type Spec struct {
 	Aside []string `json:"setAside,omitempty"`
 	// Gradual starts with one node at a time, and never moves more nodes at once than it has proved.
 	Gradual bool `json:"gradual,omitempty"`
+	// PeersOnly moves only the stores that trust a peer CA.
+	PeersOnly bool `json:"peersOnly,omitempty"`
 }
 
 // DefaultSpec returns the default spec of a kind. Trust changes run in parallel; leaves change one node at a time.
@@ -131,7 +133,7 @@ func (s Spec) toProto() *clusterv1.RolloutSpec {
 		MaxUnavailable: uint32(s.MaxUnavailable), Canary: uint32(s.Canary),
 		BakeMs: s.Bake.Milliseconds(), FailureBudget: uint32(s.FailureBudget), Windows: s.Windows, Blackouts: s.Blackouts,
 		Authority: s.Authority, Owner: s.Owner, Undo: s.Undo, Aside: s.Aside,
-		Gradual: s.Gradual}
+		Gradual: s.Gradual, PeersOnly: s.PeersOnly}
 	if !s.Start.IsZero() {
 		w.StartMs = s.Start.UnixMilli()
 	}
@@ -151,7 +153,8 @@ func specOf(w *clusterv1.RolloutSpec) Spec {
 		MaxUnavailable: int(w.GetMaxUnavailable()), Canary: int(w.GetCanary()),
 		Bake: time.Duration(w.GetBakeMs()) * time.Millisecond, FailureBudget: int(w.GetFailureBudget()),
 		Windows: w.GetWindows(), Blackouts: w.GetBlackouts(),
-		Authority: w.GetAuthority(), Owner: w.GetOwner(), Undo: w.GetUndo(), Aside: w.GetAside(), Gradual: w.GetGradual()}
+		Authority: w.GetAuthority(), Owner: w.GetOwner(), Undo: w.GetUndo(), Aside: w.GetAside(), Gradual: w.GetGradual(),
+		PeersOnly: w.GetPeersOnly()}
 	if w.GetStartMs() != 0 {
 		s.Start = time.UnixMilli(w.StartMs).UTC()
 	}

@@ -21,7 +21,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	if c.Reason == "" {
 		return nil, fault.NoReason()
 	}
-	w := Wanted{Cluster: c.Cluster, Authority: c.Authority, Emergency: c.Emergency, Keep: c.Keep}
+	w := Wanted{Cluster: c.Cluster, Authority: c.Authority, Peers: c.Peers, Emergency: c.Emergency, Keep: c.Keep}
 	p, r, err := newViewLoader(a.Context(), a.Querier(), a.Now, row{cluster: c.Cluster}).buildPlan(w, m.gates)
 	if err != nil {
 		return nil, err
@@ -34,6 +34,11 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	}
 	r.name, r.reason, r.planHash = fmt.Sprintf("%s/rotations/r%d", r.trust, a.Index), c.Reason, c.PlanHash
 	r.bake = time.Duration(c.BakeMs) * time.Millisecond
+	if r.kind == Peer {
+		if err := r.takeSuccessor(a); err != nil {
+			return nil, err
+		}
+	}
 	if err := insertRow(a, r); err != nil {
 		return nil, err
 	}
@@ -44,7 +49,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 	if err != nil {
 		return nil, err
 	}
-	if r.kind != Rekey {
+	if r.kind != Rekey && r.kind != Peer {
 		if _, err := trust.AddAnchors(a, r.cluster, next.Roots(a.Now)); err != nil {
 			return nil, err
 		}
@@ -57,7 +62,7 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartRotation) (*cluste
 		return nil, err
 	}
 	return &clusterv1.StartRotationReply{Name: r.name}, addEvent(a, r,
-		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.after), r.emergencySuffix(), c.Reason))
+		fmt.Sprintf("started (%s, %s to %s%s): %s", r.kind, shortName(r.before), shortName(r.newSigner()), r.emergencySuffix(), c.Reason))
 }
 
 // pinAuthority sets the authority of each existing store, so that the cluster's own authority applies only to nodes that join.
@@ -112,7 +117,7 @@ func (m machine) applyAdvance(a *state.Apply, c *clusterv1.AdvanceRotation) (*cl
 
 // beginWaves starts waves for the members that lack what the phase requires.
 func (m machine) beginWaves(a *state.Apply, r row, v View, nodes []move.Standing) error {
-	w := Wave{Cluster: r.cluster, Owner: r.name, PlanHash: r.planHash, Bake: r.bake,
+	w := Wave{Cluster: r.cluster, Owner: r.name, PlanHash: r.planHash, Bake: r.bake, PeersOnly: r.kind == Peer,
 		Reason: fmt.Sprintf("%s: %s", shortName(r.name), r.phase)}
 	switch r.phase {
 	case phases.Distribute:
@@ -193,6 +198,11 @@ func (m machine) prepareAndEnter(a *state.Apply, r row, to phases.Phase) error {
 	case phases.Reissue: // From now on, a node that joins gets its first leaf from the new CA. Existing nodes follow in waves.
 		if err := trust.SetClusterAuthority(a, r.cluster, r.after); err != nil {
 			return err
+		}
+		if r.kind == Peer {
+			if err := authority.SetStandby(a, r.successor, false); err != nil {
+				return err
+			}
 		}
 	case phases.Withdrawing:
 		if err := withdrawAnchors(a, r, phases.Withdrawing); err != nil {
@@ -316,6 +326,11 @@ func (m machine) rollback(a *state.Apply, r row, c *clusterv1.ControlRotation) e
 	} else if reasons := m.gates.rollbackReasons(named); len(reasons) > 0 {
 		return v.refusal(a, r.cluster, reasons)
 	}
+	if r.kind == Peer {
+		if err := s.turnPeersBack(a); err != nil {
+			return err
+		}
+	}
 	if err := m.controlWaves(a, r, "abort", "the rotation turns round: "+reason); err != nil {
 		return err
 	}
@@ -385,6 +400,9 @@ func (m machine) retire(a *state.Apply, r row) error {
 
 // withdrawAnchors removes the anchors that a phase drops from the nodes' targets.
 func withdrawAnchors(a *state.Apply, r row, phase phases.Phase) error {
+	if r.kind == Peer {
+		return withdrawPeers(a, r, r.withdrawnAnchors(phase))
+	}
 	if sums := r.withdrawnAnchors(phase); len(sums) > 0 {
 		return trust.WithdrawAnchors(a, r.trust, sums)
 	}

@@ -38,7 +38,7 @@ func judgeCross(served []authority.CrossCertificate, before string, w Wanted, no
 // planCross is for plans and proposals. Apply does not use it.
 func planCross(ctx context.Context, q state.Querier, w Wanted, now time.Time) (blockers []Reason, notes []string, err error) {
 	served, err := authority.ReadServed(ctx, q, "")
-	if len(served) == 0 {
+	if len(served) == 0 || w.Peers {
 		return nil, nil, err
 	}
 	t, err := trust.TrustOf(ctx, q, w.Cluster)

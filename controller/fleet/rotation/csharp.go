@@ -10,7 +10,7 @@ import (
 
 // csharpNotes warns of clients whose driver trusts only the first CA of a bundle, so that no file works throughout a change of root.
 func (s *viewLoader) csharpNotes() ([]string, error) {
-	if s.r.kind == Rekey {
+	if s.r.kind == Rekey || s.r.kind == Peer {
 		return nil, nil
 	}
 	seen, err := s.applicationClients()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -23,10 +24,23 @@ var relaxable = []string{relaxWidth, relaxCanary, relaxSeen, relaxByHand}
 // Wanted is a request for a rotation.
 type Wanted struct {
 	Cluster, Authority string
+	// Peers replaces only the peer CA. Authority is then empty.
+	Peers bool
 	// Emergency means that the old CA's key may be compromised, so speed matters more than the risks in Relaxation.
 	Emergency bool
 	// Keep names the gates that must not be relaxed.
 	Keep []string
+}
+
+func (w Wanted) check() error {
+	if w.Peers != (w.Authority == "") {
+		return fault.New(fault.Invalid, "no-authority", "a rotation needs either the next CA or peers").
+			Do("add --to CA, or --peers to replace only the CA of the internode ports")
+	}
+	if w.Peers {
+		return nil
+	}
+	return fleet.CheckSameTenant(w.Cluster, w.Authority)
 }
 
 // relaxedCodes returns the codes of the relaxed gates, in order.
@@ -44,7 +58,10 @@ func (w Wanted) relaxedCodes() ([]string, error) {
 				Do("use one of %v; all else is kept always", relaxable)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool { return slices.Contains(w.Keep, x) }), nil
+	return slices.DeleteFunc(slices.Clone(relaxable), func(x string) bool {
+		concernsClients := x == relaxCanary || x == relaxSeen
+		return slices.Contains(w.Keep, x) || w.Peers && concernsClients
+	}), nil
 }
 
 // relaxes reports whether this rotation relaxes a check. It ignores codes in the state that are not in relaxable.
@@ -122,7 +139,7 @@ func (v View) waveWidth(kind string) int {
 
 // refuseUselessEmergency refuses an emergency that would leave the old CA trusted.
 func refuseUselessEmergency(r row) []Reason {
-	if !r.emergency || len(r.sumsBefore) > 0 {
+	if !r.emergency || len(r.sumsBefore) > 0 || r.kind == Peer {
 		return nil
 	}
 	why := "the root stays, so whoever has the key of the issuer before is trusted as before: Cassandra looks at no revocation list"
@@ -142,6 +159,9 @@ func (s *viewLoader) compromiseNotes() ([]string, error) {
 		"trust is withdrawn last: a node needs the old anchor as long as one live peer serves a leaf of it, so no pair can lose it before the last leaf is proved, and then all can",
 		"connections outlive certificates: those between nodes are ended before the withdrawal; one of a client or an intruder on a CQL port lives on until it ends (`nodetool disablebinary` and `enablebinary`, node by node)",
 		"clients trust the old CA until they take it out of their own truststores: whoever has its key can pose as a node to them until then",
+	}
+	if s.r.kind == Peer { // no client and no other cluster trusts it
+		return []string{out[0], "internode connections outlive certificates, so CSM ends the old ones before the withdrawal"}, nil
 	}
 	all, err := trust.ClustersTrusting(s.ctx, s.q, s.r.sumsBefore)
 	for _, c := range all {

@@ -26,7 +26,10 @@ func (g MoveGuard) MayMove(a *state.Apply, mv move.Moving) (owned bool, err erro
 			"no rotation runs on %s: only one replaces the leaf of another CA, or gives it back", shortName(mv.Cluster)).
 			Do("see `csm rotation list`")
 	}
-	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey {
+	if ok && r.kind == Peer && r.covers(mv.Store) && mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST {
+		return false, move.AdoptLeaf(a, mv.Node, mv.Store)
+	}
+	if err != nil || !ok || mv.Kind == agentv1.MoveKind_MOVE_KIND_TRUST || r.kind == Rekey || !r.covers(mv.Store) {
 		return false, err
 	}
 	ctx, q := a.Context(), a.Querier()
@@ -99,6 +102,8 @@ func stepOf(r row, s Store, kind agentv1.MoveKind) (step Step, early string) {
 		return "", "a leaf of another CA comes back only by a rollback of its take-over"
 	}
 	switch {
+	case r.kind == Peer:
+		return stepOfPeer(r, s, kind), ""
 	case s.catchesUp() && s.Signer == r.before && r.phase == phases.Distribute: // all other nodes also serve a leaf of the old CA
 		return "", ""
 	case r.kind == Takeover && r.phase.Undo(): // one of our leaves replaces another, and every node trusts both
@@ -174,7 +179,7 @@ var _ move.TrustGates = MoveGuard{}
 // This starts with the wave that brings the store the new anchors, and includes nodes that join later.
 func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, error) {
 	r, ok, err := runningRotation(a.Context(), a.Querier(), resource.Parent(node))
-	if err != nil || !ok || r.kind == Rekey || r.phase.Undo() {
+	if err != nil || !ok || r.kind == Rekey || r.phase.Undo() || !r.covers(store) {
 		return nil, err
 	}
 	if r.phase == phases.Distribute {
@@ -183,5 +188,5 @@ func (g MoveGuard) TrustToProve(a *state.Apply, node, store string) ([]string, e
 			return nil, err
 		}
 	}
-	return []string{r.after}, nil
+	return []string{r.newSigner()}, nil
 }

@@ -51,8 +51,11 @@ func (r row) forgetMissed(a *state.Apply, hostID string) error {
 // owedMove returns the next move of a store that missed an earlier rotation: first the current anchors, then a leaf.
 func (s *viewLoader) owedMove(missed []Aside, p move.Proven) (agentv1.MoveKind, error) {
 	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
-	if p.Authority == "" || p.Authority == s.r.before || !slices.ContainsFunc(missed, func(x Aside) bool { return x.Node == p.Node }) {
+	if p.Authority == "" || !slices.ContainsFunc(missed, func(x Aside) bool { return x.Node == p.Node }) {
 		return none, nil
+	}
+	if p.Authority == s.r.before {
+		return s.owedPeerMove(p)
 	}
 	if renewed, err := trust.RenewedAfter(s.ctx, s.q, p.Node, p.Store, s.r.created); err != nil || renewed {
 		return none, err

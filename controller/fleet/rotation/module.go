@@ -40,6 +40,8 @@ type Wave struct {
 	Gradual bool
 	// Undo is true in a rollback. The waves then do not wait for members that are down.
 	Undo bool
+	// PeersOnly leaves out the stores that trust no peer CA.
+	PeersOnly bool
 	// Aside holds the host IDs and full node names of the excluded members.
 	Aside []string
 }

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -12,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
@@ -19,7 +21,7 @@ import (
 type RotationPlan struct {
 	Cluster     string `json:"cluster"`
 	TrustDomain string `json:"trustDomain"`
-	Kind        Kind   `json:"kind" enum:"root,rekey,takeover,algorithm"`
+	Kind        Kind   `json:"kind" enum:"root,rekey,takeover,algorithm,peer"`
 	// Before and After are the full names of the old and the new authority.
 	Before string `json:"authorityBefore"`
 	After  string `json:"authorityAfter"`
@@ -100,6 +102,12 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 	if err != nil {
 		return p, draft, err
 	}
+	if w.Peers {
+		if on, err := state.InForce(s.ctx, s.q, authority.SchemaStandbyPeers); err != nil || !on {
+			return p, draft, cmp.Or(err, error(state.NotUpgraded("a peer CA can be replaced alone once the upgrade is finalized")))
+		}
+		w.Authority = c.Authority
+	}
 	next, err := authority.InState(s.ctx, s.q, w.Authority)
 	if err != nil {
 		return p, draft, err
@@ -115,7 +123,12 @@ func (s *viewLoader) buildPlan(w Wanted, gates Gates) (p RotationPlan, draft row
 		return p, draft, err
 	}
 	draft.kind = kindOf(c, prev, next, foreign, draft.sumsAfter)
-	if draft.kind != Rekey && draft.kind != Takeover {
+	if w.Peers { // the successor is created after the plan, so it is no part of it
+		draft.kind, draft.sumsAfter = Peer, nil
+		if draft.sumsBefore, err = s.outgoingPeers(c.Authority); err != nil {
+			return p, draft, err
+		}
+	} else if draft.kind != Rekey && draft.kind != Takeover {
 		for _, x := range c.Anchors {
 			if !containsSum(draft.sumsAfter, x) {
 				draft.sumsBefore = append(draft.sumsBefore, x)
@@ -243,6 +256,9 @@ func phasesOf(r row) []string {
 	if r.emergency && slices.Contains(r.relaxed, relaxByHand) {
 		retire = "retire: by itself, as soon as all checks pass; nodes stop trusting the old CA, a canary first"
 	}
+	if r.kind == Peer {
+		return peerPhases(retire)
+	}
 	return []string{"distribute: the agents add the new CA to every truststore, and neighbours verify each port",
 		"reissue: the nodes get certificates of the new CA, rack by rack, and a neighbour verifies each", retire}
 }
@@ -278,7 +294,8 @@ func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reaso
 		out = append(out, Reason{Code: "nothing-to-do", Message: "every leaf is of the newest issuer of this authority already",
 			Remedy: "make a new issuer or authority first: `csm ca create`"})
 	}
-	return out, nil
+	ofPeers, err := s.peerBlockers(v)
+	return append(out, ofPeers...), err
 }
 
 func anyLeaf(v View, side phases.Side) bool {

@@ -20,12 +20,13 @@ import (
 type Kind string
 
 // The kinds. Rekey keeps the root, so truststores do not change. Takeover replaces the leaves of another CA, whose
-// anchors stay.
+// anchors stay. Peer replaces only the CA of the internode ports.
 const (
 	Root      Kind = "root"
 	Rekey     Kind = "rekey"
 	Takeover  Kind = "takeover"
 	Algorithm Kind = "algorithm"
+	Peer      Kind = "peer"
 )
 
 // Reason explains why a step waits or is refused. Its code names a gate. Its node is a short name, or the address of a

@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/hex"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -23,6 +25,7 @@ type row struct {
 	paused                     bool
 	before, after              string // full names of the old and the new authority
 	sumsBefore, sumsAfter      [][]byte
+	successor                  string // full name of the new peer CA, in the kind Peer
 	planHash                   []byte
 	rollout                    string
 	canary                     string // node that goes first in reissue
@@ -37,14 +40,16 @@ type row struct {
 }
 
 const columns = `SELECT name, cluster, trust_domain, kind, phase, paused, authority_before, authority_after, sums_before, sums_after, plan_hash, rollout, canary, rounds, generation, bake_ms, emergency, relaxed,
-	reason, actor, created_ms, phase_ms, updated_ms, ended_ms, revision FROM rotations `
+	reason, actor, created_ms, phase_ms, updated_ms, ended_ms, revision,
+	iif(kind = 'peer', coalesce((SELECT i.name FROM issuers i WHERE i.authority = authority_after AND instr(sums_after, lower(hex(i.sha256)))), ''), '')
+	FROM rotations `
 
 func scanRow(s interface{ Scan(...any) error }) (r row, err error) {
 	var before, after, relaxed string
 	var created, since, upd, ended, bake int64
 	if err := s.Scan(&r.name, &r.cluster, &r.trust, &r.kind, &r.phase, &r.paused, &r.before, &r.after, &before, &after,
 		&r.planHash, &r.rollout, &r.canary, &r.rounds, &r.generation, &bake, &r.emergency, &relaxed,
-		&r.reason, &r.actor, &created, &since, &upd, &ended, &r.revision); err != nil {
+		&r.reason, &r.actor, &created, &since, &upd, &ended, &r.revision, &r.successor); err != nil {
 		return r, err
 	}
 	r.bake = time.Duration(bake) * time.Millisecond
@@ -165,6 +170,12 @@ func (r row) withdrawnAnchors(phase phases.Phase) [][]byte {
 func (r row) isIdle() bool {
 	return (r.phase == phases.Retire || r.phase == phases.Withdrawing) && len(r.withdrawnAnchors(r.phase)) == 0
 }
+
+// newSigner returns what signs the probes that prove trust in the new CA: an authority, or a peer CA.
+func (r row) newSigner() string { return cmp.Or(r.successor, r.after) }
+
+// covers reports whether the rotation changes a store.
+func (r row) covers(store string) bool { return r.kind != Peer || peers.IsStore(store) }
 
 func shortName(name string) string { return resource.Last(name) }
 

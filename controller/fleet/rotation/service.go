@@ -13,6 +13,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/fleet/wording"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -26,6 +27,9 @@ type Rotations struct {
 	log   state.Log
 	clock clockwork.Clock
 	machine
+
+	// Peers creates the successor of a peer CA. Only Start needs it, and only for the kind Peer.
+	Peers *authority.Authorities
 }
 
 // New returns Rotations. Pass it the same Waves as Module.
@@ -38,7 +42,7 @@ type Rotation struct {
 	Name        string       `json:"name"`
 	Cluster     string       `json:"cluster"`
 	TrustDomain string       `json:"trustDomain"`
-	Kind        Kind         `json:"kind" enum:"root,rekey,takeover,algorithm"`
+	Kind        Kind         `json:"kind" enum:"root,rekey,takeover,algorithm,peer"`
 	Phase       phases.Phase `json:"phase" enum:"distribute,reissue,reissued,retire,done,undo-reissue,undo-distribute,rolled-back"`
 	// State is running, waiting (for a gate), paused, halted, done or rolled-back.
 	State string `json:"state" enum:"running,waiting,paused,halted,done,rolled-back"`
@@ -106,7 +110,7 @@ type TimelineEntry struct {
 
 // Plan returns what a rotation would do. It changes nothing.
 func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
-	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
+	if err := w.check(); err != nil {
 		return RotationPlan{}, err
 	}
 	return state.Read(ctx, r.read, func(ctx context.Context, q state.Querier) (RotationPlan, error) {
@@ -121,6 +125,13 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 				return p, err
 			}
 			p.Blockers = append(p.Blockers, markerBlockers(v)...)
+		}
+		if !w.Peers {
+			lost, err := s.lostPeerBlockers()
+			if err != nil {
+				return p, err
+			}
+			p.Blockers = append(p.Blockers, lost...)
 		}
 		wordClients(p.Clients)
 		p.Blockers = View{}.worded(w.Cluster, p.Blockers)
@@ -146,7 +157,7 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 // break. It returns fault.Stale if the plan has changed.
 func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake time.Duration, reason, actor string,
 	except ...string) (Rotation, error) {
-	if err := fleet.CheckSameTenant(w.Cluster, w.Authority); err != nil {
+	if err := w.check(); err != nil {
 		return Rotation{}, err
 	}
 	hash, err := parsePlanHash(planHash)
@@ -156,10 +167,13 @@ func (r *Rotations) Start(ctx context.Context, w Wanted, planHash string, bake t
 	if err := cmp.Or(r.checkRestartChoice(ctx, except), r.refuseEndlessTakeover(ctx, w), r.refuseLostCross(ctx, w)); err != nil {
 		return Rotation{}, err
 	}
+	if err := r.preparePeers(ctx, w, hex.EncodeToString(hash)); err != nil {
+		return Rotation{}, err
+	}
 	out, err := state.Reply[*clusterv1.StartRotationReply](ctx, r.log, newProposal(w.Cluster, actor, reason,
 		&clusterv1.StartRotation{Cluster: w.Cluster, Authority: w.Authority, PlanHash: hash, BakeMs: bake.Milliseconds(),
 			Reason: reason, Exceptions: except,
-			Emergency: w.Emergency, Keep: w.Keep}))
+			Emergency: w.Emergency, Keep: w.Keep, Peers: w.Peers}))
 	if err != nil {
 		return Rotation{}, wording.RotationRefusals.Reword(err)
 	}

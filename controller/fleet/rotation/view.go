@@ -103,7 +103,9 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 	if err != nil {
 		return v, err
 	}
-	v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
+	if s.r.kind != Peer {
+		v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
+	}
 	v.LinksAccepted, v.ByRestart = named[exceptLinks], named[ExceptClosing]
 	if v.MayChooseRestart, err = state.InForce(s.ctx, s.q, schemaRestartChoice); err != nil {
 		return v, err
@@ -212,6 +214,9 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 	}
 	for _, n := range standings {
 		for _, st := range n.Stores {
+			if !s.r.covers(st.Store) {
+				continue
+			}
 			x := Store{Name: st.Store, Signer: st.Authority, Move: st.Move,
 				Behind: !s.r.isIdle() && (st.Installed < st.Generation || st.Installed < s.r.generation), Moving: st.Unproved ||
 					n.Claim != nil && n.Claim.Store == st.Store}
@@ -223,7 +228,7 @@ func (s *viewLoader) loadStores() (map[string][]Store, error) {
 				return nil, err
 			}
 			x.Ports, x.Lacks = s.portTrust(p, byReload)
-			x.Files = s.sideOfFiles(p.Authority)
+			x.Files = s.sideOfFiles(p)
 			if (s.r.phase.Ended() || !x.Behind) && slices.ContainsFunc(gone, p.Holds) { // a store that is behind gets its request from its wave
 				done, err := trust.HasShrunk(s.ctx, s.q, n.Node, st.Store, s.r.generation)
 				if err != nil {
@@ -262,9 +267,11 @@ func (s *viewLoader) loadIssuers(all map[string]move.Proven) (err error) {
 	return err
 }
 
-// sideOfFiles returns whether signer, the authority of the leaf in a store's files, is the old or the new CA.
-func (s *viewLoader) sideOfFiles(signer string) phases.Side {
-	switch {
+// sideOfFiles returns whether the old or the new CA signed the leaf in a store's files.
+func (s *viewLoader) sideOfFiles(p move.Proven) phases.Side {
+	switch signer := p.Authority; {
+	case s.r.kind == Peer && p.Generation > 0:
+		return s.r.sideOfPeer(p.Issuer)
 	case s.r.before == s.r.after && s.r.kind != Takeover:
 		return phases.Unknown
 	case signer == s.r.after:
@@ -282,7 +289,7 @@ func (s *viewLoader) portTrust(p move.Proven, byReload bool) (out []Port, lacks 
 		lacks = lacks || g.Code == "anchor-missing"
 	}
 	for _, x := range p.Ports {
-		_, accepted := x.Accepted[s.r.after]
+		_, accepted := x.Accepted[s.r.newSigner()]
 		q := Port{Name: portName(x), Trusts: accepted, CQL: x.Kind == agentv1.PortKind_PORT_KIND_CQL}
 		switch {
 		case x.Asks:
@@ -321,6 +328,8 @@ func (s *viewLoader) sideOfLeaf(leaf []byte) (phases.Side, error) {
 	}
 	signer := resource.Parent(issuer)
 	switch {
+	case s.r.kind == Peer:
+		return s.r.sideOfPeer(issuer), nil
 	case issuer == "" && s.r.kind == Takeover:
 		return phases.Before, nil
 	case issuer != "" && s.r.before == s.r.after && signer == s.r.after:
@@ -370,6 +379,10 @@ func (s *viewLoader) signerProblem() (string, error) {
 		return fmt.Sprintf("%s has no active issuer that is valid for another day", shortName(name)), nil
 	case len(ca.Roots(s.now)) == 0:
 		return fmt.Sprintf("the root of %s has expired", shortName(name)), nil
+	case s.r.kind == Peer && s.r.phase.Undo():
+		return s.peerSignerProblem(s.r.sumsBefore)
+	case s.r.kind == Peer:
+		return s.peerSignerProblem(s.r.sumsAfter)
 	}
 	return "", nil
 }

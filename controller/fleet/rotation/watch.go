@@ -95,7 +95,9 @@ func (r *Rotations) dueOfAll(ctx context.Context, q state.Querier, name string) 
 		return nil, err
 	}
 	// A wave would replace the renewals that follow a restore, and a move of trust fails with a leaf that the state does not know.
-	if wait, err := ahead.IsCatchingUp(ctx, q, x.cluster); err != nil || wait && x.rollout == "" {
+	// The rotation of a peer CA adopts such a leaf, because its renewal may need the new CA.
+	adopts := x.kind == Peer && x.phase == phases.Distribute
+	if wait, err := ahead.IsCatchingUp(ctx, q, x.cluster); err != nil || wait && x.rollout == "" && !adopts {
 		return nil, err
 	}
 	v, err := newViewLoader(ctx, q, r.clock.Now(), x).phaseView(r.waves)

@@ -19,6 +19,7 @@ var _ Waves = Rollouts{}
 func (Rollouts) Begin(a *state.Apply, w Wave) (string, error) {
 	s := rollout.DefaultSpec(w.Cluster, w.Kind)
 	s.Owner, s.Authority, s.Bake, s.Undo, s.Aside, s.Gradual = w.Owner, w.Authority, w.Bake, w.Undo, w.Aside, w.Gradual
+	s.PeersOnly = w.PeersOnly
 	if w.Width > 0 {
 		s.Width = w.Width
 	}

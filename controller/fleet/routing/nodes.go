@@ -48,7 +48,8 @@ func (n nodeIssuer) Issue(ctx context.Context, req issuance.Request) (*issuance.
 	}
 	call := &clusterv1.SignForNodeRequest{RequestId: req.RequestID, Actor: req.Actor, Authority: req.Authority, Region: req.Region,
 		Csr: req.CSR, DnsNames: req.Names.DNS, IpAddresses: req.Names.IPStrings(), Uris: req.Names.URIs, Node: req.Node,
-		Incarnation: req.Incarnation, Store: req.Store, Claim: req.Claim, Task: req.Task, PeersOf: req.PeersOf, Applied: r.Store.Applied()}
+		Incarnation: req.Incarnation, Store: req.Store, Claim: req.Claim, Task: req.Task, PeersOf: req.PeersOf, PeerCa: req.PeerCA,
+		Applied: r.Store.Applied()}
 	if !req.Due.IsZero() {
 		call.DueMs = req.Due.UnixMilli()
 	}
@@ -102,7 +103,7 @@ func (s *service) SignForNode(ctx context.Context, call *clusterv1.SignForNodeRe
 	out, err := s.issuer.Issue(ctx, issuance.Request{RequestID: call.RequestId, Actor: call.Actor,
 		Tenant: resource.Segment(call.Node, "tenants"), Authority: call.Authority, Region: call.Region, Template: template,
 		CSR: call.Csr, Names: names, Node: call.Node, Incarnation: call.Incarnation, Store: call.Store, Claim: call.Claim,
-		Task: call.Task, PeersOf: call.PeersOf, Due: state.Time(call.DueMs)})
+		Task: call.Task, PeersOf: call.PeersOf, PeerCA: call.PeerCa, Due: state.Time(call.DueMs)})
 	if err != nil {
 		return nil, err
 	}

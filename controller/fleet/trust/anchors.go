@@ -108,6 +108,23 @@ func WithdrawAnchors(a *state.Apply, trustDomain string, sums [][]byte) error {
 	return signalNewBundle(a, cluster, trustDomain)
 }
 
+// WithdrawPeers lists peer CAs, identified by SHA-256, as withdrawn in the targets of a cluster's nodes. They are in no bundle, and the
+// state may not have their certificates. An agent removes only anchors that it has added.
+func WithdrawPeers(a *state.Apply, cluster string, sums [][]byte) error {
+	trustDomain, err := trustDomainOf(a, cluster)
+	if err != nil {
+		return err
+	}
+
+	for _, sum := range sums {
+		if _, err := a.Exec(`INSERT INTO withdrawn_anchors (trust_domain, sha256, der, withdrawn) VALUES (?,?,x'',?) ON CONFLICT DO NOTHING`,
+			trustDomain, sum, a.Index); err != nil {
+			return err
+		}
+	}
+	return SignalCluster(a, cluster)
+}
+
 // ClustersTrusting returns the clusters, in all tenants, whose bundle contains one of these anchors (SHA-256).
 func ClustersTrusting(ctx context.Context, q state.Querier, sums [][]byte) (out []string, err error) {
 	for _, sum := range sums {

@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/stored"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Name is the resource name of the newest restore.
@@ -124,6 +125,16 @@ func applyFollow(a *state.Apply, c *clusterv1.FollowRing) error {
 	if err != nil {
 		return err
 	}
+	var changed []string
+	for _, s := range stores {
+		if s.Changed {
+			changed = append(changed, resource.Store(s.Node, s.Store))
+		}
+	}
+	if err := rotation.FollowPeers(a, c.Cluster, changed); err != nil {
+		return err
+	}
+
 	for _, s := range stores {
 		if !s.NeedsRenewal() {
 			continue

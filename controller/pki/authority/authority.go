@@ -103,7 +103,9 @@ type Issuer struct {
 	Shards   int
 	BaseURLs []string
 	// Responder is true if its certificates also name the OCSP responder.
-	Responder   bool
+	Responder bool
+	// Standby is true for a peer CA that signs for no store. It signs the probes of its rotation.
+	Standby     bool
 	Certificate *x509.Certificate
 	CreateTime  time.Time
 	Revision    uint64

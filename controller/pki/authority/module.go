@@ -31,6 +31,7 @@ func Module() state.Module {
 			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
 			{Number: schemaCRLFloors, SQL: crlFloors, Opens: "import of a CA whose revocation lists have large numbers"},
 			{Number: VaultParents, SQL: vaultParents, Opens: "renewal of issuing CAs by the Vault that signed them"},
+			{Number: SchemaStandbyPeers, SQL: standbyPeers, Opens: "replacing a peer CA alone (csm rotation plan --peers)"},
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},
@@ -55,7 +56,7 @@ func Module() state.Module {
 			state.HandleSince(r, schemaUpdate, updateAuthority)
 			r.Audit(&clusterv1.UpdateAuthority{}, Updated)
 		},
-		TenantData: []state.TenantData{{Tables: "authorities issuers cross_certificates crl_floors vault_parents named_responders",
+		TenantData: []state.TenantData{{Tables: "authorities issuers cross_certificates crl_floors vault_parents named_responders standby_peers",
 			Readable: "CAs: names, certificates and public keys", Kept: "another tenant may hold the same CA; see retireTenant"}},
 		DeleteTenant: retireTenant, DeleteOrder: 2,
 	}
@@ -139,7 +140,13 @@ func createIssuer(a *state.Apply, c *clusterv1.CreateIssuer) (*clusterv1.Empty, 
 		return nil, fault.New(fault.Refused, "issuer-not-active", "the root that signed is not active")
 	}
 	a.Touch(state.Updated, c.Authority)
-	return &clusterv1.Empty{}, insertIssuer(a, c.Authority, tenant, alg, c.Issuer, Active)
+	if err := insertIssuer(a, c.Authority, tenant, alg, c.Issuer, Active); err != nil {
+		return nil, err
+	}
+	if c.Standby && a.InForce(SchemaStandbyPeers) {
+		err = SetStandby(a, c.Issuer.Name, true)
+	}
+	return &clusterv1.Empty{}, err
 }
 
 // insertIssuer stores the issuer, and records its certificate in the ledger.
@@ -270,7 +277,8 @@ func bytesOf(b []byte) []byte {
 }
 
 const issuerColumns = `name, authority, public_id, kind, region, zone, key, parent, state, crl_shards, base_urls, create_time, revision, certificate,
-	EXISTS (SELECT 1 FROM named_responders r WHERE r.public_id = issuers.public_id)`
+	EXISTS (SELECT 1 FROM named_responders r WHERE r.public_id = issuers.public_id),
+	EXISTS (SELECT 1 FROM standby_peers s WHERE s.name = issuers.name)`
 
 // ReadIssuers returns the issuers that an SQL condition selects, with their stored state, which is never Revoked.
 func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any) ([]Issuer, error) {
@@ -288,7 +296,7 @@ func ReadIssuers(ctx context.Context, q state.Querier, where string, args ...any
 			der     []byte
 		)
 		if err := rows.Scan(&i.Name, &i.Authority, &i.PublicID, &i.Kind, &i.Region, &i.Zone, &i.Key, &i.Parent, &i.State, &i.Shards, &urls,
-			&created, &i.Revision, &der, &i.Responder); err != nil {
+			&created, &i.Revision, &der, &i.Responder, &i.Standby); err != nil {
 			return nil, err
 		}
 		if err := json.Unmarshal([]byte(urls), &i.BaseURLs); err != nil {

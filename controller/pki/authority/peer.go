@@ -27,17 +27,35 @@ const SchemaPeers = 9930
 // IsAnchor reports whether chains end at this issuer.
 func (i *Issuer) IsAnchor() bool { return i.Kind == Root || i.Kind == Peer }
 
-// NewestPeer returns the peer CA that stands for a root in a cluster, or nil, and the name that its successor would have. The
-// others belong to deleted clusters of the same name. root and cluster are full names.
-func NewestPeer(issuers []Issuer, root, cluster string) (newest *Issuer, next string) {
-	for generation := 0; ; generation++ {
-		next = peerName(root, cluster, generation)
+// AnchorOf returns the root or peer CA at which an issuer's chain ends. It returns nil for a nil issuer.
+func (a *Authority) AnchorOf(i *Issuer) *Issuer {
+	for n := 0; i != nil && !i.IsAnchor() && n < certificate.MaxChain; n++ {
+		i = a.findIssuer(i.Parent)
+	}
+	return i
+}
+
+// PeersOf returns the peer CAs that have stood for a root in a cluster, the oldest first, and the name for the next one. Some may
+// belong to deleted clusters of the same name. root and cluster are full names.
+func PeersOf(issuers []Issuer, root, cluster string) (all []Issuer, next string) {
+	for {
+		next = peerName(root, cluster, len(all))
 		i := slices.IndexFunc(issuers, func(i Issuer) bool { return i.Name == next })
 		if i < 0 {
-			return newest, next
+			return all, next
 		}
-		newest = &issuers[i]
+		all = append(all, issuers[i])
 	}
+}
+
+// SigningPeer returns the one of PeersOf that signs for stores, or nil.
+func SigningPeer(all []Issuer) *Issuer {
+	for i := range slices.Backward(all) {
+		if !all[i].Standby {
+			return &all[i]
+		}
+	}
+	return nil
 }
 
 func peerName(root, cluster string, generation int) string {
@@ -57,8 +75,8 @@ func (s *Authorities) PeerOf(ctx context.Context, root, cluster string) (*Issuer
 		return nil, err
 	}
 
-	peer, _ := NewestPeer(a.Issuers, root, cluster)
-	return peer, nil
+	all, _ := PeersOf(a.Issuers, root, cluster)
+	return SigningPeer(all), nil
 }
 
 var peerID = regexp.MustCompile(`^peers-.+-[0-9a-f]{20}$`)
@@ -66,8 +84,17 @@ var peerID = regexp.MustCompile(`^peers-.+-[0-9a-f]{20}$`)
 // IsPeerName reports whether an issuer has the name of a peer CA.
 func IsPeerName(issuer string) bool { return peerID.MatchString(resource.Last(issuer)) }
 
-// CreatePeer creates a peer CA under a name from NewestPeer. It has the root's lifetime, kinds of keys and key protection.
+// CreatePeer creates a peer CA under a name from PeersOf. It has the root's lifetime, kinds of keys and key protection.
 func (s *Authorities) CreatePeer(ctx context.Context, name, rootName, cluster, region string) error {
+	return s.createPeer(ctx, name, rootName, cluster, region, false)
+}
+
+// CreateStandbyPeer is like CreatePeer, but the CA signs for no store until a rotation calls SetStandby. It needs SchemaStandbyPeers.
+func (s *Authorities) CreateStandbyPeer(ctx context.Context, name, rootName, cluster, region string) error {
+	return s.createPeer(ctx, name, rootName, cluster, region, true)
+}
+
+func (s *Authorities) createPeer(ctx context.Context, name, rootName, cluster, region string, standby bool) error {
 	root, err := s.Issuer(ctx, rootName)
 	if err != nil {
 		return err
@@ -85,6 +112,9 @@ func (s *Authorities) CreatePeer(ctx context.Context, name, rootName, cluster, r
 
 	subject := pkix.Name{CommonName: fmt.Sprintf("%.58s nodes", resource.Last(cluster)), OrganizationalUnit: []string{peerca.Unit},
 		Organization: []string{a.Tenant}, SerialNumber: certificate.Hex(certificate.Fingerprint(root.Certificate.Raw))}
+	if standby { // it shares truststores with its predecessor, whose name may be unknown
+		subject.CommonName = fmt.Sprintf("%.49s nodes %.8s", resource.Last(cluster), rec.PublicId)
+	}
 	tmpl, err := s.caTemplate(subject, public, 0)
 	if err != nil {
 		return err
@@ -108,7 +138,7 @@ func (s *Authorities) CreatePeer(ctx context.Context, name, rootName, cluster, r
 
 	rec.Kind, rec.Zone, rec.Parent = string(Peer), a.Zone, root.Name
 	err = s.propose(ctx, state.Proposal{Actor: systemActor, Tenant: a.Tenant, Reason: "peer CA of " + resource.Last(cluster),
-		Command: &clusterv1.CreateIssuer{Authority: a.Name, Issuer: rec}})
+		Command: &clusterv1.CreateIssuer{Authority: a.Name, Issuer: rec, Standby: standby}})
 	if fault.HasReason(err, "issuer-exists") { // another controller was faster
 		return nil
 	}

@@ -172,6 +172,9 @@ func (a *Authority) replacement(i *Issuer) string {
 	case i.Kind == Root:
 		return fmt.Sprintf("csm ca create NEW -T %s --region REGION   # then for each cluster: csm rotation plan --to NEW; "+
 			"last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
+	case i.Kind == Peer:
+		return fmt.Sprintf("csm rotation plan --peers --emergency -c CLUSTER -T %s   # `csm ca get %s` names the cluster",
+			a.Tenant, resource.Last(a.Name))
 	case a.UnderOwnRoot(i) && !i.retired:
 		return "csm ca rekey " + target + " --reason revoked --dry-run" +
 			"   # if its key was stolen, follow docs/runbooks/ca-compromised.md"

@@ -63,6 +63,8 @@ type Request struct {
 	Claim       string
 	// PeersOf is the cluster whose peer CA signs. Such a certificate opens its internode ports, so the caller must check the right to that.
 	PeersOf string
+	// PeerCA is the full name of a peer CA that signs a probe in place of the current one. It needs PeersOf.
+	PeerCA string
 	// Task is the task of a certificate with template "probe". Apply checks it again.
 	Task string
 	// Validity defaults to the template's. It must be within the template's limits, and is cut at the issuer's expiry.

@@ -179,7 +179,7 @@ func (s *Issuance) newOrder(ctx context.Context, r *Request) (order, error) {
 	}
 	o := order{template: t, parsedRequest: w, names: names, authority: r.Authority, region: r.Region, validity: r.Validity, due: r.Due,
 		subject: subject, onlyCommonName: r.OnlyCommonName, actor: r.Actor, reason: r.Reason,
-		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn, serialTag: r.SerialTag, peersOf: r.PeersOf,
+		replayPoint: replayPoint{at: r.rehearsedAt}, ruledIn: ruledIn, serialTag: r.SerialTag, peersOf: r.PeersOf, peerCA: r.PeerCA,
 		record: &clusterv1.RecordCertificate{RequestId: r.RequestID, Scope: scope, Tenant: r.Tenant, Zone: r.Zone, Node: r.Node,
 			Incarnation: r.Incarnation, Store: r.Store, Claim: r.Claim, Task: r.Task, Own: r.Own}}
 	if r.FromCSR {
@@ -236,7 +236,7 @@ type order struct {
 	subject           pkix.Name
 	onlyCommonName    bool
 	authority, region string
-	peersOf           string
+	peersOf, peerCA   string
 	validity          time.Duration
 	due               time.Time
 	actor, reason     string

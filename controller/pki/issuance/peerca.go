@@ -18,6 +18,10 @@ var loaderTemplate = Template{Name: TemplateLoader, Version: 1, Usages: clientOn
 
 // issuerOf chooses the signer. A peer CA signs in place of the issuing CAs under its root.
 func (s *Issuance) issuerOf(ctx context.Context, o order) (*authority.Issuer, error) {
+	if o.peerCA != "" && o.template.Name == probeTemplate.Name { // Apply checks that the task names it
+		return s.authorities.Issuer(ctx, o.peerCA)
+	}
+
 	i, err := s.authorities.IssuerFor(ctx, o.authority, o.region)
 	if err == nil {
 		err = o.checkRegion(i)
@@ -41,7 +45,7 @@ func (s *Issuance) issuerOf(ctx context.Context, o order) (*authority.Issuer, er
 			Do("`csm cluster secure %s --add nodes-only` gives it one", id)
 	case peer.State != authority.Active:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "the peer CA of %s is %s", id, peer.State).
-			Do("a rotation to another CA brings a new one; see `csm rotation plan --help`")
+			Do("replace it: `csm rotation plan --peers -c %s`", id)
 	}
 	return peer, nil
 }

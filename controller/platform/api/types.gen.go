@@ -3672,9 +3672,10 @@ type RotationAside struct {
 }
 
 type RotationBody struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority string   `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Emergency bool     `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     bool     `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 }
 
 type RotationControl struct {
@@ -3717,11 +3718,12 @@ type RotationRetire struct {
 }
 
 type RotationStart struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority string   `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Bake      string   `json:"bake,omitzero"`      // rest between two waves; default 1m, in an emergency none
 	Emergency bool     `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Except    []string `json:"except,omitzero"`    // clients that may break, as the plan names them
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     bool     `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 	PlanHash  string   `json:"planHash"`           // of rotations:plan for the same body
 	Reason    string   `json:"reason"`
 }

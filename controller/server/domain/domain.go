@@ -164,6 +164,7 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 	d.Joining = joining.New(store, log, clock)
 	d.Rollouts = rollout.New(store, log, clock)
 	d.Rotations = rotation.New(store, log, clock, rotation.Rollouts{})
+	d.Rotations.Peers = d.Authorities
 	d.SystemCA = systemca.New(store, log, clock, d.Authorities)
 	d.People = access.New(store, log)
 	d.Grace = grace.New(store, log, clock)

@@ -323,9 +323,11 @@ func (x *UpdateAuthority) GetDisplayName() string {
 
 // CreateIssuer adds an issuing CA to an authority.
 type CreateIssuer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Authority     string                 `protobuf:"bytes,1,opt,name=authority,proto3" json:"authority,omitempty"`
-	Issuer        *IssuerRecord          `protobuf:"bytes,2,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Authority string                 `protobuf:"bytes,1,opt,name=authority,proto3" json:"authority,omitempty"`
+	Issuer    *IssuerRecord          `protobuf:"bytes,2,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	// The issuer is a peer CA that signs for no store until a rotation says so.
+	Standby       bool `protobuf:"varint,230,opt,name=standby,proto3" json:"standby,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -372,6 +374,13 @@ func (x *CreateIssuer) GetIssuer() *IssuerRecord {
 		return x.Issuer
 	}
 	return nil
+}
+
+func (x *CreateIssuer) GetStandby() bool {
+	if x != nil {
+		return x.Standby
+	}
+	return false
 }
 
 // SetIssuerState moves an issuer between "active" and "retired"; a retired issuer signs revocation lists only.
@@ -460,10 +469,11 @@ const file_cluster_v1_authority_proto_rawDesc = "" +
 	"\x0fUpdateAuthority\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\x12/\n" +
 	"\fdisplay_name\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bH\x00R\vdisplayName\x88\x01\x01B\x0f\n" +
-	"\r_display_name\"k\n" +
+	"\r_display_name\"\x86\x01\n" +
 	"\fCreateIssuer\x12%\n" +
 	"\tauthority\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\tauthority\x124\n" +
-	"\x06issuer\x18\x02 \x01(\v2\x1c.csm.cluster.v1.IssuerRecordR\x06issuer\"O\n" +
+	"\x06issuer\x18\x02 \x01(\v2\x1c.csm.cluster.v1.IssuerRecordR\x06issuer\x12\x19\n" +
+	"\astandby\x18\xe6\x01 \x01(\bR\astandby\"O\n" +
 	"\x0eSetIssuerState\x12\x1f\n" +
 	"\x06issuer\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x06issuer\x12\x1c\n" +
 	"\x05state\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b\x10R\x05stateBIZGgithub.com/cassandra-security-manager/csm/protocol/cluster/v1;clusterv1b\x06proto3"

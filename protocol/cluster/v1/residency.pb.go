@@ -443,7 +443,9 @@ type SignForNodeRequest struct {
 	DueMs   int64  `protobuf:"varint,14,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	Applied uint64 `protobuf:"varint,15,opt,name=applied,proto3" json:"applied,omitempty"`
 	// The cluster whose peer CA signs, if any.
-	PeersOf       string `protobuf:"bytes,220,opt,name=peers_of,json=peersOf,proto3" json:"peers_of,omitempty"`
+	PeersOf string `protobuf:"bytes,220,opt,name=peers_of,json=peersOf,proto3" json:"peers_of,omitempty"`
+	// Full name of the peer CA that signs a probe, if it is not the current one.
+	PeerCa        string `protobuf:"bytes,230,opt,name=peer_ca,json=peerCa,proto3" json:"peer_ca,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -590,6 +592,13 @@ func (x *SignForNodeRequest) GetPeersOf() string {
 	return ""
 }
 
+func (x *SignForNodeRequest) GetPeerCa() string {
+	if x != nil {
+		return x.PeerCa
+	}
+	return ""
+}
+
 // SignForNodeResponse is the recorded certificate.
 type SignForNodeResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -701,7 +710,7 @@ const file_cluster_v1_residency_proto_rawDesc = "" +
 	"\x06status\x18\x01 \x01(\rR\x06status\x12=\n" +
 	"\aheaders\x18\x02 \x03(\v2\x1a.csm.cluster.v1.HTTPHeaderB\a\xea\xe0\x18\x03\x10\x80\x02R\aheaders\x12\x1c\n" +
 	"\x04body\x18\x03 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x04body\x12\x18\n" +
-	"\aapplied\x18\x04 \x01(\x04R\aapplied\"\xea\x03\n" +
+	"\aapplied\x18\x04 \x01(\x04R\aapplied\"\x84\x04\n" +
 	"\x12SignForNodeRequest\x12&\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x01R\trequestId\x12\x1d\n" +
@@ -721,7 +730,8 @@ const file_cluster_v1_residency_proto_rawDesc = "" +
 	"\x04task\x18\r \x01(\tR\x04task\x12\x15\n" +
 	"\x06due_ms\x18\x0e \x01(\x03R\x05dueMs\x12\x18\n" +
 	"\aapplied\x18\x0f \x01(\x04R\aapplied\x12\x1a\n" +
-	"\bpeers_of\x18\xdc\x01 \x01(\tR\apeersOf\"\x9e\x01\n" +
+	"\bpeers_of\x18\xdc\x01 \x01(\tR\apeersOf\x12\x18\n" +
+	"\apeer_ca\x18\xe6\x01 \x01(\tR\x06peerCa\"\x9e\x01\n" +
 	"\x13SignForNodeResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\x05chain\x18\x02 \x03(\fB\n" +

@@ -38,8 +38,10 @@ type StartRotation struct {
 	// Clients that may break, by the names that the plan gives them.
 	Exceptions []string `protobuf:"bytes,85,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	// The key of the CA before may be in other hands: what an emergency may give up is given up, but for what keep names.
-	Emergency     bool     `protobuf:"varint,140,opt,name=emergency,proto3" json:"emergency,omitempty"`
-	Keep          []string `protobuf:"bytes,141,rep,name=keep,proto3" json:"keep,omitempty"`
+	Emergency bool     `protobuf:"varint,140,opt,name=emergency,proto3" json:"emergency,omitempty"`
+	Keep      []string `protobuf:"bytes,141,rep,name=keep,proto3" json:"keep,omitempty"`
+	// Replaces only the peer CA, by its standby successor. authority is then empty.
+	Peers         bool `protobuf:"varint,230,opt,name=peers,proto3" json:"peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -128,6 +130,13 @@ func (x *StartRotation) GetKeep() []string {
 		return x.Keep
 	}
 	return nil
+}
+
+func (x *StartRotation) GetPeers() bool {
+	if x != nil {
+		return x.Peers
+	}
+	return false
 }
 
 // StartRotationReply names what began.
@@ -480,7 +489,7 @@ var File_cluster_v1_rotation_proto protoreflect.FileDescriptor
 
 const file_cluster_v1_rotation_proto_rawDesc = "" +
 	"\n" +
-	"\x19cluster/v1/rotation.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xa2\x02\n" +
+	"\x19cluster/v1/rotation.proto\x12\x0ecsm.cluster.v1\x1a\x18options/v1/options.proto\"\xb9\x02\n" +
 	"\rStartRotation\x12!\n" +
 	"\acluster\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\acluster\x12%\n" +
 	"\tauthority\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x02R\tauthority\x12#\n" +
@@ -492,7 +501,8 @@ const file_cluster_v1_rotation_proto_rawDesc = "" +
 	"\xea\xe0\x18\x06\b\x80\x02\x10\xe8\aR\n" +
 	"exceptions\x12\x1d\n" +
 	"\temergency\x18\x8c\x01 \x01(\bR\temergency\x12\x1d\n" +
-	"\x04keep\x18\x8d\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04keep\"1\n" +
+	"\x04keep\x18\x8d\x01 \x03(\tB\b\xea\xe0\x18\x04\b \x10\x10R\x04keep\x12\x15\n" +
+	"\x05peers\x18\xe6\x01 \x01(\bR\x05peers\"1\n" +
 	"\x12StartRotationReply\x12\x1b\n" +
 	"\x04name\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04name\".\n" +
 	"\x0fAdvanceRotation\x12\x1b\n" +

@@ -3,6 +3,7 @@
 package migration_test
 
 import (
+	"bytes"
 	"crypto/tls"
 	"encoding/json"
 	"net/http"
@@ -59,12 +60,31 @@ func TestDoorsCloseUnderLoadAndReopen(t *testing.T) {
 	s.allAnswer("an application", &client.Certificates[0], accepted)
 	s.prints(withoutRoles+" --add nodes-only,endpoints,jmx,post-quantum", "every node chose X25519MLKEM768")
 	s.allAnswer("the CQL port", s.certificateOf("node"), refused)
+	s.replacePeerCA()
 
 	s.must(s.Control(s.ctx, "back"))
 	s.until(plainring.State("rolled-back"))
 	s.allAnswer("an application", &client.Certificates[0], accepted)
 	if r := load.Stop(); r.Sent == 0 || r.Failed > 0 {
 		t.Errorf("got %d failed queries of %d, want none: %v", r.Failed, r.Sent, r.Errors)
+	}
+}
+
+// replacePeerCA rotates the CA of the internode ports alone.
+func (s system) replacePeerCA() {
+	old, ofClients := s.certificateOf("peers"), s.certificateOf("node")
+
+	var plan struct{ Hash string }
+	s.must(json.Unmarshal([]byte(s.prints("rotation plan --peers -o json", "")), &plan))
+	s.prints("rotation start --peers --bake 0s --reason test --wait --timeout 8m --plan "+plan.Hash, "")
+	s.allAnswer("a node before the retire", old, accepted)
+
+	s.must(json.Unmarshal([]byte(s.prints("rotation retire --reason test --wait --dry-run -o json", "")), &plan))
+	s.prints("rotation retire --reason test --wait --timeout 8m --plan "+plan.Hash, "")
+	s.allAnswer("a node under the previous peer CA", old, refused)
+	s.allAnswer("a node", s.certificateOf("peers"), accepted)
+	if got, want := s.certificateOf("node").Certificate[0], ofClients.Certificate[0]; !bytes.Equal(got, want) {
+		s.t.Error("got another certificate on the CQL port, want the same")
 	}
 }
 

@@ -35,7 +35,8 @@ type service struct {
 func Feature(env feature.Env, f *fleet.Fleet, cas *authority.Authorities, i *issuance.Issuance) feature.Feature {
 	keeper := &peers.Keeper{Store: env.Store, Authorities: cas, Clock: env.Clock}
 	return feature.Feature{Conditions: keeper.Conditions, Permissions: rest.Permissions{"cluster:load": rest.Operator}, Routes: service{env, f, i}.routes,
-		Loops: []feature.Loop{{Name: "create peer CAs", AfterRestore: feature.Live, Leader: true, ByTenant: true, Sparing: true,
+		// After a restore, the agents must first report which peer CAs their rings trust.
+		Loops: []feature.Loop{{Name: "create peer CAs", AfterRestore: feature.Held, Leader: true, ByTenant: true, Sparing: true,
 			Every: 5 * time.Second, Rest: time.Second, Wake: []string{nodetarget.ReportSignal}, Run: keeper.Upkeep}}}
 }
 

@@ -41,7 +41,11 @@ func (s *api) describeSetAside(ctx context.Context, c *rest.Call, p *plan.Plan) 
 func describeStart(_ context.Context, c *rest.Call, p *plan.Plan) error {
 	b := rest.BodyOf[RotationStart](c)
 	p.Version = b.PlanHash
-	p.Add("the nodes trust the CA %s, then get their certificates from it, wave by wave", resource.Last(b.Authority))
+	if b.Peers {
+		p.Add("the internode ports trust a new peer CA, then get their certificates from it, wave by wave")
+	} else {
+		p.Add("the nodes trust the CA %s, then get their certificates from it, wave by wave", resource.Last(b.Authority))
+	}
 	if b.Emergency {
 		p.Add("emergency: the previous CA is then withdrawn without another confirmation")
 	} else {

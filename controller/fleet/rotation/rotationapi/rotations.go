@@ -45,15 +45,27 @@ func (p RotationPath) name() string { return p.TrustDomainPath.Name() + "/rotati
 
 // RotationBody names the CA to rotate to.
 type RotationBody struct {
-	Authority string `json:"authority" minLength:"1" maxLength:"256" doc:"authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over"`
+	Authority string `json:"authority,omitempty" maxLength:"256" doc:"authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over"`
+	Peers     bool   `json:"peers,omitempty" doc:"in place of authority: replace only the CA of the internode ports"`
 	// Emergency is for a CA whose key may be compromised.
 	Emergency bool     `json:"emergency,omitempty" doc:"what the plan lists under relaxed is given up, and the old CA is withdrawn by itself"`
 	Keep      []string `json:"keep,omitempty" maxItems:"16" doc:"with emergency: what is not given up all the same" enum:"width,canary,seen,by-hand"`
 }
 
 func (b RotationBody) wanted(p fleetapi.TrustDomainPath) rotation.Wanted {
-	return rotation.Wanted{Cluster: clusterOf(p), Authority: rest.FullName(p.Tenant, "authority", b.Authority),
-		Emergency: b.Emergency, Keep: b.Keep}
+	w := rotation.Wanted{Cluster: clusterOf(p), Peers: b.Peers, Emergency: b.Emergency, Keep: b.Keep}
+	if b.Authority != "" {
+		w.Authority = rest.FullName(p.Tenant, "authority", b.Authority)
+	}
+	return w
+}
+
+// authorizeCA checks that the caller may read the CA that the request names.
+func authorizeCA(ctx context.Context, w rotation.Wanted) error {
+	if w.Authority == "" {
+		return nil
+	}
+	return rest.Authorize(ctx, "authority:get", w.Authority)
 }
 
 // RotationStart starts a confirmed plan.
@@ -108,14 +120,14 @@ func (s *api) rotations() {
 			Body RotationBody
 		}) (*rest.Body[RotationPlan], error) {
 			w := in.Body.wanted(in.TrustDomainPath)
-			if err := rest.Authorize(ctx, "authority:get", w.Authority); err != nil {
+			if err := authorizeCA(ctx, w); err != nil {
 				return nil, err
 			}
 			p, err := s.Rotations.Plan(ctx, w)
 			if err != nil {
 				return nil, err
 			}
-			change := readiness.Change{Cluster: p.Cluster, Authority: p.After, NewCA: p.Kind != rotation.Rekey}
+			change := readiness.Change{Cluster: p.Cluster, Authority: p.After, NewCA: p.Kind != rotation.Rekey && p.Kind != rotation.Peer}
 			for _, m := range p.Members {
 				change.Nodes = append(change.Nodes, m.Node)
 			}
@@ -175,7 +187,7 @@ func (s *api) startRotation(ctx context.Context, p fleetapi.TrustDomainPath, b R
 		bake = d
 	}
 	w := b.wanted(p)
-	if err := rest.Authorize(ctx, "authority:get", w.Authority); err != nil {
+	if err := authorizeCA(ctx, w); err != nil {
 		return nil, err
 	}
 	if w.Emergency { // an emergency withdraws the old CA by itself, so it needs that permission

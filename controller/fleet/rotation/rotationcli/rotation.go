@@ -100,13 +100,22 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 // rotationAsk is what plan and start ask for.
 type rotationAsk struct {
 	to        string
+	peers     bool
 	emergency bool
 	keep      []string
 }
 
+// authority returns the full name of the next CA, or "" if none is named.
+func (q rotationAsk) authority(s *cli.Session) string {
+	if q.to == "" {
+		return ""
+	}
+	return s.AuthorityName(q.to)
+}
+
 // start requests the rotation that p describes.
 func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, except []string) (rotationView, json.RawMessage, error) {
-	body := api.RotationStart{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep, PlanHash: p.Hash, Bake: bake,
+	body := api.RotationStart{Authority: q.authority(s), Peers: q.peers, Emergency: q.emergency, Keep: q.keep, PlanHash: p.Hash, Bake: bake,
 		Except: except, Reason: s.Reason}
 	return cli.Send(s, op.As[rotationView](op.StartRotation(p.TrustDomain, body)))
 }
@@ -114,6 +123,9 @@ func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, exce
 // words returns the flags for the command that carries out a plan.
 func (q rotationAsk) words() string {
 	out := "--to " + q.to
+	if q.peers {
+		out = "--peers"
+	}
 	if q.emergency {
 		out += " --emergency"
 	}
@@ -128,17 +140,18 @@ func planRotation(s *cli.Session, q rotationAsk) (p api.RotationPlan, raw json.R
 	if err != nil {
 		return p, nil, err
 	}
-	if q.to == "" {
+	if q.to == "" && !q.peers {
 		return p, nil, fault.New(fault.Invalid, "no-authority", "no CA is named").Do("add --to CA; see `csm ca list`")
 	}
-	return cli.Get(s, op.PlanRotation(domain, api.RotationBody{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep}))
+	return cli.Get(s, op.PlanRotation(domain, api.RotationBody{Authority: q.authority(s), Peers: q.peers, Emergency: q.emergency, Keep: q.keep}))
 }
 
 func rotationPlan(a *cli.App) *cobra.Command {
 	var q rotationAsk
 	c := &cobra.Command{Use: "plan", Short: "Show what a rotation would do, and which clients would lose access", Args: cobra.NoArgs,
-		Long:    "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
-		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency"}
+		Long: "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
+		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency\n" +
+			"  csm rotation plan -c prod-eu --peers"}
 	rotationTo(a, c, &q)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if onSystem(s) {
@@ -157,6 +170,7 @@ func rotationPlan(a *cli.App) *cobra.Command {
 
 func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	c.Flags().StringVar(&q.to, "to", "", "CA that signs the new certificates")
+	c.Flags().BoolVar(&q.peers, "peers", false, "replace only the peer CA, which signs for the internode ports")
 	c.Flags().BoolVar(&q.emergency, "emergency", false,
 		"the old CA is compromised: skip the checks that the plan lists, and withdraw the CA without asking")
 	c.Flags().StringSliceVar(&q.keep, "keep", nil, "with --emergency: checks to keep (width, canary, seen, by-hand)")
@@ -186,12 +200,14 @@ func describePlan(p api.RotationPlan) string {
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
 	}
-	from := resource.Last(p.AuthorityBefore)
-	if p.Kind == "takeover" {
+	from, to := resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter)
+	switch p.Kind {
+	case "takeover":
 		from = "another CA"
+	case "peer":
+		from, to = "its peer CA", "a new one"
 	}
-	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from,
-		resource.Last(p.AuthorityAfter), len(p.Members))
+	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from, to, len(p.Members))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}

@@ -1,0 +1,292 @@
+package rotation
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
+	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// This file holds what is particular to the kind Peer. Its row has the same authority before and after, and the sums of peer CAs.
+
+// peerSlot returns the slot of the cluster's authority, or nil if that cannot sign.
+func (s *viewLoader) peerSlot(name string) (*peers.Slot, error) {
+	ca, err := authority.InState(s.ctx, s.q, name)
+	if err != nil {
+		return nil, err
+	}
+	return peers.SlotOf(s.ctx, s.q, s.r.cluster, ca, s.now)
+}
+
+// outgoingPeers returns the SHA-256 of the peer CAs that the retire withdraws: the signer, and all others that a node still trusts.
+func (s *viewLoader) outgoingPeers(name string) (sums [][]byte, _ error) {
+	slot, err := s.peerSlot(name)
+	if err != nil || slot == nil {
+		return nil, err
+	}
+	stores, err := move.ProvenIn(s.ctx, s.q, s.r.cluster)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, peer := range slot.All {
+		isTrusted := slot.Signer != nil && peer.Name == slot.Signer.Name && len(slot.Lost) == 0
+		for _, p := range stores {
+			isTrusted = isTrusted || peer.State == authority.Active && !peer.Standby && p.Holds(peers.Sum(&peer))
+		}
+		if isTrusted {
+			sums = append(sums, peers.Sum(&peer))
+		}
+	}
+
+	strangers, err := peers.Strangers(s.ctx, s.q, s.r.cluster)
+	return append(sums, peers.UnknownAnchors(strangers)...), err
+}
+
+// peerBlockers returns the reasons to refuse the start that only the kind Peer has.
+func (s *viewLoader) peerBlockers(v View) (out []Reason, _ error) {
+	if s.r.kind != Peer {
+		return nil, nil
+	}
+
+	withoutStore := slices.IndexFunc(v.Members, func(m Member) bool { return m.Node != "" && len(m.Stores) == 0 })
+	if withoutStore >= 0 || len(s.r.sumsBefore) == 0 && v.Signer == "" {
+		out = append(out, Reason{Code: "no-peer-ca", Message: "not every internode port of the cluster uses a peer CA",
+			Remedy: fmt.Sprintf("give it one first: `csm cluster secure %s --add nodes-only`", shortName(s.r.cluster))})
+	}
+
+	missed, err := asidesWhere(s.ctx, s.q, `rotation IN (SELECT name FROM rotations WHERE cluster = ? AND ended_ms > 0)`, s.r.cluster)
+	for _, m := range v.Members {
+		if m.Node != "" && slices.ContainsFunc(missed, func(x Aside) bool { return x.HostID == m.HostID }) {
+			out = append(out, Reason{Code: "missed", Node: m.Name, Message: "was set aside in an earlier rotation and has not caught up",
+				Remedy: "bring it back, or remove it from the ring"})
+		}
+	}
+	return out, err
+}
+
+func peerPhases(retire string) []string {
+	return []string{"distribute: CSM creates a peer CA, the agents add it to the internode truststores, and neighbours verify each port",
+		"reissue: the internode ports get certificates of that CA, rack by rack; CQL ports and clients do not change", retire}
+}
+
+// takeSuccessor puts the standby peer CA into the row of a rotation that starts.
+func (r *row) takeSuccessor(a *state.Apply) error {
+	slot, err := newViewLoader(a.Context(), a.Querier(), a.Now, *r).peerSlot(r.after)
+	if err != nil {
+		return err
+	}
+	if slot == nil || slot.Standby == nil {
+		return fault.New(fault.Unavailable, "no-peer-ca", "the new peer CA of %s does not exist yet", shortName(r.cluster)).
+			Do("start the rotation again")
+	}
+
+	r.successor, r.sumsAfter = slot.Standby.Name, [][]byte{peers.Sum(slot.Standby)}
+	return nil
+}
+
+// preparePeers creates the successor for a confirmed plan. A start that fails later leaves it for the next one. For any other kind,
+// it refuses to start while a peer CA is lost, because no internode store could move.
+func (r *Rotations) preparePeers(ctx context.Context, w Wanted, planHash string) error {
+	var slot *peers.Slot
+	var region string
+	err := r.read.View(ctx, func(ctx context.Context, q state.Querier) error {
+		s := newViewLoader(ctx, q, r.clock.Now(), row{cluster: w.Cluster})
+		if !w.Peers {
+			lost, err := s.lostPeerBlockers()
+			if len(lost) > 0 {
+				return gateError(lost)
+			}
+			return err
+		}
+
+		p, draft, err := s.buildPlan(w, r.gates)
+		switch {
+		case err != nil:
+			return err
+		case len(p.Blockers) > 0:
+			return gateError(View{}.worded(w.Cluster, p.Blockers))
+		case p.Hash != planHash:
+			return errStalePlan("members, ports or anchors have changed")
+		}
+
+		t, err := trust.TrustOf(ctx, q, w.Cluster)
+		if err != nil {
+			return err
+		}
+		region = t.Region
+		slot, err = s.peerSlot(draft.after)
+		return err
+	})
+
+	switch {
+	case err != nil || slot == nil || slot.Standby != nil:
+		return err
+	case state.OnlyTries(ctx): // a dry run must leave no key in an HSM
+		return state.ErrTried
+	}
+	return r.Peers.CreateStandbyPeer(ctx, slot.Next, slot.Root.Name, w.Cluster, region)
+}
+
+// lostPeerBlockers is for plans and proposals of the other kinds. Apply does not use it.
+func (s *viewLoader) lostPeerBlockers() ([]Reason, error) {
+	slots, err := peers.Slots(s.ctx, s.q, s.r.cluster, s.now)
+	if !slices.ContainsFunc(slots, func(x peers.Slot) bool { return len(x.Lost) > 0 }) {
+		return nil, err
+	}
+	return []Reason{{Code: "peer-ca-lost", Message: "the nodes trust a peer CA that the controllers do not have",
+		Remedy: "replace it first: `" + peers.ReplaceCommand(s.r.cluster) + "`"}}, nil
+}
+
+// sideOfPeer returns the side of a leaf by its issuer, which is empty if the state does not know the leaf.
+func (r row) sideOfPeer(issuer string) phases.Side {
+	isOrdinary := issuer != "" && !authority.IsPeerName(issuer) // a store in the first pass of securing, which is never in the way
+	switch {
+	case issuer != "" && issuer == r.successor:
+		return phases.After
+	case isOrdinary && r.phase != phases.Distribute && !r.phase.Undo():
+		return phases.After
+	}
+	return phases.Before
+}
+
+// stepOfPeer is stepOf for a leaf. The phase alone says which peer CA signs.
+func stepOfPeer(r row, s Store, kind agentv1.MoveKind) Step {
+	onlyProves := kind == agentv1.MoveKind_MOVE_KIND_FIRST && s.Files != phases.Unknown
+	isReissuing := r.phase == phases.Reissue || r.phase == phases.Reissued
+	switch {
+	case onlyProves:
+		return ""
+	case isReissuing && s.Files != phases.After:
+		return StepLeaf
+	case r.phase.Undo() && s.Files != phases.Before:
+		return StepBack
+	}
+	return ""
+}
+
+// knownPeers returns the peer CAs with these SHA-256 that the state has.
+func (s *viewLoader) knownPeers(sums [][]byte) ([]authority.Issuer, error) {
+	ca, err := authority.InState(s.ctx, s.q, s.r.after)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(ca.Issuers, func(i authority.Issuer) bool { return !containsSum(sums, peers.Sum(&i)) }), nil
+}
+
+// peerSignerProblem explains why the peer CA with one of these SHA-256 cannot sign. It returns "" if it can.
+func (s *viewLoader) peerSignerProblem(sums [][]byte) (string, error) {
+	known, err := s.knownPeers(sums)
+	if err != nil || len(sums) == 0 {
+		return "", err
+	}
+
+	if len(known) < len(sums) {
+		return "the controllers do not have the previous peer CA", nil
+	}
+	if !slices.ContainsFunc(known, func(i authority.Issuer) bool { return i.State == authority.Active }) {
+		return fmt.Sprintf("the peer CA %s is %s", shortName(known[0].Name), known[0].State), nil
+	}
+	return "", nil
+}
+
+// turnPeersBack lets the previous peer CA sign again, or refuses if it cannot.
+func (s *viewLoader) turnPeersBack(a *state.Apply) error {
+	problem, err := s.peerSignerProblem(s.r.sumsBefore)
+	if err != nil {
+		return err
+	}
+	if problem != "" {
+		return fault.New(fault.Refused, "no-way-back", "%s, so it cannot sign again", problem).
+			Do("finish the rotation: `csm rotation explain` shows what it waits for")
+	}
+	return authority.SetStandby(a, s.r.successor, true)
+}
+
+// withdrawPeers makes the nodes drop peer CAs, and retires those that the state has.
+func withdrawPeers(a *state.Apply, r row, sums [][]byte) error {
+	known, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).knownPeers(sums)
+	if err != nil {
+		return err
+	}
+
+	for _, peer := range known {
+		if err := authority.RetirePeer(a, peer.Name); err != nil {
+			return err
+		}
+	}
+	return trust.WithdrawPeers(a, r.cluster, sums)
+}
+
+// owedPeerMove returns the next move of a store that missed the replacement of its peer CA.
+func (s *viewLoader) owedPeerMove(p move.Proven) (agentv1.MoveKind, error) {
+	const none = agentv1.MoveKind_MOVE_KIND_UNSPECIFIED
+	if on, err := state.InForce(s.ctx, s.q, authority.SchemaStandbyPeers); err != nil || !on || peers.SignerOf(p.Node, p.Store) == "" {
+		return none, err
+	}
+
+	slot, err := s.peerSlot(s.r.before)
+	switch {
+	case err != nil || slot == nil || slot.Signer == nil || p.Issuer == slot.Signer.Name:
+		return none, err
+	case !p.Holds(peers.Sum(slot.Signer)):
+		return agentv1.MoveKind_MOVE_KIND_TRUST, nil
+	}
+	return agentv1.MoveKind_MOVE_KIND_RENEW, nil
+}
+
+// FollowPeers brings a restored rotation of a peer CA to where the ring is. changed holds the full names of the stores that have moved
+// since the backup. The gates held in the lost period. Call it only in Apply.
+func FollowPeers(a *state.Apply, cluster string, changed []string) error {
+	r, ok, err := runningRotation(a.Context(), a.Querier(), cluster)
+	if err != nil || !ok || r.kind != Peer {
+		return err
+	}
+	stores, err := move.ProvenIn(a.Context(), a.Querier(), cluster)
+	if err != nil {
+		return err
+	}
+
+	var onlyOld, onlyNew, neither bool
+	for _, name := range changed {
+		if p := stores[name]; peers.IsStore(p.Store) {
+			hasOld, hasNew := slices.ContainsFunc(r.sumsBefore, p.Holds), slices.ContainsFunc(r.sumsAfter, p.Holds)
+			onlyOld, onlyNew, neither = onlyOld || hasOld && !hasNew, onlyNew || hasNew && !hasOld, neither || !hasOld && !hasNew
+		}
+	}
+
+	var to phases.Phase
+	switch {
+	case neither: // a later rotation has replaced both
+		to = phases.RolledBack
+	case onlyNew && r.phase != phases.Retire && !r.phase.Undo():
+		to = phases.Retire
+	case onlyOld && slices.Contains([]phases.Phase{phases.Reissue, phases.Reissued, phases.Undoing}, r.phase):
+		to = phases.Withdrawing
+	default:
+		return nil
+	}
+
+	outgoing := r.sumsAfter
+	if to == phases.Retire {
+		outgoing = r.sumsBefore
+	}
+	if err := authority.SetStandby(a, r.successor, to != phases.Retire); err != nil {
+		return err
+	}
+	if err := withdrawPeers(a, r, outgoing); err != nil {
+		return err
+	}
+	if err := (machine{}).pinAuthority(a, r, ""); err != nil {
+		return err
+	}
+	return enterPhase(a, r, to, "the ring has changed its peer CA after the backup")
+}
