@@ -48,10 +48,13 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 		Foreign: s.foreign, Revoked: s.Revoked, Rotating: s.rotating, Planned: s.planned,
 		MissingNames: slices.DeleteFunc(slices.Clone(s.required), func(name string) bool { return slices.Contains(n.Names.All(), name) })}
 
-	if m := n.last; m != nil && m.Store == out.ID && m.Generation == s.Generation {
+	for _, m := range n.failed {
+		if m.Store != out.ID || m.Generation != s.Generation {
+			continue
+		}
 		reason, _ := older.CutCode(m.Detail)
 		out.Failure = nodehealth.Failure{Outcome: m.Outcome, Reason: reason, Detail: m.Detail, Time: m.Closed,
-			Attempts: n.failures, GaveUp: n.failures >= move.MaxFailures}
+			Attempts: m.recent, GaveUp: m.recent >= move.MaxFailures}
 	}
 	return out
 }

@@ -36,7 +36,7 @@ func newNodeLoader(ctx context.Context, q state.Querier, now time.Time) (r *node
 	return r, err
 }
 
-// addStoredState adds the data that comes only from the state: stores, freeze, newest move and the cluster's lifecycle.
+// addStoredState adds the data that comes only from the state: stores, freeze, newest moves and the cluster's lifecycle.
 func (r *nodeLoader) addStoredState(ctx context.Context, n *Node) (err error) {
 	if n.Stores, err = storeViews(ctx, r.q, n.Name); err != nil {
 		return err
@@ -53,20 +53,32 @@ func (r *nodeLoader) addStoredState(ctx context.Context, n *Node) (err error) {
 		}
 	}
 	n.Agent.Pushed = r.pushed[n.Cluster][n.Name]
-	newest, err := readMoves(ctx, r.q, r.now, `m.claim = (SELECT claim FROM moves WHERE node = ? ORDER BY opened DESC LIMIT 1)
+	newest, err := readMoves(ctx, r.q, r.now, `m.claim IN
+		(SELECT (SELECT claim FROM moves WHERE node = s.node AND store = s.store ORDER BY opened DESC LIMIT 1) FROM stores s WHERE s.node = ?)
 		AND (m.state = 'open' OR m.outcome IN (?,?,?))`, n.Name, int(agentv1.MoveOutcome_MOVE_OUTCOME_REFUSED),
 		int(agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK), int(agentv1.MoveOutcome_MOVE_OUTCOME_FAILED))
-	if err != nil || len(newest) == 0 {
+	if err != nil {
 		return err
 	}
-	m := &newest[0]
-	if m.State == record.MoveOpen && m.Expires.After(r.now) {
-		n.Claim = m
-		return nil
+
+	for _, m := range newest {
+		if m.State == record.MoveOpen && m.Expires.After(r.now) {
+			n.Claim = &m
+			continue
+		}
+		recent, err := move.CountFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
+		if err != nil {
+			return err
+		}
+		n.failed = append(n.failed, failedMove{m, recent})
 	}
-	n.last = m
-	n.failures, err = move.CountFailures(ctx, r.q, n.Name, m.Store, m.Generation, r.now)
-	return err
+	return nil
+}
+
+// A failedMove is the newest move of a store. recent counts the store's failures of the last day.
+type failedMove struct {
+	Move
+	recent int
 }
 
 // addConditions adds a node's conditions and the data that they are based on.

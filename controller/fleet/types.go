@@ -79,9 +79,8 @@ type Node struct {
 
 	reported  *agentv1.InstanceFacts
 	lifecycle trust.Lifecycle
-	// last is the newest move, if it ended without success. failures is the number of recent failed moves of its store.
-	last     *Move
-	failures int
+	// failed holds the newest move of each store, if it ended without success.
+	failed []failedMove
 }
 
 // AgentView describes a node's agent.

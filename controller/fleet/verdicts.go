@@ -67,7 +67,7 @@ func verdictOf(n Node, now time.Time) *verdict {
 	if n.Frozen != nil {
 		deadlines = append(deadlines, n.Frozen.Until)
 	}
-	if n.failures > 0 { // failures stop counting after a day
+	if slices.ContainsFunc(n.failed, func(m failedMove) bool { return m.recent > 0 }) { // failures stop counting after a day
 		deadlines = append(deadlines, now.Add(time.Minute))
 	}
 	if deadlines = slices.DeleteFunc(deadlines, now.After); len(deadlines) > 0 {

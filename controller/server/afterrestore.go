@@ -60,7 +60,7 @@ func gateLoops(env feature.Env, loops []feature.Loop) (gated []feature.Loop) {
 }
 
 func (s Services) restore() feature.Feature {
-	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, Backups: s.Backups}
+	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, Backups: s.Backups, CannotRenew: s.CAUsage.Conditions}
 	var refused []string
 	for _, name := range slices.Sorted(maps.Keys(afterRestore)) {
 		p := afterRestore[name]

@@ -55,7 +55,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs/jobsapi"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3/s3api"
-	"github.com/cassandra-security-manager/csm/controller/server/causage"
 	"github.com/cassandra-security-manager/csm/controller/server/drillwork"
 )
 
@@ -85,7 +84,7 @@ func (s Services) hsm() feature.Feature {
 
 func (s Services) authority() feature.Feature {
 	d := authorityapi.Deps{Env: s.Env, Members: s.Quorum, Authorities: s.Authorities, Publisher: s.Publisher, Uses: s.Uses,
-		UsedBy: (&causage.Finder{Env: s.Env, Config: s.Config}).Find}
+		UsedBy: s.CAUsage.Find}
 	if s.Vault != nil { // a nil client in the interface would not be nil
 		d.Parent = s.Vault
 	}
@@ -94,7 +93,7 @@ func (s Services) authority() feature.Feature {
 
 func (s Services) issuance() feature.Feature {
 	return issuanceapi.Feature(issuanceapi.Deps{Env: s.Env, Issuance: s.Issuance, Handout: s.Handout, Keyring: s.Keyring,
-		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Vault: s.Vault})
+		Rules: s.Rules, Authorities: s.Authorities, Ledger: s.Ledger, Vault: s.Vault, UsedBy: s.CAUsage.Find})
 }
 
 func (s Services) acme() feature.Feature {
@@ -111,7 +110,7 @@ func (s Services) fleet() feature.Feature {
 	reports.Fleet = assess.NodesWithRoles{Nodes: s.Fleet, Roles: s.Database.SummarizeRoles}
 
 	return fleetapi.Feature(fleetapi.Deps{Env: s.Env, Fleet: s.Fleet, Joining: s.Joining, Rollouts: s.Rollouts, Rotations: s.Rotations,
-		Readiness: reports, CapToken: s.Logins.CapToken})
+		Readiness: reports, Expiries: s.CAUsage.Expiries, CapToken: s.Logins.CapToken})
 }
 
 func (s Services) gateways() feature.Feature {
@@ -124,7 +123,7 @@ func (s Services) rollout() feature.Feature {
 }
 
 func (s Services) rotation() feature.Feature {
-	return rotationapi.Feature(rotationapi.Deps{Rotations: s.Rotations, Readiness: s.readiness()})
+	return rotationapi.Feature(rotationapi.Deps{UsedBy: s.CAUsage.Find, Rotations: s.Rotations, Readiness: s.readiness()})
 }
 
 func (s Services) readiness() readiness.Sources {
@@ -172,16 +171,16 @@ func (s Services) reports() feature.Feature {
 }
 
 func (s Services) backup() feature.Feature {
-	return backupapi.Feature(backupapi.Deps{Env: s.Env, Backups: s.Backups})
+	return backupapi.Feature(backupapi.Deps{UsedBy: s.CAUsage.Find, Env: s.Env, Backups: s.Backups})
 }
 
 func (s Services) systemCA() feature.Feature {
-	return systemcaapi.Feature(systemcaapi.Deps{SystemCA: s.SystemCA, Automatic: s.Config.CARenewal})
+	return systemcaapi.Feature(systemcaapi.Deps{UsedBy: s.CAUsage.Find, SystemCA: s.SystemCA, Automatic: s.Config.CARenewal})
 }
 
 func (s Services) tenants() feature.Feature {
 	return tenantapi.Feature(s.Env, tenantapi.Deps{Config: s.Config.Tenants, Fleet: s.Fleet, Authorities: s.Authorities,
-		Ledger: s.Ledger, Keyring: s.Keyring})
+		Ledger: s.Ledger, Keyring: s.Keyring, UsedBy: s.CAUsage.Find})
 }
 
 func (s Services) compliance() feature.Feature {

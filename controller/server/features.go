@@ -113,6 +113,7 @@ var features = []struct {
 		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database))
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
+	{state.Module{Name: "causage"}, func(s Services) feature.Feature { return feature.Feature{Conditions: s.CAUsage.Conditions} }},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env) }},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},

@@ -36,6 +36,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
+	"github.com/cassandra-security-manager/csm/controller/server/causage"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
 	"github.com/cassandra-security-manager/csm/controller/server/ports"
@@ -101,6 +102,8 @@ type Services struct {
 	Logins        *login.Service
 	Database      *database.Service
 	Expiries      *expiry.Catalog
+	// CAUsage knows what depends on each CA.
+	CAUsage *causage.Finder
 
 	// ExtraConditions lets a test report conditions that are hard to cause. It is nil in a controller.
 	ExtraConditions health.Source
@@ -131,8 +134,9 @@ func Wire(b Base, store *state.Store, quorum Quorum) (Services, error) {
 	s.Database = database.New(s.Env, database.Deps{Keyring: s.Keyring, Issuance: s.Issuance, TrustDomain: s.Authorities.TrustDomain,
 		Directories: s.ldapDirectories()})
 	s.apiPort = s.newAPIPort()
+	s.CAUsage = &causage.Finder{Env: s.Env, Config: b.Config}
 	s.Expiries = &expiry.Catalog{Env: s.Env, People: s.People, Authorities: s.Authorities, APIPort: s.apiPort, Login: b.Config.Login,
-		Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
+		UsedBy: s.CAUsage.Find, Ledger: s.Ledger, Files: b.Config.CertificateFiles()}
 	for _, wire := range []func(*Services) error{wireKeyHolders, wireArchive, wireBackups} {
 		if err := wire(&s); err != nil {
 			return Services{}, err

@@ -157,7 +157,7 @@ type ClusterExpiries struct {
 func (s *api) clusterExpiries() {
 	rest.Handle(s.API, huma.Operation{OperationID: "getClusterExpiries", Method: http.MethodGet,
 		Path: "/v1/tenants/{tenant}/clusters/{cluster}/expiries", Tags: []string{"clusters"},
-		Summary: "Get when the CAs and bundles of a cluster expire"}, "cluster:get",
+		Summary: "Get when the CAs, bundles, gateways and application certificates of a cluster expire"}, "cluster:get",
 		func(ctx context.Context, in *struct {
 			rest.ClusterPath
 			rest.Read
@@ -166,12 +166,31 @@ func (s *api) clusterExpiries() {
 				return nil, err
 			}
 
-			all, err := s.Fleet.Expiries(ctx, in.Name())
+			all, err := s.visibleExpiries(ctx, in.Name())
 			if err != nil {
 				return nil, err
 			}
 			return &rest.Body[ClusterExpiries]{Body: ClusterExpiries{append([]fleet.ClusterExpiry{}, all...)}}, nil
 		})
+}
+
+// visibleExpiries hides the names of the tenant's certificates from a caller who may not read them. Their dates stay.
+func (s *api) visibleExpiries(ctx context.Context, cluster string) ([]fleet.ClusterExpiry, error) {
+	all, err := s.Expiries(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	reach, err := rest.ReachOf(ctx, "certificate:get")
+	if err != nil {
+		return nil, err
+	}
+
+	for i, e := range all {
+		if e.Kind == "certificate" && !reach.Covers(e.Name) {
+			all[i].Name, all[i].Subject = "", "(needs the permission certificate:get)"
+		}
+	}
+	return all, nil
 }
 
 func (s *api) clusterVerb(id, verb, summary string, do func(ctx context.Context, name string, w rest.Why) error) {

@@ -1,6 +1,7 @@
 package fleetapi
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -162,12 +163,21 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	p.Add("agents make no more changes, join tokens are revoked, and its nodes get no more certificates")
 	p.Add("CSM no longer tries, repairs or reports any protection of the cluster")
 
-	expiries, err := s.Fleet.Expiries(ctx, c.Name)
+	expiries, err := s.visibleExpiries(ctx, c.Name)
 	if err != nil {
 		return err
 	}
+	certificates := 0
 	for _, e := range expiries {
-		p.Add("%s %s expires %s", nounOf(e), resource.Last(e.Name), e.NotAfter.UTC().Format(time.RFC3339))
+		if e.Kind == "certificate" {
+			certificates++
+		}
+		if e.Kind != "certificate" || certificates <= maxPlannedCertificates {
+			p.Add("%s expires %s", describeExpiry(e), e.NotAfter.UTC().Format(time.RFC3339))
+		}
+	}
+	if more := certificates - maxPlannedCertificates; more > 0 {
+		p.Add("%d more certificates of applications expire later; the hand-over file lists them", more)
 	}
 
 	return s.describeStores(ctx, c.Name, p, func(n fleet.Node, store fleet.Store) {
@@ -177,11 +187,20 @@ func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	})
 }
 
-func nounOf(e fleet.ClusterExpiry) string {
-	if e.Kind == "bundle" {
-		return "the bundle"
+// maxPlannedCertificates limits the certificates of applications in the plan of a release.
+const maxPlannedCertificates = 20
+
+func describeExpiry(e fleet.ClusterExpiry) string {
+	switch id := resource.Last(e.Name); e.Kind {
+	case "bundle":
+		return "the bundle " + id
+	case "gateway":
+		return "the certificate of the gateway " + id
+	case "certificate":
+		return "the application certificate " + cmp.Or(e.Subject, id)
+	default:
+		return "the " + e.Kind + " CA " + id
 	}
-	return "the " + e.Kind + " CA"
 }
 
 func (s *api) describeAnchorRemoval(ctx context.Context, c *rest.Call, p *plan.Plan) error {

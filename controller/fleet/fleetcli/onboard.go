@@ -50,7 +50,7 @@ type handover struct {
 	Nodes    []json.RawMessage `json:"nodes"`
 	Anchors  []handoverAnchor  `json:"anchors"`
 	Expiries []handoverExpiry  `json:"expiries"`
-	// OtherExpiries are those of the CAs and bundles.
+	// OtherExpiries are those of the CAs, bundles, gateways and applications.
 	OtherExpiries []api.ClusterExpiry `json:"otherExpiries"`
 	Next          []string            `json:"next"`
 }
@@ -117,8 +117,8 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 			"renew each certificate before its notAfter: CSM no longer does",
 			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
 			"keep the anchors in every truststore until no certificate chains to them",
-			"give each application a certificate from the new owner before its bundle or its own certificate expires; " +
-				"`csm inventory expiries` lists those that belong to no single cluster"}}
+			"give each application a certificate from the new owner before its bundle or its own certificate expires",
+			"if the cluster has a gateway, give it a certificate from the new owner, or let its clients connect to the nodes"}}
 	nodes, raws, _, err := cli.List(s, op.ListNodes(cluster), 0)
 	if err != nil {
 		return h, err

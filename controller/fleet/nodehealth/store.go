@@ -44,6 +44,9 @@ var (
 	moveRefused = health.Define(health.Kind{Type: "move-refused", Scope: health.Node, Severity: health.Warning,
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
 		Doc: "The agent refused a move for a reason that a retry cannot fix."})
+	renewalFails = health.Define(health.Kind{Type: "renewal-fails", Scope: health.Node, Severity: health.Warning,
+		Worst: health.Error, Check: health.CheckAgents, Runbook: "cannot-renew", StopsRenewal: true,
+		Causes: []*health.Kind{health.LeafExpires}, Doc: "The last attempt to change a store failed before anything was written."})
 	namesRequired = health.Define(health.Kind{Type: NamesRequired, Scope: health.Node, Severity: health.Warning,
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
 		Doc: "The node's names lack an address that its next certificate needs."})
@@ -55,6 +58,11 @@ const trustsBoth = "the node trusts CSM's CA, but its certificate is from anothe
 var permanentRefusals = []string{"key-not-allowed", "key-unsupported", "name-not-allowed", "wrong-names", "no-way-back",
 	"store-unreadable", "store-unwritable"}
 
+// routineRefusals end by themselves, or have a condition of their own. Any other refusal is a problem, even one that this release
+// does not know.
+var routineRefusals = []string{"nothing-to-do", "no-target", "old-generation", "node-not-normal", "held", "frozen", "interrupted",
+	"store-contested", "store-changed"}
+
 func (n Node) storeProblems() (out []problem) {
 	for _, s := range n.Stores {
 		found := n.fileProblems(s)
@@ -64,12 +72,23 @@ func (n Node) storeProblems() (out []problem) {
 			found = append(found, p)
 		}
 
+		if f := s.Failure; f.isRetried() && len(found) == 0 {
+			found = append(found, problem{Condition: renewalFails.On(n.Name, "store %s cannot be renewed: %s", s.ID, f.Detail).From(f.Time).
+				Fix("correct the cause; the agent retries after a pause, and {} does so at once", "csm node renew "+n.shortName()),
+				expected: n.State != active || !n.isManaged()})
+		}
+
 		for _, p := range found {
 			p.store = s.ID
 			out = append(out, p)
 		}
 	}
 	return out
+}
+
+// isRetried reports whether a move was refused for a reason that may or may not end without an operator.
+func (f Failure) isRetried() bool {
+	return f.Outcome == "refused" && !slices.Contains(routineRefusals, f.Reason) && !slices.Contains(permanentRefusals, f.Reason)
 }
 
 func (n Node) fileProblems(s Store) (out []problem) {

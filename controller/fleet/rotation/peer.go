@@ -182,6 +182,19 @@ func (s *viewLoader) knownPeers(sums [][]byte) ([]authority.Issuer, error) {
 	return slices.DeleteFunc(ca.Issuers, func(i authority.Issuer) bool { return !containsSum(sums, peers.Sum(&i)) }), nil
 }
 
+// outgoingCAs returns the full names of CSM's CAs that the rotation withdraws: an authority, or peer CAs.
+func (s *viewLoader) outgoingCAs() (names []string, _ error) {
+	if s.r.before != s.r.after {
+		return []string{s.r.before}, nil
+	}
+
+	known, err := s.knownPeers(s.r.sumsBefore)
+	for _, i := range known {
+		names = append(names, i.Name)
+	}
+	return names, err
+}
+
 // peerSignerProblem explains why the peer CA with one of these SHA-256 cannot sign. It returns "" if it can.
 func (s *viewLoader) peerSignerProblem(sums [][]byte) (string, error) {
 	known, err := s.knownPeers(sums)

@@ -40,6 +40,9 @@ type RotationPlan struct {
 	Holds    []Reason `json:"holds,omitempty"`
 	Blockers []Reason `json:"blockers,omitempty"`
 	Hash     string   `json:"hash"`
+
+	// Outgoing holds the full names of the CAs that the cluster leaves. Apply does not read it.
+	Outgoing []string `json:"-"`
 }
 
 // PlanMember is a member of the ring at the time of planning.
@@ -336,6 +339,9 @@ type RetirePlan struct {
 	Clients  []PlanClient `json:"clients,omitempty"`
 	Reasons  []Reason     `json:"reasons,omitempty" doc:"what is in the way now"`
 	Hash     string       `json:"hash"`
+
+	// Outgoing is as in RotationPlan.
+	Outgoing []string `json:"-"`
 }
 
 func retirePlan(r row, v View, gates Gates) RetirePlan {

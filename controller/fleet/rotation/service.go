@@ -126,6 +126,9 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 			}
 			p.Blockers = append(p.Blockers, markerBlockers(v)...)
 		}
+		if p.Outgoing, err = s.outgoingCAs(); err != nil {
+			return p, err
+		}
 		if !w.Peers {
 			lost, err := s.lostPeerBlockers()
 			if err != nil {
@@ -227,8 +230,13 @@ func (r *Rotations) PlanRetire(ctx context.Context, name string) (RetirePlan, er
 		if err != nil {
 			return RetirePlan{}, err
 		}
-		v, err := newViewLoader(ctx, q, r.clock.Now(), x).fullView(r.waves)
+		s := newViewLoader(ctx, q, r.clock.Now(), x)
+		v, err := s.fullView(r.waves)
+		if err != nil {
+			return RetirePlan{}, err
+		}
 		p := retirePlan(x, v, r.gates)
+		p.Outgoing, err = s.outgoingCAs()
 		p.Reasons = v.worded(x.cluster, p.Reasons)
 		wordClients(p.Clients)
 		return p, err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -28,6 +29,10 @@ func (c *Catalog) issuers(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 	}
 	var out []ExpiringItem
 	for _, a := range authorities {
+		internode, err := c.internodeUses(ctx, a)
+		if err != nil {
+			return nil, err
+		}
 		for n := range a.Issuers {
 			i := &a.Issuers[n]
 			item, ok := byName[i.Name]
@@ -36,7 +41,10 @@ func (c *Catalog) issuers(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 			}
 			item.Label = fmt.Sprintf("%s CA %s/%s", i.Kind, resource.Last(a.Name), resource.Last(i.Name))
 			switch issuing := i.Kind == authority.Issuing; {
-			case i.State != authority.Active, issuing && !a.Signs(i), i.Kind == authority.Peer: // a peer CA ends with its root
+			case i.State == authority.Active && internode[i.Name] != "":
+				item.Label += " of the internode ports of " + resource.Last(internode[i.Name])
+				item.RenewedBy, item.Remedy = ByPerson, "it expires with its root, and the rotation to another root replaces it"
+			case i.State != authority.Active, issuing && !a.Signs(i), i.Kind == authority.Peer:
 				item.RenewedBy = ByNone
 			case a.Name == authority.SystemName, issuing && a.UnderOwnRoot(i), i.VaultParent != "":
 				item.RenewedBy = ByCSM
@@ -47,6 +55,22 @@ func (c *Catalog) issuers(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 		}
 	}
 	return out, err
+}
+
+// internodeUses maps each peer CA of an authority that is in use to its cluster.
+func (c *Catalog) internodeUses(ctx context.Context, a authority.Authority) (map[string]string, error) {
+	clusters := map[string]string{}
+	if !slices.ContainsFunc(a.Issuers, func(i authority.Issuer) bool { return i.Kind == authority.Peer }) {
+		return clusters, nil
+	}
+
+	all, err := c.UsedBy(ctx, a.Name)
+	for _, u := range all {
+		if u.Kind == uses.Internode {
+			clusters[u.Issuer] = u.Name
+		}
+	}
+	return clusters, err
 }
 
 // crossCertificates returns the certificates that other CAs have signed for CSM's. Each ends with the first of its chain.

@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
@@ -74,6 +75,7 @@ type Catalog struct {
 	Env         feature.Env
 	People      *access.People
 	Authorities *authority.Authorities
+	UsedBy      uses.Finder
 	APIPort     *apitls.Port
 	Login       login.Config
 	Ledger      ledger.Ledger

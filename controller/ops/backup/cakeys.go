@@ -28,12 +28,22 @@ func ReadNewestKey(ctx context.Context, q state.Querier) (c KeyChange, err error
 
 // lacks needs both comparisons: a row's revision also grows when its key is encrypted again, and times can be equal.
 func (k Backup) lacks(c KeyChange) bool {
+	return k.State == Ready && c.Revision > k.Index && !c.Time.Before(k.began())
+}
+
+func (k Backup) began() time.Time {
 	began := k.Created
 	stamp, _, _ := strings.Cut(k.ID, "-")
 	if written, err := time.Parse(idLayout, stamp); err == nil && written.Before(began) { // a found file is recorded later
 		began = written
 	}
-	return k.State == Ready && c.Revision > k.Index && !c.Time.Before(began)
+	return began
+}
+
+// MissingCAs returns the full names of up to limit issuers that a restore of the backup would lose, the newest first.
+func (k Backup) MissingCAs(ctx context.Context, db state.Viewer, limit int) ([]string, error) {
+	return state.Select(ctx, db, state.Text, `SELECT name FROM issuers WHERE revision > ? AND create_time >= ?
+		ORDER BY create_time DESC, name LIMIT ?`, k.Index, k.began().UnixMilli(), limit)
 }
 
 // markMissingKeys sets MissingKeyTime.

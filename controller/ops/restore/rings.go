@@ -9,6 +9,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -47,6 +48,9 @@ func (s Service) compareRings(ctx context.Context, status restored.Status) ([]co
 				return err
 			}
 			if err := all[i].compareMembers(ctx, q, status); err != nil {
+				return err
+			}
+			if err := all[i].comparePeers(ctx, q); err != nil {
 				return err
 			}
 			return all[i].compareStores(ctx, q, t, status, s.Clock.Now())
@@ -92,6 +96,29 @@ func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status
 	c.add(health.Warning, "members of the ring that the backup does not know", strangers,
 		"CSM does not renew them until they join again: `csm cluster join-command`")
 	return err
+}
+
+// comparePeers names the peer CAs that the ring trusts and the backup lacks. Their root may be one that the cluster takes only on resume.
+func (c *comparison) comparePeers(ctx context.Context, q state.Querier) error {
+	strangers, err := peers.Strangers(ctx, q, c.cluster)
+	if err != nil {
+		return err
+	}
+
+	var nodes, sums []string
+	severity, next := health.Warning, "CSM renews them with the peer CA that it has. To withdraw the other, resume and run `%s`"
+	for _, s := range strangers {
+		nodes = append(nodes, resource.Last(s.Node))
+		if !s.HasKnown {
+			severity, next = health.Error, "their internode ports get no certificates. Restore a newer backup, or resume and run `%s`"
+		}
+	}
+	for _, sum := range peers.UnknownAnchors(strangers) {
+		sums = append(sums, fmt.Sprintf("%.8x", sum))
+	}
+
+	c.add(severity, "trust a peer CA that the backup lacks ("+listNames(sums)+")", nodes, fmt.Sprintf(next, peers.ReplaceCommand(c.cluster)))
+	return nil
 }
 
 func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust.Trust, status restored.Status, now time.Time) error {

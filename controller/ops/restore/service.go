@@ -27,6 +27,8 @@ type Service struct {
 	Health *health.Sources
 	// Backups says where to look for newer backups.
 	Backups *backup.Backups
+	// CannotRenew reports the clusters that depend on a CA which cannot sign in the restored state.
+	CannotRenew func(context.Context) ([]health.Condition, error)
 	// Waiting describes the work that waits during a hold, one line for each feature.
 	Waiting []string
 }
@@ -95,6 +97,13 @@ func (s Service) Report(ctx context.Context) (RestoreReport, error) {
 	holders, err := s.holderFindings(ctx, status)
 	if err != nil {
 		return r, err
+	}
+	stranded, err := s.CannotRenew(ctx)
+	if err != nil {
+		return r, err
+	}
+	for _, c := range stranded {
+		r.Differences = append(r.Differences, RestoreFinding{c.Severity, c.Message, c.Remedy})
 	}
 	roles, err := s.compareRoles(ctx)
 	r.Differences = slices.Concat(s.newerBackups(ctx, status), r.Differences, roles, holders, s.storeFindings(ctx))

@@ -67,6 +67,9 @@ func (s *api) describeAllKeys(ctx context.Context, id, stay string, p *plan.Plan
 	}
 	for _, a := range all {
 		describeKeys(a, stay, p)
+		if err := s.UsedBy.AddTo(ctx, p, a.Name); err != nil {
+			return err
+		}
 	}
 	p.Add("its archived certificates and audit events become unreadable")
 	p.Add("this cannot be undone")

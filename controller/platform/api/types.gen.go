@@ -919,6 +919,7 @@ type ClusterExpiry struct {
 	Kind     string    `json:"kind"` // (known values: root, intermediate, issuing, peer, bundle)
 	Name     string    `json:"name"`
 	NotAfter time.Time `json:"notAfter"`
+	Subject  string    `json:"subject,omitzero"` // of a certificate, or the host of a gateway
 }
 
 type ClusterPort struct {

@@ -1,4 +1,6 @@
-// Package causage finds everything that still depends on a tenant's authority, and says how to move each to another one.
+// Package causage is the one place that knows what depends on a CA, and how to move each use to another one. Plans, backups, the
+// review after a restore, expiry and the hand-over of a cluster all ask it.
+//
 // It reads the tables of several features, and writes nothing.
 package causage
 
@@ -10,14 +12,14 @@ import (
 	"sync"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/pki/authority/authorityapi"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-type use = authorityapi.AuthorityUse
+type use = uses.AuthorityUse
 
 // references are the resources that name an authority. Each query takes its full name, and returns those of the resources.
 var references = []struct{ kind, permission, remedy, query string }{
@@ -51,8 +53,36 @@ const (
 	keepFor   = time.Minute
 )
 
-// Find returns the uses of an authority.
-func (f *Finder) Find(ctx context.Context, authority string) ([]authorityapi.AuthorityUse, error) {
+// Find is a uses.Finder.
+func (f *Finder) Find(ctx context.Context, ca string) ([]uses.AuthorityUse, error) {
+	if resource.Segment(ca, "issuers") != "" {
+		return f.ofIssuer(ctx, ca)
+	}
+	return f.ofAuthority(ctx, ca)
+}
+
+// selectSystemUses selects the controllers, and the agents of each cluster.
+const selectSystemUses = `SELECT 'controller', 'system/controllers/' || name, 0 FROM members
+	UNION ALL SELECT 'agents', n.cluster, count(*) FROM nodes n JOIN agents a ON a.uid = n.uid AND a.incarnation = n.incarnation
+	WHERE a.state <> 'revoked' GROUP BY n.cluster ORDER BY 1 DESC, 2`
+
+func (f *Finder) ofSystem(ctx context.Context) ([]use, error) {
+	return state.Select(ctx, f.Env.Store, func(row state.Scanner) (use, error) {
+		var agents int
+		u := use{Permission: "controller:get", Remedy: "csm rotation plan --system"}
+		err := row.Scan(&u.Kind, &u.Name, &agents)
+		if agents > 0 {
+			u.Permission, u.Detail = "cluster:get", fmt.Sprintf("of %s (%d)", resource.Last(u.Name), agents)
+		}
+		return u, err
+	}, selectSystemUses)
+}
+
+func (f *Finder) ofAuthority(ctx context.Context, authority string) ([]use, error) {
+	if resource.Segment(authority, "tenants") == "" {
+		return f.ofSystem(ctx)
+	}
+
 	now := f.Env.Clock.Now()
 	if kept, ok := f.slow.Load(authority); ok && now.Sub(kept.(answer).at) < keepFor {
 		return kept.(answer).uses, nil
@@ -62,13 +92,17 @@ func (f *Finder) Find(ctx context.Context, authority string) ([]authorityapi.Aut
 	if err != nil {
 		return nil, err
 	}
+	internode, err := f.internodePorts(ctx, authority)
+	if err != nil {
+		return nil, err
+	}
 	ports, certificates, err := f.certificates(ctx, authority)
 	// Ports come first, because the rotation of a cluster waits for their certificates.
-	uses := slices.Concat(f.controllers(authority, ports), stored, certificates)
+	all := slices.Concat(f.controllers(authority, ports), stored, internode, certificates)
 	if err == nil && f.Env.Clock.Since(now) > slowAfter {
-		f.slow.Store(authority, answer{uses, now})
+		f.slow.Store(authority, answer{all, now})
 	}
-	return uses, err
+	return all, err
 }
 
 func (f *Finder) resources(ctx context.Context, authority string) (out []use, err error) {

@@ -23,7 +23,7 @@ const unreplaced = `WITH own AS (SELECT name, sha256 FROM issuers WHERE authorit
 		FROM certificates WHERE not_after > ?2 AND state = 'active' AND node = ''
 		AND issuer IN (SELECT i.name FROM issuers i JOIN authorities a ON a.name = i.authority WHERE a.tenant = ?3)
 		GROUP BY tenant, subject, template, controller, iif(subject = '' AND controller = '', seq, 0))
-	SELECT tenant, sha256, subject, not_after, controller FROM newest
+	SELECT tenant, sha256, subject, not_after, controller, issuer FROM newest
 	WHERE issuer IN (SELECT name FROM own) AND sha256 NOT IN (SELECT sha256 FROM own)
 	AND NOT EXISTS (SELECT 1 FROM gateways g WHERE g.cluster LIKE 'tenants/' || ?3 || '/%'
 		AND instr(subject || ',', 'CN=' || g.host || ',') = 1)
@@ -32,23 +32,23 @@ const unreplaced = `WITH own AS (SELECT name, sha256 FROM issuers WHERE authorit
 // certificates returns the controllers whose API port has a certificate of the authority, and its other certificates in use.
 func (f *Finder) certificates(ctx context.Context, authority string) (ports []string, others []use, err error) {
 	type row struct {
-		tenant, subject, controller string
-		sha256                      []byte
-		notAfter                    time.Time
+		tenant, subject, controller, issuer string
+		sha256                              []byte
+		notAfter                            time.Time
 	}
 	tenant := resource.Segment(authority, "tenants")
 	rows, err := state.Select(ctx, f.Env.Store, func(s state.Scanner) (r row, err error) {
-		return r, s.Scan(&r.tenant, &r.sha256, &r.subject, state.Millis(&r.notAfter), &r.controller)
+		return r, s.Scan(&r.tenant, &r.sha256, &r.subject, state.Millis(&r.notAfter), &r.controller, &r.issuer)
 	}, unreplaced, authority, f.Env.Clock.Now().UnixMilli(), tenant, maxCertificates+1)
 	for i, r := range rows {
 		if id, err := identity.Parse(r.controller); err == nil {
 			ports = append(ports, id.Path)
 			continue
 		}
-		u := use{Kind: "certificate", Permission: "certificate:get", Name: ledger.Name(r.tenant, r.sha256),
+		u := use{Kind: "certificate", Permission: "certificate:get", Name: ledger.Name(r.tenant, r.sha256), Issuer: r.issuer,
 			Detail: cmp.Or(r.subject, ledger.LabelOf(r.sha256)) + " until " + r.notAfter.Format(time.DateOnly), Remedy: "issue it again from NEW, or revoke it"}
 		if i == maxCertificates {
-			u.Name, u.Detail = "", "and more"
+			u.Name, u.Issuer, u.Detail = "", "", "and more"
 			u.Remedy = "move those above, and look again"
 		}
 		others = append(others, u)

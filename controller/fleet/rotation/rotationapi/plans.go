@@ -61,6 +61,11 @@ func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	for _, anchor := range retire.Withdraw {
 		p.Add("the anchor %.16s is removed from every truststore of the ring", anchor)
 	}
+	for _, ca := range retire.Outgoing {
+		if err := s.UsedBy.AddTo(ctx, p, ca); err != nil {
+			return err
+		}
+	}
 	describeExceptions(p, rest.BodyOf[RotationRetire](c).Except)
 	p.Add("this cannot be undone")
 	return err

@@ -6,6 +6,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -13,6 +14,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	Rotations *rotation.Rotations
+	UsedBy    uses.Finder
 	Readiness readiness.Sources
 }
 

@@ -127,6 +127,13 @@ func (s *api) rotations() {
 			if err != nil {
 				return nil, err
 			}
+			for _, ca := range p.Outgoing {
+				usedBy, err := s.UsedBy.Describe(ctx, ca)
+				if err != nil {
+					return nil, err
+				}
+				p.Notes = append(p.Notes, usedBy...)
+			}
 			change := readiness.Change{Cluster: p.Cluster, Authority: p.After, NewCA: p.Kind != rotation.Rekey && p.Kind != rotation.Peer}
 			for _, m := range p.Members {
 				change.Nodes = append(change.Nodes, m.Node)

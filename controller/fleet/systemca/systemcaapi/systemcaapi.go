@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
@@ -12,6 +13,7 @@ import (
 // Deps are the packages behind the routes.
 type Deps struct {
 	SystemCA *systemca.Rotations
+	UsedBy   uses.Finder
 	// Automatic is the setting ca_renewal.
 	Automatic bool
 }

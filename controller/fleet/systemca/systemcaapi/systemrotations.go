@@ -82,6 +82,11 @@ func (s *api) systemRotations() {
 		Summary: "Show what a rotation of the system CA would do; nothing is changed or stored"}, "systemRotation:plan",
 		func(ctx context.Context, _ *struct{}) (*rest.Body[systemca.SystemPlan], error) {
 			p, err := s.SystemCA.Plan(ctx)
+			if err != nil {
+				return nil, err
+			}
+			usedBy, err := s.UsedBy.Describe(ctx, p.Before)
+			p.Notes = append(p.Notes, usedBy...)
 			return &rest.Body[systemca.SystemPlan]{Body: p}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startSystemRotation", Method: http.MethodPost, Path: systemRotations,

@@ -1,11 +1,15 @@
 package backupapi
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -81,10 +85,34 @@ func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
 		c = backupOld.On("system", "the last verified backup was made %s", cli.Ago(now, last)).From(last).
 			Fix("`csm backup list` shows what failed; {} makes one now", create)
 	case newest.LacksKeys() && now.Sub(newest.MissingKeyTime) > keyGrace:
-		c = backupLacksKeys.On("system", "no verified backup has all CA keys: a restore would lose the newest").
+		missing, err := d.describeMissingCAs(ctx, newest)
+		if err != nil {
+			return nil, err
+		}
+		c = backupLacksKeys.On("system", "no verified backup has all CA keys: a restore would lose the newest%s", missing).
 			From(newest.MissingKeyTime).Fix("`csm backup list` shows what failed; {} makes one now", create)
 	default:
 		return own, nil
 	}
 	return append(own, c), nil
+}
+
+// maxMissingCAs limits the CAs that a condition names.
+const maxMissingCAs = 5
+
+// describeMissingCAs names the CAs that a backup lacks, and counts what depends on each.
+func (d Deps) describeMissingCAs(ctx context.Context, k backup.Backup) (text string, _ error) {
+	names, err := k.MissingCAs(ctx, d.Env.Store, maxMissingCAs)
+	if err != nil {
+		return "", fmt.Errorf("read the CAs that backup %s lacks: %w", k.ID, err)
+	}
+
+	for _, name := range names {
+		usedBy, err := d.UsedBy(ctx, name)
+		if err != nil {
+			return "", err
+		}
+		text += fmt.Sprintf("; %s (%s)", authority.ShortName(name), cmp.Or(uses.Count(usedBy), "unused"))
+	}
+	return text, nil
 }

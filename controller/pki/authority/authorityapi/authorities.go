@@ -14,6 +14,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -23,22 +24,22 @@ import (
 
 // Authority is one logical CA.
 type Authority struct {
-	Name          string            `json:"name"`
-	UID           string            `json:"uid"`
-	ETag          string            `json:"etag"`
-	Revision      uint64            `json:"revision"`
-	CreateTime    time.Time         `json:"createTime"`
-	UpdateTime    time.Time         `json:"updateTime"`
-	Labels        map[string]string `json:"labels,omitempty"`
-	State         string            `json:"state" enum:"active,retired,revoked"`
-	DisplayName   string            `json:"displayName,omitempty"`
-	Algorithm     string            `json:"algorithm"`
-	KeyProtection string            `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
-	Signatures    string            `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
-	TrustDomain   string            `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
-	Issuers       []Issuer          `json:"issuers" doc:"the root first"`
-	Warnings      []string          `json:"warnings,omitempty" doc:"only in the answer that creates it"`
-	UsedBy        []AuthorityUse    `json:"usedBy,omitempty" doc:"what depends on it; only in the answer of getAuthority"`
+	Name          string              `json:"name"`
+	UID           string              `json:"uid"`
+	ETag          string              `json:"etag"`
+	Revision      uint64              `json:"revision"`
+	CreateTime    time.Time           `json:"createTime"`
+	UpdateTime    time.Time           `json:"updateTime"`
+	Labels        map[string]string   `json:"labels,omitempty"`
+	State         string              `json:"state" enum:"active,retired,revoked"`
+	DisplayName   string              `json:"displayName,omitempty"`
+	Algorithm     string              `json:"algorithm"`
+	KeyProtection string              `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
+	Signatures    string              `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
+	TrustDomain   string              `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
+	Issuers       []Issuer            `json:"issuers" doc:"the root first"`
+	Warnings      []string            `json:"warnings,omitempty" doc:"only in the answer that creates it"`
+	UsedBy        []uses.AuthorityUse `json:"usedBy,omitempty" doc:"what depends on it; only in the answers of getAuthority and getSystemAuthority"`
 }
 
 // Issuer is one certificate that signs.
@@ -203,7 +204,7 @@ func (s *api) authorities() {
 		}) (*rest.One[Authority], error) {
 			out, err := one(ctx, in.name())
 			if err == nil {
-				out.Body.UsedBy, err = s.visibleUses(ctx, in.name())
+				out.Body.UsedBy, err = s.UsedBy.Visible(ctx, in.name())
 			}
 			return out, err
 		})
@@ -213,7 +214,11 @@ func (s *api) authorities() {
 			Authority string `path:"authority" maxLength:"63"`
 			rest.Read
 		}) (*rest.One[Authority], error) {
-			return one(ctx, "system/authorities/"+in.Authority)
+			out, err := one(ctx, "system/authorities/"+in.Authority)
+			if err == nil {
+				out.Body.UsedBy, err = s.UsedBy.Visible(ctx, out.Body.Name)
+			}
+			return out, err
 		})
 	s.createAuthority(base, tags)
 	s.updateAuthority(base, tags)

@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
@@ -27,9 +28,8 @@ type Deps struct {
 	// Parent is Vault; nil without one.
 	Parent Parent
 	// Uses records what Parent signs.
-	Uses *hsmlog.Recorder
-	// UsedBy returns what depends on a tenant's authority. Callers must not change the result.
-	UsedBy func(ctx context.Context, authority string) ([]AuthorityUse, error)
+	Uses   *hsmlog.Recorder
+	UsedBy uses.Finder
 }
 
 type api struct {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -22,7 +23,7 @@ const (
 )
 
 // endingUses holds the uses of the tenants' authorities in which a CA needs attention.
-type endingUses map[string][]AuthorityUse
+type endingUses map[string][]uses.AuthorityUse
 
 func (u endingUses) unused(authority string) bool {
 	uses, ending := u[authority]
@@ -86,15 +87,15 @@ func expiryConditions(ends []revocation.End, uses endingUses, now time.Time) (ou
 	return out
 }
 
-func expiryMessage(e revocation.End, uses []AuthorityUse, now time.Time) string {
+func expiryMessage(e revocation.End, usedBy []uses.AuthorityUse, now time.Time) string {
 	verb := "expires"
 	if now.After(e.NotAfter) {
 		verb = "expired"
 	}
 	text := fmt.Sprintf("the %s CA %s/%s %s %s, and no certificate outlives it",
 		e.Kind, resource.Last(e.Authority), resource.Last(e.Issuer), verb, cli.Ago(now, e.NotAfter))
-	if len(uses) > 0 {
-		text += "; it is in use (" + countUses(uses) + ")"
+	if len(usedBy) > 0 {
+		text += "; it is in use (" + uses.Count(usedBy) + ")"
 	}
 	return text
 }

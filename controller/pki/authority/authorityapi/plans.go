@@ -16,9 +16,9 @@ import (
 func (s *api) plans() {
 	s.Dangerous(rest.Danger{Grave: true, Action: plan.RetireRoot, Describe: s.describeRetire,
 		Effects: []string{"it signs no more certificates", "what it has signed stays valid"}}, "retireIssuer")
-	s.Dangerous(rest.Danger{Grave: true, Describe: describeReplacement,
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeReplacement,
 		Effects: []string{"a new certificate for the same key signs for its region"}}, "renewIssuer")
-	s.Dangerous(rest.Danger{Grave: true, Describe: describeReplacement,
+	s.Dangerous(rest.Danger{Grave: true, Describe: s.describeReplacement,
 		Effects: []string{"an issuing CA with a new key signs for its region"}}, "rekeyIssuer")
 	s.Dangerous(rest.Danger{Action: plan.SignCA, Describe: describeCertification}, "signCA", "crossSignCA")
 	s.Dangerous(rest.Danger{Action: plan.ImportCA, Unconfirmed: true, Secret: true, Describe: describeChain,
@@ -29,19 +29,22 @@ func (s *api) plans() {
 
 func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	i, err := s.Authorities.Issuer(ctx, c.Name)
-	if err == nil && i.Kind != authority.Root {
+	if err != nil {
+		return err
+	}
+	if i.Kind != authority.Root {
 		p.Action = ""
 	}
-	return err
+	return s.UsedBy.AddTo(ctx, p, c.Name)
 }
 
-func describeReplacement(_ context.Context, c *rest.Call, p *plan.Plan) error {
+func (s *api) describeReplacement(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	p.Add("the previous issuer is retired: it signs revocation lists only")
 	p.Add("what it has signed stays valid")
 	if parent := rest.BodyOf[RenewIssuer](c).Parent; parent != "" {
 		p.Add("%s signs it", parent)
 	}
-	return nil
+	return s.UsedBy.AddTo(ctx, p, c.Name)
 }
 
 func describeCertification(ctx context.Context, c *rest.Call, p *plan.Plan) error {

@@ -86,6 +86,9 @@ func (s *api) describeRevokedCAs(ctx context.Context, cas []string, reason strin
 			if p.Grave = true; resource.Segment(i.Name, "tenants") == resource.Segment(name, "tenants") {
 				p.Name, p.Version = i.Name, p.Version+name
 				p.Add("the %s CA %s and all CAs below it sign no more certificates", i.Kind, authority.ShortName(i.Name))
+				if err := s.UsedBy.AddTo(ctx, p, i.Name); err != nil {
+					return err
+				}
 			}
 		}
 	}
