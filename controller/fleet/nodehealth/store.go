@@ -45,7 +45,7 @@ var (
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},
 		Doc: "The agent refused a move for a reason that a retry cannot fix."})
 	renewalFails = health.Define(health.Kind{Type: "renewal-fails", Scope: health.Node, Severity: health.Warning,
-		Worst: health.Error, Check: health.CheckAgents, Runbook: "cannot-renew", StopsRenewal: true,
+		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true,
 		Causes: []*health.Kind{health.LeafExpires}, Doc: "The last attempt to change a store failed before anything was written."})
 	namesRequired = health.Define(health.Kind{Type: NamesRequired, Scope: health.Node, Severity: health.Warning,
 		Worst: health.Error, Check: health.CheckAgents, StopsRenewal: true, Causes: []*health.Kind{health.LeafExpires},

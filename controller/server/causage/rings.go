@@ -15,8 +15,8 @@ import (
 )
 
 var cannotRenew = health.Define(health.Kind{Type: "cannot-renew", Scope: health.Cluster, Severity: health.Error,
-	Check: health.CheckControllers, Runbook: "cannot-renew",
-	Doc: "The CA that must sign the next certificates of a cluster's nodes is lost, retired, revoked or expired."})
+	Check: health.CheckControllers,
+	Doc:   "The CA that must sign the next certificates of a cluster's nodes is lost, retired, revoked or expired."})
 
 // A ring is a managed cluster with the CAs that sign for it.
 type ring struct {

@@ -152,6 +152,9 @@ func (r rotationView) picture(waves *api.Rollout) ringview.View {
 	if r.Kind == "takeover" {
 		v.About = "take-over by the CA " + resource.Last(r.AuthorityAfter)
 	}
+	if r.Kind == "peer" {
+		v.About = "a new peer CA for the internode ports"
+	}
 	if r.Kind == "system" {
 		v.Title = cli.Short(r.Name) + " of the system CA"
 	}

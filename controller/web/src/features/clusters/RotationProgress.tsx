@@ -53,7 +53,9 @@ export function RotationProgress({ rotation: listed }: { rotation: Rotation }) {
       title={
         rotation.kind === 'takeover'
           ? `Take-over by ${lastId(rotation.authorityAfter)}`
-          : `Rotation from ${lastId(rotation.authorityBefore)} to ${lastId(rotation.authorityAfter)}`
+          : rotation.kind === 'peer'
+            ? 'Rotation of the peer CA'
+            : `Rotation from ${lastId(rotation.authorityBefore)} to ${lastId(rotation.authorityAfter)}`
       }
       description={
         <>

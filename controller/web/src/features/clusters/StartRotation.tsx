@@ -11,6 +11,10 @@ import { Prose } from '@/ui/Prose'
 import { Timeline, TimelineItem } from '@/ui/Timeline'
 import { ClientsAtRisk, exceptField } from './ClientsAtRisk'
 
+/** No CA can have this name. */
+const onlyPeers = 'Only the peer CA'
+const targetOf = (authority = '') => (authority === onlyPeers ? { peers: true } : { authority })
+
 /** A take-over is the rotation from another CA's certificates to the cluster's own authority. */
 export function StartRotation({
   cluster,
@@ -24,10 +28,12 @@ export function StartRotation({
   const { name, trustDomain } = cluster
   const tenant = ancestor(name, 'tenants')
   const authorities = useList(api.listAuthorities, tenant, { enabled: useCan(api.listAuthorities, tenant) }).data
-  const choices = takeover
-    ? [lastId(cluster.authority)]
-    : authorities?.filter(({ state }) => state === 'active').map((authority) => lastId(authority.name))
-  const plan = ({ authority = '' }: Values) => call(api.planRotation, trustDomain, { body: { authority } })
+  const active = authorities?.filter(({ state }) => state === 'active').map((authority) => lastId(authority.name))
+  const hasPeerCA = authorities?.some(
+    (authority) => authority.name === cluster.authority && authority.issuers?.some(({ kind }) => kind === 'peer'),
+  )
+  const choices = takeover ? [lastId(cluster.authority)] : active?.concat(hasPeerCA ? [onlyPeers] : [])
+  const plan = ({ authority }: Values) => call(api.planRotation, trustDomain, { body: targetOf(authority) })
   return (
     <Action
       operation={api.startRotation}
@@ -53,8 +59,8 @@ export function StartRotation({
       ]}
       plan={plan}
       showPlan={(plan, { except }) => <RotationPlan except={except} plan={plan} />}
-      body={({ authority = '', bake, except, reason = '' }, plan) => ({
-        authority,
+      body={({ authority, bake, except, reason = '' }, plan) => ({
+        ...targetOf(authority),
         bake,
         reason,
         except: splitList(except),
@@ -64,7 +70,7 @@ export function StartRotation({
         'rotation',
         plan ? 'start' : 'plan',
         ['-c', lastId(name)],
-        ['--to', authority],
+        authority === onlyPeers ? '--peers' : ['--to', authority],
         ['--bake', !!plan && bake !== '1m' && bake],
         ['--except', !!plan && splitList(except).join(',')],
         ['--plan', plan?.hash],
@@ -75,11 +81,12 @@ export function StartRotation({
 }
 
 function RotationPlan({ plan, except }: { except?: string; plan: Schemas['RotationPlan'] }) {
+  const before = plan.kind === 'takeover' ? 'another CA' : lastId(plan.authorityBefore)
+  const [from, to] = plan.kind === 'peer' ? ['its peer CA', 'a new one'] : [before, lastId(plan.authorityAfter)]
   return (
     <Stack>
       <Text>
-        From <b>{plan.kind === 'takeover' ? 'another CA' : lastId(plan.authorityBefore)}</b> to{' '}
-        <b>{lastId(plan.authorityAfter)}</b>, on {count(plan.members?.length ?? 0, 'node')}.
+        From <b>{from}</b> to <b>{to}</b>, on {count(plan.members?.length ?? 0, 'node')}.
       </Text>
       <Findings findings={plan.blockers} tone="bad" />
       <Findings findings={plan.risks} />
