@@ -61,7 +61,7 @@ var permanentRefusals = []string{"key-not-allowed", "key-unsupported", "name-not
 // routineRefusals end by themselves, or have a condition of their own. Any other refusal is a problem, even one that this release
 // does not know.
 var routineRefusals = []string{"nothing-to-do", "no-target", "old-generation", "node-not-normal", "held", "frozen", "interrupted",
-	"store-contested", "store-changed"}
+	"reload-budget", "store-contested", "store-changed"}
 
 func (n Node) storeProblems() (out []problem) {
 	for _, s := range n.Stores {

@@ -18,7 +18,7 @@ import (
 
 // ReplaceCommand returns the command that plans the replacement of a cluster's peer CA.
 func ReplaceCommand(cluster string) string {
-	return fmt.Sprintf("csm rotation plan --peers -c %s -T %s", resource.Last(cluster), resource.Segment(cluster, "tenants"))
+	return fmt.Sprintf("csm rotation plan --internode -c %s -T %s", resource.Last(cluster), resource.Segment(cluster, "tenants"))
 }
 
 // Anchors returns the peer CAs that a new store must trust, or none for an ordinary store. It fails if the ring would refuse that store.

@@ -35,7 +35,7 @@ type Wanted struct {
 func (w Wanted) check() error {
 	if w.Peers != (w.Authority == "") {
 		return fault.New(fault.Invalid, "no-authority", "a rotation needs either the next CA or peers").
-			Do("add --to CA, or --peers to replace only the CA of the internode ports")
+			Do("add --to CA, or --internode to replace only the CA of the internode ports")
 	}
 	if w.Peers {
 		return nil

@@ -31,7 +31,7 @@ func Module() state.Module {
 			{Number: CrossCertificates, SQL: crossCertificates, Opens: "cross-certificates that other CAs signed"},
 			{Number: schemaCRLFloors, SQL: crlFloors, Opens: "import of a CA whose revocation lists have large numbers"},
 			{Number: VaultParents, SQL: vaultParents, Opens: "renewal of issuing CAs by the Vault that signed them"},
-			{Number: SchemaStandbyPeers, SQL: standbyPeers, Opens: "replacing a peer CA alone (csm rotation plan --peers)"},
+			{Number: SchemaStandbyPeers, SQL: standbyPeers, Opens: "replacing a peer CA alone (csm rotation plan --internode)"},
 		},
 		Alterations: []state.Alteration{
 			{Number: Hybrid, Opens: "hybrid CAs, with a post-quantum key beside the classical one"},

@@ -48,7 +48,7 @@ func (s *Authorities) findReplaceable(ctx context.Context, name string) (*Author
 		return nil, nil, nil, fault.New(fault.NotFound, "no-issuer", "there is no issuer %.200q", name).Do("`csm ca get %s` lists them", ca)
 	case i.Kind == Peer:
 		return nil, nil, nil, fault.New(fault.Refused, "root-renewal", "%s is a peer CA: nodes trust that very certificate", name).
-			Do("replace it by a rotation: `csm rotation plan --peers -c CLUSTER`")
+			Do("replace it by a rotation: `csm rotation plan --internode -c CLUSTER`")
 	case i.IsAnchor():
 		return nil, nil, nil, fault.New(fault.Refused, "root-renewal", "%s is a root: nodes trust that very certificate", name).
 			Do("create another authority with `csm ca create`, and move each cluster to it: `csm rotation plan --to NEW`")

@@ -173,7 +173,7 @@ func (a *Authority) replacement(i *Issuer) string {
 		return fmt.Sprintf("csm ca create NEW -T %s --region REGION   # then for each cluster: csm rotation plan --to NEW; "+
 			"last: csm ca retire %s --reason revoked --dry-run", a.Tenant, target)
 	case i.Kind == Peer:
-		return fmt.Sprintf("csm rotation plan --peers --emergency -c CLUSTER -T %s   # `csm ca get %s` names the cluster",
+		return fmt.Sprintf("csm rotation plan --internode --emergency -c CLUSTER -T %s   # `csm ca get %s` names the cluster",
 			a.Tenant, resource.Last(a.Name))
 	case a.UnderOwnRoot(i) && !i.retired:
 		return "csm ca rekey " + target + " --reason revoked --dry-run" +

@@ -45,7 +45,7 @@ func (s *Issuance) issuerOf(ctx context.Context, o order) (*authority.Issuer, er
 			Do("`csm cluster secure %s --add nodes-only` gives it one", id)
 	case peer.State != authority.Active:
 		return nil, fault.New(fault.Refused, "no-peer-ca", "the peer CA of %s is %s", id, peer.State).
-			Do("replace it: `csm rotation plan --peers -c %s`", id)
+			Do("replace it: `csm rotation plan --internode -c %s`", id)
 	}
 	return peer, nil
 }

@@ -16,7 +16,7 @@ const maxCertificates = 100
 
 // unreplaced selects, for each subject and template, the newest valid certificate of the tenant if this authority signed it.
 // Controllers may share a subject, so theirs count apart, as do those whose subject is sealed.
-// Nodes and gateways follow their cluster, and are left out.
+// Nodes, gateways and the controllers' database logins follow their cluster or database, and are left out.
 const unreplaced = `WITH own AS (SELECT name, sha256 FROM issuers WHERE authority = ?1),
 	newest AS (SELECT max(seq), tenant, sha256, subject, issuer, not_after,
 			iif(template = 'server' AND actor LIKE 'spiffe://%/controller/%', actor, '') AS controller
@@ -24,7 +24,7 @@ const unreplaced = `WITH own AS (SELECT name, sha256 FROM issuers WHERE authorit
 		AND issuer IN (SELECT i.name FROM issuers i JOIN authorities a ON a.name = i.authority WHERE a.tenant = ?3)
 		GROUP BY tenant, subject, template, controller, iif(subject = '' AND controller = '', seq, 0))
 	SELECT tenant, sha256, subject, not_after, controller, issuer FROM newest
-	WHERE issuer IN (SELECT name FROM own) AND sha256 NOT IN (SELECT sha256 FROM own)
+	WHERE issuer IN (SELECT name FROM own) AND sha256 NOT IN (SELECT sha256 FROM own) AND subject NOT GLOB 'CN=csm-db.*'
 	AND NOT EXISTS (SELECT 1 FROM gateways g WHERE g.cluster LIKE 'tenants/' || ?3 || '/%'
 		AND instr(subject || ',', 'CN=' || g.host || ',') = 1)
 	ORDER BY controller = '', not_after DESC, sha256 LIMIT ?4`

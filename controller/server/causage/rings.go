@@ -118,7 +118,7 @@ func (r ring) judge(now time.Time) (_ health.Condition, found bool) {
 	for _, s := range r.slots {
 		if len(s.Lost) > 0 {
 			return cannotRenew.On(r.name, stopped+"they trust the peer CA %.8x, which the controllers do not have", id, s.Lost[0].Anchors[0]).
-				Fix("restore a newer backup, or replace that CA without a restart: {}", "csm rotation plan --peers -c "+id), true
+				Fix("restore a newer backup, or replace that CA without a restart: {}", "csm rotation plan --internode -c "+id), true
 		}
 		if s.Root.Name != root.Name || s.Signer == nil {
 			continue
@@ -127,7 +127,7 @@ func (r ring) judge(now time.Time) (_ health.Condition, found bool) {
 		i := slices.IndexFunc(r.ca.Issuers, func(i authority.Issuer) bool { return i.Name == s.Signer.Name })
 		if peer := r.ca.Issuers[i]; peer.State != authority.Active {
 			return cannotRenew.On(r.name, stopped+"their peer CA %s is %s", id, resource.Last(peer.Name), peer.State).
-				Fix("replace it without a restart: {}", "csm rotation plan --peers -c "+id), true
+				Fix("replace it without a restart: {}", "csm rotation plan --internode -c "+id), true
 		}
 	}
 	return health.Condition{}, false

@@ -75,8 +75,8 @@ func (s system) replacePeerCA() {
 	old, ofClients := s.certificateOf("peers"), s.certificateOf("node")
 
 	var plan struct{ Hash string }
-	s.must(json.Unmarshal([]byte(s.prints("rotation plan --peers -o json", "")), &plan))
-	s.prints("rotation start --peers --bake 0s --reason test --wait --timeout 8m --plan "+plan.Hash, "")
+	s.must(json.Unmarshal([]byte(s.prints("rotation plan --internode -o json", "")), &plan))
+	s.prints("rotation start --internode --bake 0s --reason test --wait --timeout 8m --plan "+plan.Hash, "")
 	s.allAnswer("a node before the retire", old, accepted)
 
 	s.must(json.Unmarshal([]byte(s.prints("rotation retire --reason test --wait --dry-run -o json", "")), &plan))

@@ -47,7 +47,7 @@ func TestEachPlanThatEndsACANamesWhatDependsOnIt(t *testing.T) {
 	u.prints(0, "ca create next --region eu")
 	u.prints(0, "ca retire next/root --reason test --dry-run", "nothing that depends on the CA next/root")
 	u.prints(0, "rotation plan -c prod --to next", cluster, ports, application)
-	u.prints(0, "rotation plan -c prod --peers", "internal/"+peer+": "+ports)
+	u.prints(0, "rotation plan -c prod --internode", "internal/"+peer+": "+ports)
 	u.prints(0, "rotation plan --system", "agents of prod (2)")
 	u.prints(0, "api GET /v1/system/authorities/system", `"agents"`)
 	u.prints(0, `api POST /v1/tenants/default:shred?planOnly=true -d {"reason":"test"}`, cluster, ports, application)

@@ -207,8 +207,8 @@ func (r *peerRing) work() {
 
 func (r *peerRing) startRotation(flags string) {
 	r.t.Helper()
-	hash := r.find(`--plan (\w+)`, r.prints(0, "rotation plan -c prod --peers"+flags))
-	r.prints(0, "rotation start -c prod --peers --bake 0s --reason test --except links --plan "+hash+flags)
+	hash := r.find(`--plan (\w+)`, r.prints(0, "rotation plan -c prod --internode"+flags))
+	r.prints(0, "rotation start -c prod --internode --bake 0s --reason test --except links --plan "+hash+flags)
 }
 
 func (r *peerRing) finishRotation() {

@@ -44,9 +44,9 @@ func TestAPeerCAIsReplacedAloneAndARollbackKeepsIt(t *testing.T) {
 	t.Parallel()
 	r := newPeerRing(newUser(t), 3)
 	first := r.wantOneCA()
-	r.prints(2, "rotation plan -c prod --peers --to internal", "either")
-	hash := r.find(`--plan (\w+)`, r.prints(0, "rotation plan -c prod --peers", "internode ports of prod"))
-	r.prints(0, "rotation start -c prod --peers --reason test --dry-run --plan "+hash)
+	r.prints(2, "rotation plan -c prod --internode --to internal", "either")
+	hash := r.find(`--plan (\w+)`, r.prints(0, "rotation plan -c prod --internode", "internode ports of prod"))
+	r.prints(0, "rotation start -c prod --internode --reason test --dry-run --plan "+hash)
 	r.wantPeerCAs(1)
 
 	r.startRotation("")
@@ -72,7 +72,7 @@ func TestAClusterWithoutAPeerCAHasNoneToReplace(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
 	u.w.Join(u.w.Cluster("prod"), "n1").Install()
-	u.prints(3, "rotation plan -c prod --peers", "--add nodes-only")
+	u.prints(3, "rotation plan -c prod --internode", "--add nodes-only")
 }
 
 func TestALeakedPeerCAIsRevokedAndReplacedInAnEmergency(t *testing.T) {
@@ -95,13 +95,13 @@ func TestAPeerCAThatTheBackupLacksIsReportedAndReplaced(t *testing.T) {
 	lost := certificate.Fingerprint([]byte("a peer CA of the lost period"))
 	r := newPeerRing(newUser(t), 3)
 	r.restoreBehind(lost[:])
-	r.prints(0, "backup review", fmt.Sprintf("trust a peer CA that the backup lacks (%.8x): n1, n2, n3", lost), "csm rotation plan --peers")
+	r.prints(0, "backup review", fmt.Sprintf("trust a peer CA that the backup lacks (%.8x): n1, n2, n3", lost), "csm rotation plan --internode")
 	r.confirms("backup resume")
 	r.w.RunLoop("create peer CAs")
 	r.wantPeerCAs(1)
 	r.wantText(r.run("status").out, "internode ports of prod cannot be renewed")
 	r.prints(0, "ca create next --region eu")
-	r.prints(3, "rotation plan -c prod --to next", "--peers")
+	r.prints(3, "rotation plan -c prod --to next", "--internode")
 
 	firstClaim := func() error {
 		claim := &agentv1.ClaimMoveRequest{Store: "peers", Kind: agentv1.MoveKind_MOVE_KIND_FIRST}
@@ -170,7 +170,7 @@ func TestANodeThatMissedThePeerCACatchesUp(t *testing.T) {
 	r.startRotation("")
 	r.confirms("rotation set-aside n3 -c prod --reason test")
 	r.finishRotation()
-	r.prints(3, "rotation plan -c prod --peers", "has not caught up")
+	r.prints(3, "rotation plan -c prod --internode", "has not caught up")
 
 	r.nodes[2].isDown = false // its agent starts before Cassandra
 	for range 6 {

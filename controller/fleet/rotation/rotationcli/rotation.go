@@ -124,7 +124,7 @@ func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, exce
 func (q rotationAsk) words() string {
 	out := "--to " + q.to
 	if q.peers {
-		out = "--peers"
+		out = "--internode"
 	}
 	if q.emergency {
 		out += " --emergency"
@@ -151,8 +151,8 @@ func rotationPlan(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "plan", Short: "Show what a rotation would do, and which clients would lose access", Args: cobra.NoArgs,
 		Long: "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
 		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency\n" +
-			"  csm rotation plan -c prod-eu --peers"}
-	rotationTo(a, c, &q)
+			"  csm rotation plan -c prod-eu --internode"}
+	rotationTarget(a, c, &q)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if onSystem(s) {
 			return showSystemPlan(s, q)
@@ -168,9 +168,14 @@ func rotationPlan(a *cli.App) *cobra.Command {
 	})
 }
 
+// rotationTarget adds the flags of plan and start. A drill has no --internode.
+func rotationTarget(a *cli.App, c *cobra.Command, q *rotationAsk) {
+	rotationTo(a, c, q)
+	c.Flags().BoolVar(&q.peers, "internode", false, "replace only the peer CA, which signs for the internode ports")
+}
+
 func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	c.Flags().StringVar(&q.to, "to", "", "CA that signs the new certificates")
-	c.Flags().BoolVar(&q.peers, "peers", false, "replace only the peer CA, which signs for the internode ports")
 	c.Flags().BoolVar(&q.emergency, "emergency", false,
 		"the old CA is compromised: skip the checks that the plan lists, and withdraw the CA without asking")
 	c.Flags().StringSliceVar(&q.keep, "keep", nil, "with --emergency: checks to keep (width, canary, seen, by-hand)")
@@ -287,7 +292,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 			"or done; 1 stopped or rolled back; 9 paused, waiting for an operator, or --timeout ended first.\nThe rotation continues when csm exits.",
 		Example: "  csm rotation start -c prod-eu --to root-2027 --plan 8c1f0e5a99d0b3c7 --reason 'yearly' --wait --timeout 4h\n" +
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
-	rotationTo(a, c, &q)
+	rotationTarget(a, c, &q)
 	c.Flags().StringVar(&bake, "bake", "", "pause between waves (default 1m; with --emergency none)")
 	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan; 'closing' leaves old internode connections to your rolling restart")
 	return a.Run(c, func(s *cli.Session, _ []string) error {

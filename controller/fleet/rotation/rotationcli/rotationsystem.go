@@ -55,7 +55,7 @@ func systemPlanText(p api.SystemPlan) string {
 func planSystem(s *cli.Session, q rotationAsk) (p api.SystemPlan, raw json.RawMessage, err error) {
 	if q.to != "" || q.peers || q.emergency || len(q.keep) > 0 {
 		return p, nil, fault.New(fault.Invalid, "not-a-ring", "the root of the system CA is made by the start: there is nothing to choose").
-			Do("leave --to, --peers, --emergency and --keep out")
+			Do("leave --to, --internode, --emergency and --keep out")
 	}
 	return cli.Get(s, op.PlanSystemRotation())
 }

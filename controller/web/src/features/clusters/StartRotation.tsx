@@ -70,7 +70,7 @@ export function StartRotation({
         'rotation',
         plan ? 'start' : 'plan',
         ['-c', lastId(name)],
-        authority === onlyPeers ? '--peers' : ['--to', authority],
+        authority === onlyPeers ? '--internode' : ['--to', authority],
         ['--bake', !!plan && bake !== '1m' && bake],
         ['--except', !!plan && splitList(except).join(',')],
         ['--plan', plan?.hash],
