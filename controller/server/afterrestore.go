@@ -30,6 +30,7 @@ var afterRestore = map[string]restorePolicy{
 	"fleet":       {refused: "cycleNodeLinks"},
 	"migration":   {waits: "migrations", refused: "startMigration secureMigration setMigrationLogins resumeMigration backMigration"},
 	"outbox":      {waits: "deletions in the ledger's keyspace"},
+	"peers":       {waits: "new peer CAs"},
 	"push":        {waits: "pushes that no renewal needs"},
 	"refresh":     {waits: "self-renewals of applications", refused: "issueSelfRenewal"},
 	"rollout":     {waits: "rollouts", refused: "startRollout resumeRollout rollbackRollout"},
@@ -59,7 +60,7 @@ func gateLoops(env feature.Env, loops []feature.Loop) (gated []feature.Loop) {
 }
 
 func (s Services) restore() feature.Feature {
-	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, Backups: s.Backups}
+	service := restore.Service{Env: s.Env, Database: s.Database, Health: s.health, Backups: s.Backups, CannotRenew: s.CAUsage.Conditions}
 	var refused []string
 	for _, name := range slices.Sorted(maps.Keys(afterRestore)) {
 		p := afterRestore[name]

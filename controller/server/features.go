@@ -114,6 +114,7 @@ var features = []struct {
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
+	{state.Module{Name: "causage"}, func(s Services) feature.Feature { return feature.Feature{Conditions: s.CAUsage.Conditions} }},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
 	{grace.Module(), nil},

@@ -919,6 +919,7 @@ type ClusterExpiry struct {
 	Kind     string    `json:"kind"` // (known values: root, intermediate, issuing, peer, bundle)
 	Name     string    `json:"name"`
 	NotAfter time.Time `json:"notAfter"`
+	Subject  string    `json:"subject,omitzero"` // of a certificate, or the host of a gateway
 }
 
 type ClusterPort struct {
@@ -3673,9 +3674,10 @@ type RotationAside struct {
 }
 
 type RotationBody struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority string   `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Emergency bool     `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     bool     `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 }
 
 type RotationControl struct {
@@ -3718,11 +3720,12 @@ type RotationRetire struct {
 }
 
 type RotationStart struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority string   `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Bake      string   `json:"bake,omitzero"`      // rest between two waves; default 1m, in an emergency none
 	Emergency bool     `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Except    []string `json:"except,omitzero"`    // clients that may break, as the plan names them
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     bool     `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 	PlanHash  string   `json:"planHash"`           // of rotations:plan for the same body
 	Reason    string   `json:"reason"`
 }

@@ -41,7 +41,11 @@ func (s *api) describeSetAside(ctx context.Context, c *rest.Call, p *plan.Plan) 
 func describeStart(_ context.Context, c *rest.Call, p *plan.Plan) error {
 	b := rest.BodyOf[RotationStart](c)
 	p.Version = b.PlanHash
-	p.Add("the nodes trust the CA %s, then get their certificates from it, wave by wave", resource.Last(b.Authority))
+	if b.Peers {
+		p.Add("the internode ports trust a new peer CA, then get their certificates from it, wave by wave")
+	} else {
+		p.Add("the nodes trust the CA %s, then get their certificates from it, wave by wave", resource.Last(b.Authority))
+	}
 	if b.Emergency {
 		p.Add("emergency: the previous CA is then withdrawn without another confirmation")
 	} else {
@@ -56,6 +60,11 @@ func (s *api) describeRetire(ctx context.Context, c *rest.Call, p *plan.Plan) er
 	p.Version = retire.Hash
 	for _, anchor := range retire.Withdraw {
 		p.Add("the anchor %.16s is removed from every truststore of the ring", anchor)
+	}
+	for _, ca := range retire.Outgoing {
+		if err := s.UsedBy.AddTo(ctx, p, ca); err != nil {
+			return err
+		}
 	}
 	describeExceptions(p, rest.BodyOf[RotationRetire](c).Except)
 	p.Add("this cannot be undone")

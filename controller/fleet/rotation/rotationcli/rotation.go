@@ -100,13 +100,22 @@ func rotation(s *cli.Session, args []string) (r rotationView, raw json.RawMessag
 // rotationAsk is what plan and start ask for.
 type rotationAsk struct {
 	to        string
+	peers     bool
 	emergency bool
 	keep      []string
 }
 
+// authority returns the full name of the next CA, or "" if none is named.
+func (q rotationAsk) authority(s *cli.Session) string {
+	if q.to == "" {
+		return ""
+	}
+	return s.AuthorityName(q.to)
+}
+
 // start requests the rotation that p describes.
 func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, except []string) (rotationView, json.RawMessage, error) {
-	body := api.RotationStart{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep, PlanHash: p.Hash, Bake: bake,
+	body := api.RotationStart{Authority: q.authority(s), Peers: q.peers, Emergency: q.emergency, Keep: q.keep, PlanHash: p.Hash, Bake: bake,
 		Except: except, Reason: s.Reason}
 	return cli.Send(s, op.As[rotationView](op.StartRotation(p.TrustDomain, body)))
 }
@@ -114,6 +123,9 @@ func (q rotationAsk) start(s *cli.Session, p api.RotationPlan, bake string, exce
 // words returns the flags for the command that carries out a plan.
 func (q rotationAsk) words() string {
 	out := "--to " + q.to
+	if q.peers {
+		out = "--internode"
+	}
 	if q.emergency {
 		out += " --emergency"
 	}
@@ -128,18 +140,19 @@ func planRotation(s *cli.Session, q rotationAsk) (p api.RotationPlan, raw json.R
 	if err != nil {
 		return p, nil, err
 	}
-	if q.to == "" {
+	if q.to == "" && !q.peers {
 		return p, nil, fault.New(fault.Invalid, "no-authority", "no CA is named").Do("add --to CA; see `csm ca list`")
 	}
-	return cli.Get(s, op.PlanRotation(domain, api.RotationBody{Authority: s.AuthorityName(q.to), Emergency: q.emergency, Keep: q.keep}))
+	return cli.Get(s, op.PlanRotation(domain, api.RotationBody{Authority: q.authority(s), Peers: q.peers, Emergency: q.emergency, Keep: q.keep}))
 }
 
 func rotationPlan(a *cli.App) *cobra.Command {
 	var q rotationAsk
 	c := &cobra.Command{Use: "plan", Short: "Show what a rotation would do, and which clients would lose access", Args: cobra.NoArgs,
-		Long:    "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
-		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency"}
-	rotationTo(a, c, &q)
+		Long: "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
+		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency\n" +
+			"  csm rotation plan -c prod-eu --internode"}
+	rotationTarget(a, c, &q)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if onSystem(s) {
 			return showSystemPlan(s, q)
@@ -153,6 +166,12 @@ func rotationPlan(a *cli.App) *cobra.Command {
 		}
 		return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
 	})
+}
+
+// rotationTarget adds the flags of plan and start. A drill has no --internode.
+func rotationTarget(a *cli.App, c *cobra.Command, q *rotationAsk) {
+	rotationTo(a, c, q)
+	c.Flags().BoolVar(&q.peers, "internode", false, "replace only the peer CA, which signs for the internode ports")
 }
 
 func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
@@ -186,12 +205,14 @@ func describePlan(p api.RotationPlan) string {
 	if p.Emergency {
 		b.WriteString("EMERGENCY: ")
 	}
-	from := resource.Last(p.AuthorityBefore)
-	if p.Kind == "takeover" {
+	from, to := resource.Last(p.AuthorityBefore), resource.Last(p.AuthorityAfter)
+	switch p.Kind {
+	case "takeover":
 		from = "another CA"
+	case "peer":
+		from, to = "its peer CA", "a new one"
 	}
-	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from,
-		resource.Last(p.AuthorityAfter), len(p.Members))
+	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from, to, len(p.Members))
 	for _, x := range p.Phases {
 		fmt.Fprintf(&b, "  %s\n", x)
 	}
@@ -271,7 +292,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 			"or done; 1 stopped or rolled back; 9 paused, waiting for an operator, or --timeout ended first.\nThe rotation continues when csm exits.",
 		Example: "  csm rotation start -c prod-eu --to root-2027 --plan 8c1f0e5a99d0b3c7 --reason 'yearly' --wait --timeout 4h\n" +
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
-	rotationTo(a, c, &q)
+	rotationTarget(a, c, &q)
 	c.Flags().StringVar(&bake, "bake", "", "pause between waves (default 1m; with --emergency none)")
 	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan; 'closing' leaves old internode connections to your rolling restart")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
