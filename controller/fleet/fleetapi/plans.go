@@ -10,9 +10,12 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/internal/listener"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -159,9 +162,28 @@ func (s *api) describeOnboard(ctx context.Context, c *rest.Call, p *plan.Plan) e
 	})
 }
 
+func (s *api) describeOpenPorts(ctx context.Context, cluster string, p *plan.Plan) error {
+	c, err := state.Read(ctx, s.Env.Store, func(ctx context.Context, q state.Querier) (protection.Cluster, error) {
+		return protection.ReadCluster(ctx, q, cluster, s.Env.Clock.Now())
+	})
+	if err != nil {
+		return fmt.Errorf("read the ports of %s: %w", cluster, err)
+	}
+
+	for _, port := range c.Ports() {
+		if port.Access == string(listener.Open) {
+			p.Add("on %s, %s; that stays so", resource.Short(port.Nodes[0]), port.Message)
+		}
+	}
+	return nil
+}
+
 func (s *api) describeRelease(ctx context.Context, c *rest.Call, p *plan.Plan) error {
 	p.Add("agents make no more changes, join tokens are revoked, and its nodes get no more certificates")
 	p.Add("CSM no longer tries, repairs or reports any protection of the cluster")
+	if err := s.describeOpenPorts(ctx, c.Name, p); err != nil {
+		return err
+	}
 
 	expiries, err := s.visibleExpiries(ctx, c.Name)
 	if err != nil {

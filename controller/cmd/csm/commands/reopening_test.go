@@ -77,6 +77,7 @@ func TestAnOpenPortIsAReopening(t *testing.T) {
 	safetytest.OpenJolokia(agent.Instance)
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
 	u.oneAuditEntry("--security", "--action", "reopening.start")
+	u.prints(0, "cluster release prod --reason moved --dry-run", "(Jolokia) gives control")
 
 	agent.Instance.Migration.Doors.Listeners.Listeners = nil
 	u.reportLogins(agent, agentv1.ProtectionResult_PROTECTION_RESULT_KEPT)
