@@ -182,9 +182,18 @@ test-terraform: ## the provider with OpenTofu and Terraform against a real contr
 
 test-integrations: test-sdks test-terraform test-images test-kubernetes test-pipelines ## SDKs, Terraform, images, Kubernetes and pipelines (root)
 
-lint-deploy: ## vet and staticcheck for each Go module in deploy/
+.PHONY: kms test-kms
+kms: ## csm-kms into build/bin: the optional seal for AWS KMS, Google Cloud KMS and Azure Key Vault
+	cd deploy/kms && $(BUILD) -o $(CURDIR)/$(BIN)/csm-kms .
+
+# The cloud SDKs take minutes to compile, so only test-full builds and checks this module.
+test-kms: kms ## vet, staticcheck and tests of csm-kms; `make test-full ONLY=kms` also runs it against an emulator of AWS
 	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ honnef.co/go/tools/cmd/staticcheck
-	@for module in $$(find deploy -name go.mod -exec dirname {} \;); do \
+	cd deploy/kms && go vet ./... && "$(CURDIR)/build/tools/staticcheck" ./... && $(TEST) ./...
+
+lint-deploy: ## vet and staticcheck for each Go module in deploy/ but kms
+	@mkdir -p build/tools && cd test/tools && go build -o ../../build/tools/ honnef.co/go/tools/cmd/staticcheck
+	@for module in $$(find deploy -name go.mod -not -path 'deploy/kms/*' -exec dirname {} \;); do \
 		echo "$$module"; (cd "$$module" && go vet ./... && "$(CURDIR)/build/tools/staticcheck" ./...) || exit; \
 	done
 
@@ -321,7 +330,7 @@ drill-life: ## keep a secured ring secured under load: new and replaced nodes, o
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/lifedrill
 	@exec $(BIN)/lifedrill -bin $(BIN)
 
-drill-hsm: ## lose, hang, slow down and empty the HSMs of a CA while certificates are issued (2 minutes)
+drill-hsm: ## make every CA in HSMs, then lose, hang, slow down and empty them while certificates are issued (3 minutes)
 	@$(COMPILE) $(BIN) ./controller/cmd/csm-controller ./test/cmd/hsmdrill
 	@test/setup.sh test
 	@$(MAKE) pkcs11

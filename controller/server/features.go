@@ -49,6 +49,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast"
 	"github.com/cassandra-security-manager/csm/controller/inventory/forecast/forecastapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/inventoryapi"
+	"github.com/cassandra-security-manager/csm/controller/inventory/privatekeys/privatekeysapi"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan/scanapi"
 	"github.com/cassandra-security-manager/csm/controller/keys/hsm/hsmlog"
@@ -139,6 +140,7 @@ var features = []struct {
 	{drill.Module(drillGates...), Services.drills},
 	{forecast.Module(), func(s Services) feature.Feature { return forecastapi.Feature(s.Forecaster()) }},
 	{state.Module{Name: "expiry"}, func(s Services) feature.Feature { return expiryapi.Feature(s.Fleet, s.Ledger, s.Expiries) }},
+	{state.Module{Name: "privatekeys"}, func(s Services) feature.Feature { return privatekeysapi.Feature(s.Env) }},
 	{state.Module{Name: "web"}, func(Services) feature.Feature { return web.Feature() }},
 	{tenant.Module(), Services.tenants},
 	{restriction.Module(), func(s Services) feature.Feature { return restrictionapi.Feature(s.Env, s.Logins, s.Archive) }},

@@ -73,8 +73,12 @@ func initCommand() *cobra.Command {
 	f.StringVar(&opt.AdminOut, "admin-out", "admin.pem", "file for the administrator's key and certificate")
 	f.StringVar(&opt.RecoveryOut, "recovery-out", "csm-recovery.key", "file for the recovery share")
 	f.StringVar(&opt.Root, "root", "lab",
-		"lab: a root whose key is sealed in the state, and an issuer for this region; subordinate: a request for an issuer under\n"+
+		"lab: a root, and an issuer for this region; subordinate: a request for an issuer under\n"+
 			"your own CA; offline: no CA yet, issuers are signed elsewhere (csm ca csr, csm ca install); none: no CA yet")
+	f.StringVar(&opt.KeyProtection, "key-protection", "",
+		"where the keys of the system CA and of the first CA are made and kept: hsm or vault (default: encrypted in the state)")
+	f.StringVar(&opt.Signatures, "signatures", "",
+		"signatures of the root of --root lab: hybrid or classical (default: as for csm ca create)")
 	f.StringVar(&opt.PKIURL, "pki-url", "",
 		"URL of revocation lists and CA certificates in certificates of the first issuer (default pki_url)")
 	f.StringVar(&opt.CSROut, "csr-out", "csm-issuer.csr", "file for the CSR of --root subordinate")
@@ -89,6 +93,9 @@ func initPairs(res setup.InitResult) cli.Pairs {
 	p.Add("controller", "%s, key %s", res.Controller, res.Fingerprint)
 	p.Add("administrator", "%s, key and certificate in %s; csm renews it while you use it", res.Admin, res.AdminFile)
 	p.Add("recovery share", "%s: carry it away from this machine now", res.Recovery)
+	if res.KeyProtection != "" {
+		p.Add("keys of the CAs", "in %s; no backup of CSM holds them, so back them up there", res.KeyProtection)
+	}
 	if res.Request != "" {
 		p.Add("request", "%s: have it signed as a CA, then csm ca install root --chain FILE", res.Request)
 	}

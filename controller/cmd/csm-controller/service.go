@@ -82,7 +82,7 @@ func initService(cmd *cobra.Command, s *hostsetup.Service, cfg settings.Config, 
 	}
 
 	// The service's user writes the files into its own folder, under the names of their flags.
-	args := append([]string{"init"}, givenFlags(cmd, "admin", "root", "pki-url", "timeout")...)
+	args := append([]string{"init"}, givenFlags(cmd, "admin", "root", "key-protection", "signatures", "pki-url", "timeout")...)
 	for _, o := range outputs {
 		if err := localadmin.RefuseExisting(o[1]); isNew && err != nil {
 			return err

@@ -139,6 +139,7 @@ func describeBackup(res recovery.Inspection) (p cli.Pairs) {
 
 func snapshotRestore() *cobra.Command {
 	var rehearsal bool
+	var newSystemKey string
 	var o openers
 	c := &cobra.Command{
 		Use: "restore FILE", Short: "Restore a backup on this controller", Args: cobra.ExactArgs(1),
@@ -157,7 +158,8 @@ func snapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			opt := recovery.RestoreOptions{File: args[0], Rehearsal: rehearsal, Step: func(what string) { g.Detail("%s", what) }}
+			opt := recovery.RestoreOptions{File: args[0], Rehearsal: rehearsal, NewSystemKey: newSystemKey,
+				Step: func(what string) { g.Detail("%s", what) }}
 			if opt.Share, err = o.secret(); err != nil {
 				return err
 			}
@@ -178,6 +180,9 @@ func snapshotRestore() *cobra.Command {
 				p.Add("archive", "%d segments are missing: %s; `csm status` says what to do", res.MissingSegments,
 					cmp.Or(res.ArchiveProblem, "they were lost or deleted"))
 			}
+			if newSystemKey != "" {
+				p.Add("system CA", "replaced: clients need the pin above, and every agent must rejoin")
+			}
 			if rehearsal {
 				p.Add("rehearsal", "this copy is read-only, and the original is not affected")
 				g.Say("next: csm-controller run; look at the copy with csm --server https://%s; then delete %s", res.APIAddress, cfg.DataDir)
@@ -189,6 +194,8 @@ func snapshotRestore() *cobra.Command {
 	}
 	o.flags(c)
 	c.Flags().BoolVar(&rehearsal, "rehearsal", false, "make a read-only copy that reaches no node, cluster, channel, bucket or keyspace")
+	c.Flags().StringVar(&newSystemKey, "new-system-key", "",
+		"only if the system CA's key is lost for good: make a new one in hsm, vault, or any for the state; every agent must then rejoin")
 	_ = c.MarkFlagRequired("recovery-share")
 	return c
 }

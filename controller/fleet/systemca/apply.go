@@ -23,7 +23,11 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if c.Reason == "" {
 		return nil, fault.NoReason()
 	}
-	p, err := buildPlan(a.Context(), a.Querier(), a.Now)
+	chosen, err := newRootOf(a, c)
+	if err != nil {
+		return nil, err
+	}
+	p, err := buildPlan(a.Context(), a.Querier(), a.Now, chosen)
 	if err != nil {
 		return nil, err
 	}
@@ -33,12 +37,12 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if p.Hash != hex.EncodeToString(c.PlanHash) {
 		return nil, errStalePlan("controllers or administrators are others now")
 	}
-	if err := checkNewRoot(a, p.issuer, c); err != nil {
+	if err := checkNewRoot(p.issuer, c, chosen.KeyLost); err != nil {
 		return nil, err
 	}
 	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, a.Index), phase: phases.Distribute,
 		before: p.issuer.Name, after: c.GetRoot().GetName(),
-		newWithOld: c.NewWithOld, oldWithNew: c.OldWithNew, planHash: c.PlanHash, reason: c.Reason}
+		newWithOld: append([]byte{}, c.NewWithOld...), oldWithNew: c.OldWithNew, planHash: c.PlanHash, reason: c.Reason}
 	if err := authority.AddSystemRoot(a, c.Root); err != nil {
 		return nil, err
 	}
@@ -48,13 +52,17 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if err := insertRow(a, r); err != nil {
 		return nil, err
 	}
+	started := "started"
+	if chosen.KeyLost {
+		started = "started without the old key"
+	}
 	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, addEvent(a, r,
-		fmt.Sprintf("started (%s to %s): %s", shortName(r.before), shortName(r.after), c.Reason))
+		fmt.Sprintf("%s (%s to %s): %s", started, shortName(r.before), shortName(r.after), c.Reason))
 }
 
-// checkNewRoot checks that the new root differs from the old one in name and key, and that both cross-certificates are
+// checkNewRoot checks that the new root differs from the old one in name and key, and that the cross-certificates are
 // valid.
-func checkNewRoot(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSystemRotation) error {
+func checkNewRoot(before *authority.Issuer, c *clusterv1.StartSystemRotation, keyLost bool) error {
 	next, err := certificate.Parse(c.GetRoot().GetCertificate())
 	if err != nil {
 		return err
@@ -62,7 +70,7 @@ func checkNewRoot(a *state.Apply, before *authority.Issuer, c *clusterv1.StartSy
 	if certificate.SameKey(next.PublicKey, before.Certificate.PublicKey) || bytes.Equal(next.RawSubject, before.Certificate.RawSubject) {
 		return fault.New(fault.Invalid, "bad-root", "the root that comes has the name or the key of the one before")
 	}
-	if err := authority.CheckCross(c.NewWithOld, next, before.Certificate); err != nil {
+	if err := authority.CheckCross(c.NewWithOld, next, before.Certificate); err != nil && !keyLost {
 		return err
 	}
 	return authority.CheckCross(c.OldWithNew, before.Certificate, next)
@@ -159,6 +167,9 @@ func rollback(a *state.Apply, r row, reason string) error {
 			Do("go on to the end; another change is another rotation")
 	case r.phase.Undo():
 		return fault.New(fault.Conflict, "undoing", "the rotation is on its way back already")
+	case r.keyLost() && r.phase != phases.Distribute:
+		return fault.New(fault.Refused, "key-lost", "the old root's key is lost, so it cannot sign identities again").
+			Do("finish the rotation: `csm rotation explain --system` shows what it waits for")
 	case reason == "":
 		return fault.NoReason()
 	}

@@ -165,9 +165,9 @@ func (w *world) see(trusts [][]byte, who ...string) {
 
 func (w *world) start() systemca.Rotation {
 	w.t.Helper()
-	p, err := w.Plan(ctx)
+	p, err := w.Plan(ctx, systemca.NewRoot{})
 	w.must(err)
-	r, err := w.Start(ctx, p.Hash, "yearly", "test")
+	r, err := w.Start(ctx, systemca.NewRoot{}, p.Hash, "yearly", "test")
 	w.must(err)
 	return r
 }
@@ -338,14 +338,14 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 	first := w.root(0)
 	name := authority.SystemName + "/issuers/root"
 	w.refused(w.propose(&clusterv1.SetIssuerState{Issuer: name, State: "retired"}), "system-root")
-	s, err := w.authorities.Succeed(ctx, "test")
+	s, err := w.authorities.Succeed(ctx, authority.SuccessionOptions{}, "test")
 	w.must(err)
 	w.refused(w.propose(&clusterv1.CreateIssuer{Authority: authority.SystemName, Issuer: s.Root}), "system-root")
-	p, err := w.Plan(ctx)
+	p, err := w.Plan(ctx, systemca.NewRoot{})
 	w.must(err)
 	hash, err := hex.DecodeString(p.Hash)
 	w.must(err)
-	other, err := w.authorities.Succeed(ctx, "test")
+	other, err := w.authorities.Succeed(ctx, authority.SuccessionOptions{}, "test")
 	w.must(err)
 	for reason, c := range map[string]*clusterv1.StartSystemRotation{
 		"no-reason": {Root: s.Root, NewWithOld: s.NewWithOld, OldWithNew: s.OldWithNew, PlanHash: hash},
@@ -358,7 +358,7 @@ func TestWhatIsNotSafeIsRefusedHoweverItIsAsked(t *testing.T) {
 		w.refused(w.propose(c), reason)
 	}
 	r := w.start()
-	if _, err := w.Start(ctx, p.Hash, "again", "test"); !fault.HasReason(err, "gate-one-at-a-time") {
+	if _, err := w.Start(ctx, systemca.NewRoot{}, p.Hash, "again", "test"); !fault.HasReason(err, "gate-one-at-a-time") {
 		t.Errorf("two at once: %v", err)
 	}
 	w.must(w.propose(&clusterv1.AdvanceSystemRotation{Name: r.Name})) // allowed at any time; nothing is due

@@ -101,12 +101,12 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	if !due.startDue(s.OnlyExpired, now) || now.Before(s.retryAt) {
 		return nil
 	}
-	p, err := s.Rotations.Plan(ctx)
+	p, err := s.Rotations.Plan(ctx, NewRoot{})
 	if err != nil || len(p.Blockers) > 0 {
 		return err
 	}
 	reason := "the root is valid until " + due.root.Certificate.NotAfter.Format(time.DateOnly)
-	if _, err = s.Rotations.Start(ctx, p.Hash, reason, systemActor); err != nil {
+	if _, err = s.Rotations.Start(ctx, NewRoot{}, p.Hash, reason, systemActor); err != nil {
 		s.retryAt, s.failures = now.Add(startBackoff.Pause(s.failures)), s.failures+1
 	}
 	return err

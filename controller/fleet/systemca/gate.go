@@ -134,14 +134,15 @@ func controllerTrusts(s Step, v View, x Identity) *Reason {
 }
 
 // agentTrusts checks that an agent trusts the root that remains. A disconnected agent does not block the reissue,
-// because controllers send cross-certificates for as long as both roots are trusted.
+// because controllers send cross-certificates for as long as both roots are trusted. Without the old key there is none
+// that leads to the new root.
 func agentTrusts(s Step, v View, x Identity) *Reason {
 	trusts := x.TrustsAfter
 	if v.Phase.Undo() {
 		trusts = x.TrustsBefore
 	}
 	switch {
-	case trusts, s == StepReissue && !x.Connected:
+	case trusts, s == StepReissue && !x.Connected && !v.KeyLost:
 		return nil
 	case x.Seen.IsZero():
 		return &Reason{Message: "its agent was not seen since this began", Remedy: "start it; or name it: " + exceptCommand(v, x)}

@@ -12,9 +12,12 @@ func Module() state.Module { return machine{All()}.module() }
 
 func (m machine) module() state.Module {
 	return state.Module{
-		Name:        "systemca",
-		Migrations:  []state.Migration{{Number: 718, SQL: schema}},
-		Alterations: []state.Alteration{{Number: schemaAutomatic, Opens: "automatic rotation of the system CA, also after it has expired"}},
+		Name:       "systemca",
+		Migrations: []state.Migration{{Number: 718, SQL: schema}},
+		Alterations: []state.Alteration{
+			{Number: schemaAutomatic, Opens: "automatic rotation of the system CA, also after it has expired"},
+			{Number: schemaHeldRoots, Opens: "the system CA's key in an HSM or Vault (csm rotation start --system --key-protection)"},
+		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)
 			state.Handle(r, m.applyAdvance)

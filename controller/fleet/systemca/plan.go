@@ -19,10 +19,11 @@ import (
 type SystemPlan struct {
 	Kind string `json:"kind" enum:"system"`
 	// Before is the issuer that signs now. Pin is the pin of its certificate.
-	Before string   `json:"authorityBefore"`
-	After  string   `json:"authorityAfter"`
-	Pin    string   `json:"caPin"`
-	Phases []string `json:"phases"`
+	Before        string   `json:"authorityBefore"`
+	After         string   `json:"authorityAfter"`
+	Pin           string   `json:"caPin"`
+	Phases        []string `json:"phases"`
+	KeyProtection string   `json:"keyProtection,omitempty" enum:"hsm,vault" doc:"where the new root's key is made; absent: encrypted in the state"`
 	// Controllers and Administrators list the identities to be renewed. Agents counts the agents to be renewed.
 	Controllers    []string `json:"controllers"`
 	Administrators []string `json:"administrators"`
@@ -34,14 +35,15 @@ type SystemPlan struct {
 	Blockers  []Reason `json:"blockers"`
 	Hash      string   `json:"hash" doc:"what start takes; another one when controllers or administrators are others"`
 
-	issuer *authority.Issuer
+	issuer  *authority.Issuer
+	options authority.SuccessionOptions
 }
 
 // maxAway is how many disconnected agents a plan lists.
 const maxAway = 100
 
 // buildPlan computes what a rotation would do. Agent connections change often, so they are shown but left out of the hash.
-func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan, error) {
+func buildPlan(ctx context.Context, q state.Querier, now time.Time, n NewRoot) (SystemPlan, error) {
 	p := SystemPlan{Kind: "system", Controllers: []string{}, Administrators: []string{}, Away: []string{}, Blockers: []Reason{}}
 	sys, err := authority.InState(ctx, q, authority.SystemName)
 	if err != nil {
@@ -57,6 +59,10 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan,
 		return p, fault.New(fault.Unavailable, "no-root", "the system authority has no root that can sign").Do("restore a backup")
 	}
 	p.Before, p.After, p.Pin = p.issuer.Name, "a new root", identity.Pin(p.issuer.Certificate)
+	if p.options, err = n.resolve(ctx, q, p.issuer); err != nil {
+		return p, err
+	}
+	p.KeyProtection = string(p.options.KeyProtection)
 	v, err := loadView(ctx, q, now, row{before: p.Before})
 	if err != nil {
 		return p, err
@@ -96,8 +102,16 @@ func buildPlan(ctx context.Context, q state.Querier, now time.Time) (SystemPlan,
 		"pin in agent.yaml of hosts that are yet to join names the present root: it works until the retire; then the new pin must stand there (`csm status` prints it)",
 		"backups made before the retire bring back a system that trusts the present root only: make one after it",
 	}
-	p.Hash, err = hashOf([]any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers,
-		p.Administrators, p.Blockers})
+	if n.KeyLost {
+		p.Notes = p.Notes[1:]
+	}
+	p.Notes = append(describeKey(p.issuer.Holder(), p.options), p.Notes...)
+
+	hashed := []any{certificate.Hex(certificate.Fingerprint(p.issuer.Certificate.Raw)), p.Controllers, p.Administrators, p.Blockers}
+	if p.options != (authority.SuccessionOptions{KeyProtection: p.issuer.Holder()}) { // other plans keep the hash of earlier releases
+		hashed = append(hashed, p.options.KeyProtection, p.options.KeyLost)
+	}
+	p.Hash, err = hashOf(hashed)
 	return p, err
 }
 

@@ -384,11 +384,11 @@ func TestTheNextRotationBeginsWithNothing(t *testing.T) {
 	k := newBeings(t)
 	k.begin()
 	k.ready(fleetphases.Undoing)
-	p, err := k.Plan(ctx)
+	p, err := k.Plan(ctx, systemca.NewRoot{})
 	k.must(err)
 	hash, err := hex.DecodeString(p.Hash)
 	k.must(err)
-	next, err := k.authorities.Succeed(ctx, "test")
+	next, err := k.authorities.Succeed(ctx, authority.SuccessionOptions{}, "test")
 	k.must(err)
 	k.refused(k.propose(&clusterv1.StartSystemRotation{Root: next.Root, NewWithOld: next.NewWithOld,
 		OldWithNew: next.OldWithNew, PlanHash: hash, Reason: "x"}), "gate-one-at-a-time")

@@ -2,10 +2,14 @@ package systemca
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
 )
 
@@ -29,6 +33,48 @@ func (r *Rotations) ReplaceExpired(ctx context.Context, controller identity.ID) 
 	if err := (&Scheduler{Rotations: r, OnlyExpired: true}).Run(ctx); err != nil {
 		return err
 	}
+	return r.switchAlone(ctx, controller)
+}
+
+// ReplaceLost is like ReplaceExpired for a root whose key is lost. No agent can verify the new root, so it excepts them all.
+func (r *Rotations) ReplaceLost(ctx context.Context, controller identity.ID, keyProtection, actor string) error {
+	const reason = "restored without the key of the system CA"
+	n := NewRoot{KeyProtection: keyProtection, KeyLost: true}
+	p, err := r.Plan(ctx, n)
+	if err != nil {
+		return err
+	}
+	if len(p.Blockers) > 0 {
+		return fault.New(fault.Refused, "rotation-blocked", "the system CA of this backup cannot be replaced: %s", p.Blockers[0].Message).
+			Do("restore another backup")
+	}
+
+	started, err := r.Start(ctx, n, p.Hash, reason, actor)
+	if err != nil {
+		return err
+	}
+	agents, err := state.Read(ctx, r.store, fleet.Agents)
+	if err != nil {
+		return fmt.Errorf("read the agents: %w", err)
+	}
+
+	for part := range slices.Chunk(agents, exceptionsPerCommand) {
+		var nodes []string
+		for _, agent := range part {
+			nodes = append(nodes, agent.Node)
+		}
+		if _, err := r.Control(ctx, started.Name, "resume", reason, actor, nodes...); err != nil {
+			return err
+		}
+	}
+	return r.switchAlone(ctx, controller)
+}
+
+// exceptionsPerCommand is within the bound of ControlSystemRotation.
+const exceptionsPerCommand = 500
+
+// switchAlone makes the new root sign in a system whose only controller does not run yet.
+func (r *Rotations) switchAlone(ctx context.Context, controller identity.ID) error {
 	desired, err := r.DesiredRoots(ctx)
 	if err != nil {
 		return err

@@ -34,7 +34,8 @@ type Store interface {
 
 // Successions creates the new root. *authority.Authorities implements it.
 type Successions interface {
-	Succeed(ctx context.Context, actor string) (*authority.Succession, error)
+	Succeed(ctx context.Context, o authority.SuccessionOptions, actor string) (*authority.Succession, error)
+	CheckSystemKey(ctx context.Context, root *authority.Issuer, actor string) error
 }
 
 // Rotations proposes commands for system CA rotations and reads their state.
@@ -66,6 +67,8 @@ type Rotation struct {
 	State      string    `json:"state" enum:"running,waiting,paused,done,rolled-back"`
 	Before     string    `json:"authorityBefore" doc:"issuer that signed identities before"`
 	After      string    `json:"authorityAfter"`
+	NewPin     string    `json:"newCaPin,omitempty" doc:"pin of the new root; only in the answer for one rotation"`
+	KeyLost    bool      `json:"keyLost,omitempty" doc:"it started without the old root's key, so clients need the new pin"`
 	Turn       string    `json:"turn,omitempty" doc:"who takes its identity now: a controller, or agents"`
 	Reason     string    `json:"reason"`
 	Creator    string    `json:"creator"`
@@ -104,28 +107,28 @@ type SystemTimelineEntry struct {
 const maxShown = 100
 
 // Plan says what a rotation would do, and changes nothing.
-func (r *Rotations) Plan(ctx context.Context) (SystemPlan, error) {
+func (r *Rotations) Plan(ctx context.Context, n NewRoot) (SystemPlan, error) {
 	return state.Read(ctx, r.store, func(ctx context.Context, q state.Querier) (SystemPlan, error) {
-		return buildPlan(ctx, q, r.clock.Now())
+		return buildPlan(ctx, q, r.clock.Now(), n)
 	})
 }
 
 // Start creates the new root and starts the rotation. It returns a Stale fault if the plan has changed.
-func (r *Rotations) Start(ctx context.Context, planHash, reason, actor string) (Rotation, error) {
+func (r *Rotations) Start(ctx context.Context, n NewRoot, planHash, reason, actor string) (Rotation, error) {
 	hash, err := parsePlanHash(planHash)
 	if err != nil {
 		return Rotation{}, err
 	}
-	p, err := r.Plan(ctx)
+	p, err := r.Plan(ctx, n)
 	switch {
 	case err != nil:
 		return Rotation{}, err
 	case len(p.Blockers) > 0:
 		return Rotation{}, gateError(p.Blockers)
 	case p.Hash != planHash: // check before creating a key
-		return Rotation{}, errStalePlan("controllers or administrators have changed")
+		return Rotation{}, errStalePlan("controllers, administrators or the choices for the key have changed")
 	}
-	s, err := r.roots.Succeed(ctx, actor)
+	s, err := r.roots.Succeed(ctx, p.options, actor)
 	if err != nil {
 		return Rotation{}, err
 	}
@@ -232,7 +235,7 @@ func (r *Rotations) List(ctx context.Context) ([]Rotation, error) {
 
 func toRotation(x row) Rotation {
 	out := Rotation{Name: x.name, Kind: "system", Phase: x.phase, State: "running", Before: x.before, After: x.after,
-		Turn: x.turn, Reason: x.reason,
+		Turn: x.turn, Reason: x.reason, KeyLost: x.keyLost(),
 		Creator: x.actor, CreateTime: x.created, PhaseTime: x.since, EndTime: x.ended, Revision: x.revision}
 	switch {
 	case x.phase.Ended():
@@ -257,6 +260,7 @@ func (r *Rotations) withDetails(ctx context.Context, q state.Querier, x row) (Ro
 		return out, err
 	}
 	out.addIdentities(v)
+	out.NewPin = v.newPin
 	if x.phase.Ended() {
 		return out, nil
 	}
@@ -353,7 +357,7 @@ type DesiredRoots struct {
 	Signers string
 	// Retired are roots that are no longer trusted but have not expired. They identify agents that missed a rotation.
 	Retired []*x509.Certificate
-	// Cross holds the cross-certificates between the two roots, one for each direction.
+	// Cross holds the cross-certificates between the two roots, one for each direction unless the old key is lost.
 	Cross [][]byte
 	// Lineage leads from retired roots to their successors; see readLineage.
 	Lineage [][]byte
@@ -448,7 +452,7 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 		}
 	}
 	if len(w.Bundle) > 1 {
-		w.Cross = [][]byte{x.newWithOld, x.oldWithNew}
+		w.Cross = slices.DeleteFunc([][]byte{x.newWithOld, x.oldWithNew}, func(der []byte) bool { return len(der) == 0 })
 	}
 	return w, nil
 }

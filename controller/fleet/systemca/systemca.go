@@ -71,9 +71,13 @@ type View struct {
 	Frozen string
 	// Signer says why the new root cannot sign; empty when it can.
 	Signer string
+	// KeyLost is true if the old root has not certified the new one.
+	KeyLost bool
 	// Turn is the full name of the controller that renews now, Agents, or empty.
 	Turn       string
 	Identities []Identity
+
+	newPin string
 }
 
 // Agents is the value of Turn for all agents. They renew after the last controller.

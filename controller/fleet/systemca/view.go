@@ -47,7 +47,7 @@ type sightingRow struct {
 // loadView reads the view of a rotation.
 func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View, error) {
 	s := &viewLoader{ctx: ctx, q: q, now: now, r: r, sums: map[phases.Side]string{}}
-	v := View{Now: now, Phase: r.phase, Paused: r.paused, Turn: r.turn}
+	v := View{Now: now, Phase: r.phase, Paused: r.paused, Turn: r.turn, KeyLost: r.keyLost()}
 	if z, err := freeze.At(ctx, q, record.System, now); err != nil {
 		return v, err
 	} else if z != nil {
@@ -63,7 +63,7 @@ func loadView(ctx context.Context, q state.Querier, now time.Time, r row) (View,
 		case r.before:
 			s.sums[phases.Before] = sum
 		case r.after:
-			s.sums[phases.After] = sum
+			s.sums[phases.After], v.newPin = sum, identity.Pin(i.Certificate)
 			if left := i.Certificate.NotAfter.Sub(now); left < 24*time.Hour || now.Before(i.Certificate.NotBefore) {
 				v.Signer = "the root that comes is not valid for another day"
 			}

@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/rand"
@@ -26,6 +27,20 @@ const (
 	HSM   Protection = "hsm"
 	Vault Protection = "vault"
 )
+
+// ParseProtection reads a value of --key-protection. "any" and "" mean that the key is sealed in the state.
+func ParseProtection(flag string) (Protection, error) {
+	switch p := Protection(flag); p {
+	case HSM, Vault:
+		return p, nil
+	case "", "any":
+		return "", nil
+	}
+	return "", errBadProtection(Protection(flag))
+}
+
+// Flag reverses ParseProtection.
+func (p Protection) Flag() string { return cmp.Or(string(p), "any") }
 
 // kinds maps each protection to the kind of key that satisfies it.
 var kinds = map[Protection]string{HSM: "pkcs11", Vault: "vault"}
@@ -238,6 +253,20 @@ func PlaceOf(ctx context.Context, q state.Querier, name string) (p KeyPlace, err
 	p.Algorithm, p.Holder = algorithm.Key(alg), KeyInfo{Kind: kind}.Protection()
 	p.Sealed = p.Holder != "" && size > idSize
 	return p, err
+}
+
+// HolderOf returns what holds the named key. It returns "" for a key that is sealed in the state, or unknown.
+func HolderOf(ctx context.Context, q state.Querier, name string) (Protection, error) {
+	p, err := PlaceOf(ctx, q, name)
+	if errors.Is(err, sql.ErrNoRows) {
+		return "", nil
+	}
+	return p.Holder, err
+}
+
+// KeyNames returns the names of all keys, sorted.
+func KeyNames(ctx context.Context, q state.Querier) ([]string, error) {
+	return state.Collect(ctx, q, state.Text, `SELECT name FROM keys ORDER BY name`)
 }
 
 // Protection returns the protection that the key satisfies, or "" for a software key.

@@ -239,15 +239,16 @@ type KEKStatus struct {
 
 // KEKStatuses returns the status of the recovery share and of each controller that can open the data encryption keys,
 // sorted by name.
-func (k *Keyring) KEKStatuses(ctx context.Context) (out []KEKStatus, err error) {
-	err = k.store.View(ctx, func(ctx context.Context, q state.Querier) (err error) {
-		out, err = state.Collect(ctx, q, scanKEK,
-			`SELECT w.recipient, w.recipient_public, coalesce(k.seals, ''), coalesce(k.custodians, ''), coalesce(k.sealed_ms, 0), coalesce(k.have, 0), coalesce(k.need, 0),
+func (k *Keyring) KEKStatuses(ctx context.Context) ([]KEKStatus, error) {
+	return state.Read(ctx, k.store, ReadKEKStatuses)
+}
+
+// ReadKEKStatuses is KEKStatuses inside an open transaction.
+func ReadKEKStatuses(ctx context.Context, q state.Querier) ([]KEKStatus, error) {
+	return state.Collect(ctx, q, scanKEK,
+		`SELECT w.recipient, w.recipient_public, coalesce(k.seals, ''), coalesce(k.custodians, ''), coalesce(k.sealed_ms, 0), coalesce(k.have, 0), coalesce(k.need, 0),
 			coalesce(k.problem, ''), coalesce(k.asked_ms, 0), coalesce(k.asked_by, ''), coalesce(k.asked_reason, ''), coalesce(k.renewed_ms, 0)
 			FROM dek_wraps w JOIN deks d ON d.id = w.dek LEFT JOIN keks k ON k.recipient = w.recipient WHERE d.zone = '' AND d.state = 'active' ORDER BY w.recipient`)
-		return err
-	})
-	return out, err
 }
 
 func scanKEK(row state.Scanner) (s KEKStatus, err error) {

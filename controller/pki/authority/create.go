@@ -45,6 +45,11 @@ type CreateOptions struct {
 // Genesis creates the system authority: a self-signed P-384 CA, valid for 15 years, for the trust domain
 // "<systemID>.csm". A second call with the same ID returns the existing authority.
 func (s *Authorities) Genesis(ctx context.Context, systemID, actor string) (*Authority, error) {
+	return s.GenesisIn(ctx, "", systemID, actor)
+}
+
+// GenesisIn is like Genesis, and makes the key in an HSM or Vault unless p is empty.
+func (s *Authorities) GenesisIn(ctx context.Context, p keyring.Protection, systemID, actor string) (*Authority, error) {
 	if err := resource.CheckID("system id", systemID); err != nil {
 		return nil, err
 	}
@@ -60,7 +65,7 @@ func (s *Authorities) Genesis(ctx context.Context, systemID, actor string) (*Aut
 	}
 	subject := systemSubject(systemID, 1)
 	return s.createRoot(ctx, SystemName, "", td, subject,
-		CreateOptions{DisplayName: "System", Signatures: ClassicalSignatures, Actor: actor, Reason: "genesis"})
+		CreateOptions{DisplayName: "System", Signatures: ClassicalSignatures, KeyProtection: p, Actor: actor, Reason: "genesis"})
 }
 
 // CreateRoot creates a tenant's authority and its self-signed root. The root signs no leaves.
@@ -149,6 +154,9 @@ func (s *Authorities) createRoot(ctx context.Context, name, tenant, td string, s
 		return nil, err
 	}
 	rec.Kind, rec.Parent = string(Root), issuer
+	if name == SystemName { // each rotation chooses the place of its key, so the authority requires none
+		o.KeyProtection = ""
+	}
 	err = s.propose(ctx, state.Proposal{Actor: o.Actor, Tenant: tenant, Reason: o.Reason, Command: &clusterv1.CreateAuthority{
 		Name: name, Tenant: tenant, DisplayName: o.DisplayName, Algorithm: string(alg), Root: rec, TrustDomain: td,
 		KeyProtection: string(o.KeyProtection)}})

@@ -34,7 +34,8 @@ func (s *Authorities) SigningIssuers(ctx context.Context) (out []Issuer, err err
 func (s *Authorities) Requiring(ctx context.Context, p keyring.Protection) (names []string, err error) {
 	all, err := s.All(ctx)
 	for _, a := range all {
-		if a.KeyProtection == p && !slices.ContainsFunc(a.Issuers, func(i Issuer) bool { return i.Shredded() }) {
+		isHeld := a.KeyProtection == p || a.Name == SystemName && a.ActiveRoot() != nil && a.ActiveRoot().Holder() == p
+		if isHeld && !slices.ContainsFunc(a.Issuers, func(i Issuer) bool { return i.Shredded() }) {
 			names = append(names, a.Name)
 		}
 	}

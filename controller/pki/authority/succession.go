@@ -3,12 +3,14 @@ package authority
 import (
 	"context"
 	"crypto"
+	"crypto/sha512"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"net/url"
 	"strconv"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
@@ -38,12 +40,32 @@ func configureSystemRoot(tmpl *x509.Certificate, trustDomain string) {
 type Succession struct {
 	Root *clusterv1.IssuerRecord
 	// NewWithOld certifies the new root's name and key with the old root. OldWithNew is the reverse.
+	// NewWithOld is empty if the old key is lost.
 	NewWithOld, OldWithNew []byte
 }
 
-// Succeed creates the next root of the system authority. It stores only the sealed key. A command of package systemca
+// SuccessionOptions says how to make the next root of the system authority.
+type SuccessionOptions struct {
+	// KeyProtection is empty for a key that is sealed in the state.
+	KeyProtection keyring.Protection
+	// KeyLost leaves out the cross-certificate that the old root would sign.
+	KeyLost bool
+}
+
+// Holder returns what holds the issuer's classical key, or "" if that is not an HSM or Vault.
+func (i *Issuer) Holder() keyring.Protection {
+	if len(i.Places) == 0 {
+		return ""
+	}
+	return i.Places[0].Holder
+}
+
+// KeyNames returns the names that the issuer's key and a second key have in the keyring.
+func (i *Issuer) KeyNames() []string { return []string{i.Key, secondKeyName(i.Key)} }
+
+// Succeed creates the next root of the system authority. It stores only the key. A command of package systemca
 // records the rest.
-func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, error) {
+func (s *Authorities) Succeed(ctx context.Context, o SuccessionOptions, actor string) (*Succession, error) {
 	a, err := s.Get(ctx, SystemName)
 	if err != nil {
 		return nil, err
@@ -52,9 +74,14 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 	if old == nil {
 		return nil, fault.New(fault.Unavailable, "no-root", "the system authority has no active root")
 	}
+	if !o.KeyLost { // first, so that a failure leaves no unused key in a token
+		if err := s.CheckSystemKey(ctx, old, actor); err != nil {
+			return nil, err
+		}
+	}
 	n := 1 + len(a.Issuers)
-	rec, pub, err := s.generateKey(ctx,
-		keySpec{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)), algorithm: a.Algorithm, actor: actor})
+	rec, pub, err := s.generateKey(ctx, keySpec{issuer: resource.Issuer(SystemName, "root-"+strconv.Itoa(n)),
+		algorithm: a.Algorithm, protection: o.KeyProtection, actor: actor})
 	if err != nil {
 		return nil, err
 	}
@@ -72,26 +99,46 @@ func (s *Authorities) Succeed(ctx context.Context, actor string) (*Succession, e
 	if err != nil {
 		return nil, err
 	}
-	if err := s.signCA(rec, tmpl, tmpl, certificate.Signing{Key: next}, pub); err != nil {
+	self := keyring.Recorded(ctx, keyring.SignerFor(next, keyring.CertificatePurpose(actor, tmpl)))
+	if err := s.signCA(rec, tmpl, tmpl, certificate.Signing{Key: self}, pub); err != nil {
 		return nil, err
 	}
 	now, err := certificate.Parse(rec.Certificate)
 	if err != nil {
 		return nil, err
 	}
+	out := &Succession{Root: rec}
+	if out.OldWithNew, err = s.crossSign(ctx, old.Certificate, now, next, actor); err != nil || o.KeyLost {
+		return out, err
+	}
 	before, err := s.keys.Signer(ctx, old.Key)
 	if err != nil {
 		return nil, err
 	}
-	out := &Succession{Root: rec}
-	if out.NewWithOld, err = s.crossSign(now, old.Certificate, before); err == nil {
-		out.OldWithNew, err = s.crossSign(old.Certificate, now, next)
-	}
+	out.NewWithOld, err = s.crossSign(ctx, now, old.Certificate, before, actor)
 	return out, err
 }
 
+// CheckSystemKey lets a system root that an HSM or Vault holds sign a fixed text. The holder verifies the signature.
+func (s *Authorities) CheckSystemKey(ctx context.Context, root *Issuer, actor string) error {
+	if root.Holder() == "" {
+		return nil
+	}
+
+	signer, err := s.keys.Signer(ctx, root.Key)
+	if err == nil {
+		digest := sha512.Sum384([]byte("csm tests the key of the system CA"))
+		_, err = keyring.SignerFor(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText}).Sign(s.rand, digest[:], crypto.SHA384)
+	}
+	if err != nil {
+		return fault.Wrap(err, fault.Unavailable, "system-key-out", "the key of the system CA does not sign").
+			Do("bring its HSM or Vault back; if the key is lost for good, see docs/runbooks/system-key-lost.md")
+	}
+	return nil
+}
+
 // crossSign certifies the name and key of one root with another. The result is valid only while both roots are.
-func (s *Authorities) crossSign(subject, issuer *x509.Certificate, signer crypto.Signer) ([]byte, error) {
+func (s *Authorities) crossSign(ctx context.Context, subject, issuer *x509.Certificate, key keyring.Signer, actor string) ([]byte, error) {
 	serial, err := certificate.Serial(s.rand)
 	if err != nil {
 		return nil, err
@@ -106,12 +153,13 @@ func (s *Authorities) crossSign(subject, issuer *x509.Certificate, signer crypto
 	if issuer.NotAfter.Before(tmpl.NotAfter) {
 		tmpl.NotAfter = issuer.NotAfter
 	}
+	signer := keyring.Recorded(ctx, keyring.SignerFor(key, keyring.CertificatePurpose(actor, tmpl)))
 	if tmpl.SignatureAlgorithm, err = algorithm.Signature(signer.Public()); err != nil {
 		return nil, err
 	}
 	der, err := x509.CreateCertificate(s.rand, tmpl, issuer, subject.PublicKey, signer)
 	if err != nil {
-		return nil, fault.Wrap(err, fault.Internal, "sign-ca", "the cross-certificate of %s could not be signed", subject.Subject)
+		return nil, fault.Wrap(err, fault.From(err).Code, "sign-ca", "the cross-certificate of %s could not be signed", subject.Subject)
 	}
 	return der, CheckCross(der, subject, issuer)
 }

@@ -69,8 +69,9 @@ func inWorkableOrder(a, b *spec.Operation) int {
 }
 
 var leavesNoEvent = exceptions{
-	"canI explainAccess exportAuthority exportCertificate":                             "it only reads",
-	"planMigration planSecureMigration planRollout planRotation planSystemRotation":    "it only reads",
+	"canI explainAccess exportAuthority exportCertificate":                          "it only reads",
+	"planMigration planSecureMigration planRollout planRotation planSystemRotation": "it only reads",
+	"planSystemKeyChange": "it only reads",
 	"testPolicy testPolicyVersion testTemplate testTemplateVersion":                    "it only reads",
 	"askClusterHealth buildCRLs":                                                       "the system also does it by itself",
 	"batchIssueCertificates logout rewrapVaults":                                       "the test's request finds nothing to do",

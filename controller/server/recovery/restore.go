@@ -7,6 +7,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"slices"
 	"time"
 
 	"filippo.io/age"
@@ -15,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server"
@@ -40,6 +42,8 @@ type RestoreOptions struct {
 	Identities []age.Identity
 	// Rehearsal makes a read-only copy that reaches nothing of the original.
 	Rehearsal bool
+	// NewSystemKey is "hsm", "vault" or "any" to replace a system CA whose key is lost, and says where to make the new key.
+	NewSystemKey string
 	// Step is called with a description of each step before it starts. Optional.
 	Step func(string)
 }
@@ -70,6 +74,9 @@ const restorer = "restore"
 func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *slog.Logger) (res RestoreResult, err error) {
 	if opt.Step == nil {
 		opt.Step = func(string) {}
+	}
+	if _, err := cfg.KeyProtection(opt.NewSystemKey); err != nil {
+		return res, err
 	}
 	recovery, err := keyring.OpenRecovery(opt.Share)
 	if err != nil {
@@ -110,7 +117,7 @@ func Restore(ctx context.Context, cfg settings.Config, opt RestoreOptions, log *
 	in := datadir.Installation{SystemID: file.Header.SystemID, NodeID: uuid.NewString(), Name: cfg.Name, Rehearsal: opt.Rehearsal}
 	res.SystemID, res.Controller, res.APIAddress = in.SystemID, in.Name, cfg.APIAddress()
 	res.Backup, res.Index, res.Created = file.Header.ID, file.Header.Index, file.Header.Created
-	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res}
+	w := &restoration{cfg: cfg, dir: d, in: in, recovery: recovery, log: log, step: opt.Step, res: &res, newSystemKey: opt.NewSystemKey}
 	if err := w.run(ctx, scratch, backup.File{Header: file.Header, Path: opt.File, Size: file.Size}); err != nil {
 		return res, errors.Join(wrongShare(err), d.Abandon())
 	}
@@ -135,6 +142,8 @@ type restoration struct {
 	log      *slog.Logger
 	step     func(string)
 	res      *RestoreResult
+
+	newSystemKey string
 }
 
 func (w *restoration) run(ctx context.Context, scratch string, from backup.File) error {
@@ -182,9 +191,11 @@ func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Iden
 		return "", err
 	}
 	self := identity.ControllerID(w.in.TrustDomain(), w.in.Name)
-	if err := r.Domain.SystemCA.ReplaceExpired(ctx, self); err != nil {
+	stop, err := w.prepareSystemCA(ctx, r.Domain, self)
+	if err != nil {
 		return "", err
 	}
+	defer stop()
 	chain, bundle, err := r.Domain.Issuance.IssueIdentity(ctx, self, csr, restorer, "restore-"+w.res.Fingerprint[:32])
 	if err != nil {
 		return "", err
@@ -198,6 +209,35 @@ func (w *restoration) identify(ctx context.Context, r *era.Era, id *datadir.Iden
 		return "", err
 	}
 	return datadir.PinOf(own[0], roots), w.dir.WriteChain(chain, bundle)
+}
+
+// prepareSystemCA makes sure that a root can sign: it opens the HSM or Vault that has the key, and replaces a root that has
+// expired or whose key is lost. The caller must call stop.
+func (w *restoration) prepareSystemCA(ctx context.Context, dom *domain.Domain, self identity.ID) (stop func(), err error) {
+	system, err := dom.Authorities.Get(ctx, authority.SystemName)
+	if err != nil {
+		return nil, err
+	}
+
+	stop = func() {}
+	isHeld := func(i authority.Issuer) bool { return i.Holder() != "" && i.State != authority.Retired }
+	if w.newSystemKey != "" || slices.ContainsFunc(system.Issuers, isHeld) {
+		if stop, err = dom.ConnectHolders(ctx, w.cfg, w.log); err != nil {
+			return nil, err
+		}
+	}
+
+	if w.newSystemKey != "" {
+		w.step("replacing the system CA; every agent must rejoin")
+		err = dom.SystemCA.ReplaceLost(ctx, self, w.newSystemKey, restorer)
+	} else if err = dom.Authorities.CheckSystemKey(ctx, system.ActiveRoot(), restorer); err == nil {
+		err = dom.SystemCA.ReplaceExpired(ctx, self)
+	}
+	if err != nil {
+		stop()
+		return nil, err
+	}
+	return stop, nil
 }
 
 // Inspection describes a backup file.

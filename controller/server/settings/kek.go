@@ -54,15 +54,18 @@ func (c *Config) readKEK(d datadir.Dir, v *vault.Client) (*keyring.KEK, error) {
 	return keyring.ReadKEK(d.Path("kek"), s[0], s[1:]...)
 }
 
-// AwaitKEK opens the key. It waits for a Vault or HSM that is down or sealed, because the controllers may start first.
-// If it cannot open a key that has custodians, it returns the key sealed: custodians can only reach a running
-// controller.
+// sealWait is how long a start waits for an unreachable seal before the controller runs sealed.
+const sealWait = 30 * time.Second
+
+// AwaitKEK opens the key. It waits for a Vault, HSM or KMS that is down, because the controllers may start first.
+// After sealWait it returns the key sealed, so that the controller votes; the keeper retries. A key that has custodians
+// is returned sealed at once: they can only reach a running controller.
 func AwaitKEK(ctx context.Context, d datadir.Dir, cfg Config, v *vault.Client, log *slog.Logger) (*keyring.KEK, error) {
 	kek, err := cfg.readKEK(d, v)
 	if err != nil {
 		return nil, err
 	}
-	for {
+	for began := time.Now(); ; {
 		err := kek.Open()
 		if err == nil {
 			return kek, nil
@@ -79,6 +82,10 @@ func AwaitKEK(ctx context.Context, d datadir.Dir, cfg Config, v *vault.Client, l
 		}
 		if len(cfg.Seal.Outside()) == 0 || !fault.Is(err, fault.Unavailable) {
 			return nil, err
+		}
+		if time.Since(began) >= sealWait && !fault.HasReason(err, "reseal") { // a new seal must work before the old one is removed
+			log.Warn("this controller starts sealed: it votes, and signs nothing until its seal is reachable", "error", err)
+			return kek, nil
 		}
 		log.Warn("waiting for what opens the key-encryption key", "error", err)
 		select {

@@ -17,12 +17,13 @@ import (
 type SealConfig struct {
 	// `file`: a key file, which CSM makes. `passphrase`: a file that holds a passphrase. `systemd-credential`: a
 	// credential of the unit, at least 32 bytes. `vault`: a key of Vault's transit engine. `pkcs11`: a key in an HSM.
-	// `custodians`: people who hand in shares.
+	// `custodians`: people who hand in shares. `command`: a program, such as `csm-kms` for a cloud KMS.
 	Type string `yaml:"type"`
 	// The key file, or the file of the passphrase, mode 0600. `passphrase` needs it. Default: `kek/master.key` in `data_dir`.
+	// `command`: absolute path of the program.
 	Path string `yaml:"path"`
 	// `systemd-credential`: name of the credential in `LoadCredentialEncrypted=` of the unit. `vault`: name of the
-	// transit key. `pkcs11`: name of the token in `hsm.tokens`.
+	// transit key. `pkcs11`: name of the token in `hsm.tokens`. `command`: the key, which the program gets as an argument.
 	Name string `yaml:"name"`
 	// Further seals, each of another type. Any one opens the key. To replace a seal, name the new one here for one
 	// start, then make it the first.
@@ -51,6 +52,7 @@ var sealNeeds = map[string]struct{ key, example string }{
 	"systemd-credential":   {"name", "for example seal: {type: systemd-credential, name: csm-kek}"},
 	"vault":                {"name", "for example seal: {type: vault, name: csm-seal}"},
 	"pkcs11":               {"name", "give the name of a token in hsm.tokens"},
+	keyring.KindCommand:    {"name", "for example seal: {type: command, path: /usr/bin/csm-kms, name: \"awskms://alias/csm?region=eu-west-1\"}"},
 	keyring.KindCustodians: {},
 }
 
@@ -71,12 +73,14 @@ func (c *Config) checkSeal(p *config.Problems) {
 		switch {
 		case !known:
 			p.Add(key("type"), fmt.Sprintf("%.40q is unknown", s.Type),
-				"use file, passphrase, systemd-credential, vault, pkcs11 or custodians")
+				"use file, passphrase, systemd-credential, vault, pkcs11, command or custodians")
 			continue
 		case seen[s.Type]:
 			p.Add(key("type"), fmt.Sprintf("there are two seals of type %s", s.Type), "use each type once")
 		case missing:
 			p.Add(key(need.key), "is needed for seal.type "+s.Type, need.example)
+		case s.Type == keyring.KindCommand && !filepath.IsAbs(s.Path):
+			p.Add(key("path"), "must be the absolute path of a program for seal.type command", need.example)
 		case s.Type == "vault" && c.Vault.Address == "":
 			p.Add("vault.address", "is needed for seal.type vault", "for example https://vault.example.net:8200")
 		case s.Type == "pkcs11" && c.sealToken(s.Name) == nil:
@@ -106,6 +110,8 @@ func (c *Config) sealer(s FurtherSeal, v *vault.Client) (keyring.Sealer, error) 
 		return v.Sealer(s.Name), nil
 	case keyring.KindCustodians:
 		return &keyring.CustodianSealer{}, nil
+	case keyring.KindCommand:
+		return keyring.CommandSealer{Program: s.Path, Key: s.Name, Timeout: keyring.CommandTimeout}, nil
 	case "pkcs11":
 		return hsm.Sealer{Token: *c.sealToken(s.Name), Dir: c.DataDir, Log: slog.New(slog.DiscardHandler)}, nil // its errors make a log unnecessary
 	}
@@ -141,5 +147,7 @@ func (c SealConfig) kinds() (out []string) {
 
 // Outside returns the configured kinds of seal that may be temporarily unreachable at startup.
 func (c SealConfig) Outside() []string {
-	return slices.DeleteFunc(c.kinds(), func(kind string) bool { return kind != "vault" && kind != "pkcs11" })
+	return slices.DeleteFunc(c.kinds(), func(kind string) bool {
+		return kind != "vault" && kind != "pkcs11" && kind != keyring.KindCommand
+	})
 }

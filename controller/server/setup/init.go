@@ -46,6 +46,10 @@ type InitOptions struct {
 	CSROut string
 	// PKIURL, if not empty, overrides Config.PKIURL for the CAs that Init creates.
 	PKIURL string
+	// KeyProtection is "hsm" or "vault" to make the keys of the system CA and of the first CA there.
+	KeyProtection string
+	// Signatures are those of the root that "lab" creates. Empty means authority.DefaultSignatures.
+	Signatures string
 }
 
 // InitResult describes what Init created.
@@ -62,6 +66,8 @@ type InitResult struct {
 	Request     string `json:"requestFile,omitempty"`
 	APIAddress  string `json:"apiAddress"`
 	Fingerprint string `json:"fingerprint"`
+	// KeyProtection is set if the keys of the CAs are in an HSM or Vault.
+	KeyProtection string `json:"keyProtection,omitempty"`
 }
 
 // genesis is the actor of the commands that make a system.
@@ -92,6 +98,14 @@ func Init(ctx context.Context, cfg settings.Config, opt InitOptions, log *slog.L
 		if cfg.CheckPKI(&p); p.Err() != nil {
 			return res, p.Err()
 		}
+	}
+	protection, err := cfg.KeyProtection(opt.KeyProtection)
+	if err != nil {
+		return res, err
+	}
+	signatures := cmp.Or(authority.Signatures(opt.Signatures), authority.DefaultSignatures(protection))
+	if signatures != authority.HybridSignatures && signatures != authority.ClassicalSignatures {
+		return res, fault.New(fault.Invalid, "usage", "--signatures %.40q is unknown", opt.Signatures).Do("use hybrid or classical")
 	}
 	d := datadir.Dir(cfg.DataDir)
 	if err := d.UndoInit(); err != nil {
@@ -124,7 +138,8 @@ func Init(ctx context.Context, cfg settings.Config, opt InitOptions, log *slog.L
 	if err != nil {
 		return res, err
 	}
-	b := &creator{cfg: cfg, opt: opt, dir: d, in: in, id: id, kek: kek, log: log, journal: journal}
+	b := &creator{cfg: cfg, opt: opt, dir: d, in: in, id: id, kek: kek, log: log, journal: journal,
+		protection: protection, signatures: signatures}
 	if res, err = b.run(ctx); err != nil {
 		return res, err
 	}
@@ -162,7 +177,9 @@ type creator struct {
 	kek *keyring.KEK
 	log *slog.Logger
 
-	journal *datadir.InitJournal
+	journal    *datadir.InitJournal
+	protection keyring.Protection
+	signatures authority.Signatures
 }
 
 func (b *creator) run(ctx context.Context) (res InitResult, err error) {
@@ -190,11 +207,18 @@ func (b *creator) run(ctx context.Context) (res InitResult, err error) {
 	}
 	defer node.Close()
 	dom := domain.Assemble(b.cfg, b.in, b.kek, store, node, clockwork.NewRealClock())
+	if b.protection != "" {
+		stop, err := dom.ConnectHolders(ctx, b.cfg, b.log)
+		if err != nil {
+			return res, err
+		}
+		defer stop()
+	}
 	if err := b.keys(ctx, dom); err != nil {
 		return res, err
 	}
 	res = InitResult{SystemID: b.in.SystemID, Controller: b.in.Name, Admin: b.opt.Admin, AdminFile: b.opt.AdminOut,
-		Recovery: b.opt.RecoveryOut, APIAddress: b.cfg.APIAddress()}
+		Recovery: b.opt.RecoveryOut, APIAddress: b.cfg.APIAddress(), KeyProtection: string(b.protection)}
 	fingerprint, err := datadir.KeyHash(b.id.Key.Public())
 	if err != nil {
 		return res, err
@@ -226,7 +250,7 @@ func (b *creator) keys(ctx context.Context, dom *domain.Domain) error {
 	if err := dom.Keyring.Initialise(ctx, genesis, public); err != nil {
 		return err
 	}
-	_, err = dom.Authorities.Genesis(ctx, b.in.SystemID, genesis)
+	_, err = dom.Authorities.GenesisIn(ctx, b.protection, b.in.SystemID, genesis)
 	return err
 }
 
@@ -264,7 +288,7 @@ func (b *creator) identities(ctx context.Context, dom *domain.Domain) (pin strin
 // root makes the lab root and the issuer of this region.
 func (b *creator) root(ctx context.Context, dom *domain.Domain) (root, issuer string, err error) {
 	a, err := dom.Authorities.CreateRoot(ctx, resource.DefaultTenant, "root",
-		authority.CreateOptions{Signatures: authority.DefaultSignatures(""), Actor: genesis})
+		authority.CreateOptions{Signatures: b.signatures, KeyProtection: b.protection, Actor: genesis})
 	if err != nil {
 		return "", "", err
 	}
@@ -278,7 +302,7 @@ func (b *creator) root(ctx context.Context, dom *domain.Domain) (root, issuer st
 // request generates the key of this region's issuer and writes the request for an external CA to sign.
 func (b *creator) request(ctx context.Context, dom *domain.Domain) error {
 	der, err := dom.Authorities.Request(ctx, resource.Authority(resource.DefaultTenant, "root"),
-		authority.RequestOptions{Region: b.cfg.Region, Actor: genesis})
+		authority.RequestOptions{Region: b.cfg.Region, KeyProtection: b.protection, Actor: genesis})
 	if err != nil {
 		return err
 	}

@@ -86,7 +86,7 @@ var ownWords = map[string]string{
 	"csm inventory forecast": "accuracy anomalies capacity renewals",
 	"csm inventory scan":     "allow disallow endpoints prune ranges",
 	"csm job":                "retry watch",
-	"csm key":                "combine custodians hsm kek recovery rotate shred split vault",
+	"csm key":                "combine custodians hsm kek locations recovery rotate shred split vault",
 	"csm key custodians":     "replace",
 	"csm key hsm":            "activate bench keys operations profile",
 	"csm key hsm bench":      "--for",

@@ -22,6 +22,9 @@ import (
 
 var regions = []string{"eu-west", "us-east", "ap-south"}
 
+// caKeys counts the three keys that init makes, and the root and issuing CAs of prod.
+var caKeys = 3 + 1 + len(regions)
+
 type drill struct {
 	began          time.Time
 	plane          *controllers.Plane
@@ -87,7 +90,13 @@ func (d *drill) run(ctx context.Context, bin, dir string) error {
 	d.load.done.Wait()
 	d.say("%d certificates asked for, %d requests failed", d.load.sent.Load(), d.load.failed.Load())
 	d.check(d.load.failed.Load() == 0, "no request failed while one token lived")
-	return d.keysStayed(ctx)
+	if err := d.restartWithoutHSMs(ctx); err != nil {
+		return fmt.Errorf("restart without HSMs: %w", err)
+	}
+	if err := d.keysStayed(ctx); err != nil {
+		return err
+	}
+	return d.listKeysOutside(ctx)
 }
 
 // found starts the HSMs and the controllers, and makes the CA.
@@ -107,16 +116,26 @@ func (d *drill) found(ctx context.Context, bin, dir string) (*x509.Certificate, 
 	if d.hosts, err = process.Claim(150, len(regions), 9640, 9641, 9642, 9643, 9644); err != nil {
 		return nil, err
 	}
-	d.plane, err = controllers.Start(ctx,
-		controllers.Options{Dir: filepath.Join(dir, "controllers"), Bin: bin, Host: d.hosts.Host, Regions: regions, Root: "none",
-			Env: func(n int) []string { return d.hsms[n-1].ClientEnv() },
-			Extra: fmt.Sprintf("hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\", timeout: 1s}]}\n",
-				rudehsm.Client, label, pinFile)})
+	// Classical, because p11-kit does not pass on AES-GCM, by which these HSMs would encrypt post-quantum keys.
+	d.plane, err = controllers.New(controllers.Options{Dir: filepath.Join(dir, "controllers"), Bin: bin, Host: d.hosts.Host,
+		Regions: regions, Root: "lab", InitFlags: []string{"--key-protection", "hsm", "--signatures", "classical"}})
 	if err != nil {
 		return nil, err
 	}
+	for n, c := range d.plane.Controllers {
+		const token = "hsm: {tokens: [{name: hsm, module: %s, label: %s, pin: \"file:%s\", timeout: 1s, environment: [%q]}]}\n"
+		if err := c.Configure(fmt.Sprintf(token, rudehsm.Client, label, pinFile, d.hsms[n].ClientEnv()[0])); err != nil {
+			return nil, err
+		}
+	}
+	if err := d.plane.Found(ctx); err != nil {
+		return nil, err
+	}
+	d.say("init made the system CA, a root and an issuing CA in the HSM of csm1")
+	if err := d.plane.Complete(ctx); err != nil {
+		return nil, err
+	}
 	d.say("three controllers run, each with an HSM of its own")
-	// Classical, because p11-kit does not pass on AES-GCM, by which these HSMs would encrypt post-quantum keys.
 	ca := map[string]any{"id": "prod", "regions": regions, "keyProtection": "hsm", "signatures": "classical"}
 	var made struct{ Issuers []struct{ PEM string } }
 	err = controllers.Eventually(ctx, time.Minute, func() error {
@@ -175,7 +194,7 @@ func (d *drill) keysStayed(ctx context.Context) error {
 			}
 		}
 	}
-	d.check(keys == 1+len(regions) && leave == 0, "%d keys are in the HSMs, %d could leave them", keys, leave)
+	d.check(keys == caKeys && leave == 0, "%d keys are in the HSMs, %d could leave them", keys, leave)
 	return nil
 }
 

@@ -1,8 +1,8 @@
 //go:build linux
 
-// Command hsmdrill is `make drill-hsm`: three controllers, each with an HSM token of its own that can be killed, and a
-// CA whose keys never leave them. While clients ask all three controllers for certificates, the tokens fail one after
-// another.
+// Command hsmdrill is `make drill-hsm`: three controllers, each with an HSM token of its own that can be killed, and
+// CAs whose keys never leave them, the system CA included. While clients ask all three controllers for certificates, the
+// tokens fail one after another, then all at once. At the end it lists the keys that are outside the tokens.
 package main
 
 import (

@@ -36,9 +36,10 @@ func commands(t *testing.T) map[string][]string {
 }
 
 func TestEveryRunbookIsRehearsed(t *testing.T) {
-	rehearsed := []string{"long-absence"}       // by TestASystemThatWasOffFor400DaysComesBack
-	rehearsed = append(rehearsed, "vault-out")  // by TestTheRunbookOfVault
-	rehearsed = append(rehearsed, "ca-expired") // by TestAnExpiredSystemCAAndRootComeBack
+	rehearsed := []string{"long-absence"}            // by TestASystemThatWasOffFor400DaysComesBack
+	rehearsed = append(rehearsed, "vault-out")       // by TestTheRunbookOfVault
+	rehearsed = append(rehearsed, "ca-expired")      // by TestAnExpiredSystemCAAndRootComeBack
+	rehearsed = append(rehearsed, "system-key-lost") // by TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss
 	for _, b := range ofTheControlPlane {
 		rehearsed = append(rehearsed, b.name)
 	}

@@ -35,6 +35,8 @@ type Options struct {
 	Regions []string
 	// Root is init's --root: "lab" or "none".
 	Root string
+	// InitFlags are further flags of init.
+	InitFlags []string
 	// Extra is added to every controller.yaml.
 	Extra string
 	// Administrator lets the controllers in; nil is one who does so over REST.
@@ -112,8 +114,8 @@ func Start(ctx context.Context, o Options) (*Plane, error) {
 // Found makes the system with its first controller and the administrator's certificate.
 func (p *Plane) Found(ctx context.Context) error {
 	first := p.Controllers[0]
-	if out, err := first.command(ctx, "init", "--config", first.Config, "--root", p.Root, "--admin-out", p.AdminFile,
-		"--recovery-out", filepath.Join(p.Dir, "recovery.key")); err != nil {
+	args := []string{"init", "--config", first.Config, "--root", p.Root, "--admin-out", p.AdminFile, "--recovery-out", p.Recovery()}
+	if out, err := first.command(ctx, append(args, p.InitFlags...)...); err != nil {
 		return fmt.Errorf("init: %w: %s", err, out)
 	}
 	if err := first.Start(); err != nil {
@@ -182,6 +184,15 @@ func (c *Controller) Start() (err error) {
 	c.process, err = process.Start(process.Spec{Name: c.Name, Path: filepath.Join(c.bin, "csm-controller"),
 		Args: []string{"run", "--config", c.Config}, Env: c.env, Dir: c.dir, Log: c.Log, Network: c.network})
 	return err
+}
+
+// Configure adds lines to its controller.yaml, for its next start.
+func (c *Controller) Configure(lines string) error {
+	config, err := os.ReadFile(c.Config)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(c.Config, append(config, lines...), 0o600)
 }
 
 // Use lets the controller's next start take the program of another folder.

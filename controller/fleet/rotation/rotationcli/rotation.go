@@ -46,6 +46,8 @@ type rotationView struct {
 	// These are set only for the system CA.
 	Controllers, Administrators []api.Identity
 	Agents                      api.SystemAgents
+	NewCAPin                    string
+	KeyLost                     bool
 	// firstLook is when the live display began. A reason that it dates to this time may be older.
 	firstLook time.Time
 }
@@ -102,6 +104,7 @@ type rotationAsk struct {
 	to        string
 	emergency bool
 	keep      []string
+	newRoot   newRoot
 }
 
 // start requests the rotation that p describes.
@@ -124,6 +127,10 @@ func (q rotationAsk) words() string {
 }
 
 func planRotation(s *cli.Session, q rotationAsk) (p api.RotationPlan, raw json.RawMessage, err error) {
+	if q.newRoot != (newRoot{}) {
+		return p, nil, fault.New(fault.Invalid, "usage", "--key-protection and --key-lost need --system").
+			Do("for a cluster, give --key-protection to `csm ca create`")
+	}
 	domain, err := fleetcli.TrustName(s, "")
 	if err != nil {
 		return p, nil, err
@@ -165,6 +172,7 @@ func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return a.AuthorityNames(cmd), cobra.ShellCompDirectiveNoFileComp
 	})
+	q.newRoot.addFlags(c)
 }
 
 func planText(p api.RotationPlan, q rotationAsk) string {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -31,7 +33,32 @@ func systemFlag(s *cli.Session) string {
 	return ""
 }
 
-func systemPlanText(p api.SystemPlan) string {
+// newRoot holds the choices for the key of the next system root.
+type newRoot struct {
+	KeyProtection string `json:"keyProtection,omitempty"`
+	KeyLost       bool   `json:"keyLost,omitempty"`
+}
+
+func (n *newRoot) addFlags(c *cobra.Command) {
+	c.Flags().StringVar(&n.KeyProtection, "key-protection", "",
+		"with --system: where the new key is made: hsm, vault, or any for the state (default: where the present key is)")
+	_ = c.RegisterFlagCompletionFunc("key-protection",
+		cobra.FixedCompletions([]string{"hsm", "vault", "any"}, cobra.ShellCompDirectiveNoFileComp))
+	c.Flags().BoolVar(&n.KeyLost, "key-lost", false, "with --system: the present key is lost for good; clients then need the new pin")
+}
+
+// flags returns the flags to repeat in suggested commands.
+func (n newRoot) flags() (text string) {
+	if n.KeyProtection != "" {
+		text += " --key-protection " + n.KeyProtection
+	}
+	if n.KeyLost {
+		text += " --key-lost"
+	}
+	return text
+}
+
+func systemPlanText(p api.SystemPlan, n newRoot) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "system CA: a new root after %s; %d controllers, %d agents (%d away), %d administrators\n",
 		resource.Last(p.AuthorityBefore), len(p.Controllers), p.Agents, p.AwayTotal, len(p.Administrators))
@@ -47,7 +74,7 @@ func systemPlanText(p api.SystemPlan) string {
 	b.WriteString(reasonLines("refused", p.Blockers))
 	fmt.Fprintf(&b, "plan %s\n", p.Hash[:16])
 	if len(p.Blockers) == 0 {
-		fmt.Fprintf(&b, "to do it: csm rotation start --system --reason '…' --plan %s\n", p.Hash[:16])
+		fmt.Fprintf(&b, "to do it: csm rotation start --system%s --reason '…' --plan %s\n", n.flags(), p.Hash[:16])
 	}
 	return b.String()
 }
@@ -57,7 +84,11 @@ func planSystem(s *cli.Session, q rotationAsk) (p api.SystemPlan, raw json.RawMe
 		return p, nil, fault.New(fault.Invalid, "not-a-ring", "the root of the system CA is made by the start: there is nothing to choose").
 			Do("leave --to, --emergency and --keep out")
 	}
-	return cli.Get(s, op.PlanSystemRotation())
+	plan := op.PlanSystemRotation()
+	if q.newRoot != (newRoot{}) {
+		plan.Path, plan.Body = plan.Path+"KeyChange", q.newRoot
+	}
+	return cli.Get(s, plan)
 }
 
 func showSystemPlan(s *cli.Session, q rotationAsk) error {
@@ -65,7 +96,7 @@ func showSystemPlan(s *cli.Session, q rotationAsk) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Print(ui.View{Object: raw, Prose: true, Text: systemPlanText(p)}); err != nil || len(p.Blockers) == 0 {
+	if err := s.Print(ui.View{Object: raw, Prose: true, Text: systemPlanText(p, q.newRoot)}); err != nil || len(p.Blockers) == 0 {
 		return err
 	}
 	return fault.New(fault.Refused, "rotation-blocked", "it would be refused: %s", p.Blockers[0].Message).Do("%s", p.Blockers[0].Remedy)
@@ -75,14 +106,24 @@ func startSystem(s *cli.Session, q rotationAsk, bake string, except []string) er
 	if bake != "" || len(except) > 0 {
 		return fault.New(fault.Invalid, "not-a-ring", "there are no waves and no clients").Do("leave --bake and --except out")
 	}
+	if q.newRoot.KeyLost && s.Wait {
+		return fault.New(fault.Invalid, "usage", "--wait cannot follow a rotation with --key-lost, because the pin changes").
+			Do("leave it out, and set the pin that the command prints")
+	}
 	p, _, err := planSystem(s, q)
 	if err != nil {
 		return err
 	}
-	if err := planned(s, p.Hash, "csm rotation plan --system"); err != nil {
+	if err := planned(s, p.Hash, "csm rotation plan --system"+q.newRoot.flags()); err != nil {
 		return err
 	}
-	r, raw, err := cli.Send(s, op.As[rotationView](op.StartSystemRotation(api.SystemRotationStart{PlanHash: p.Hash, Reason: s.Reason})))
+	start := op.As[rotationView](op.StartSystemRotation(api.SystemRotationStart{}))
+	start.Body = struct {
+		newRoot
+		PlanHash string `json:"planHash"`
+		Reason   string `json:"reason"`
+	}{q.newRoot, p.Hash, s.Reason}
+	r, raw, err := cli.Send(s, start)
 	if err != nil || s.DryRun {
 		return err
 	}
@@ -112,6 +153,9 @@ func (r rotationView) identities() string {
 		return ""
 	}
 	var b strings.Builder
+	if r.KeyLost {
+		fmt.Fprintf(&b, "  every client needs the new pin: csm context set NAME --ca-pin %s\n", r.NewCAPin)
+	}
 	for _, x := range slices.Concat(r.Controllers, r.Administrators) {
 		trusts := ""
 		if strings.HasPrefix(x.Name, "system/controllers/") {

@@ -2,10 +2,12 @@
 package systemcaapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
@@ -14,6 +16,8 @@ type Deps struct {
 	SystemCA *systemca.Rotations
 	// Automatic is the setting ca_renewal.
 	Automatic bool
+	// KeyCheck tests the key on this controller.
+	KeyCheck *systemca.KeyCheck
 }
 
 type api struct {
@@ -24,9 +28,15 @@ type api struct {
 // Feature returns the routes and the automatic rotation as a controller feature.
 func Feature(d Deps) feature.Feature {
 	scheduler := &systemca.Scheduler{Rotations: d.SystemCA, OnlyExpired: !d.Automatic}
-	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.SystemCA.Conditions, Diagnose: d.SystemCA.Waits,
+	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.conditions, Diagnose: d.SystemCA.Waits,
 		Loops: []feature.Loop{{Name: "rotate the system CA in time", AfterRestore: feature.Live, Leader: true, Every: 10 * time.Second,
-			Run: scheduler.Run}}}
+			Run: scheduler.Run},
+			{Name: "test the key of the system CA", AfterRestore: feature.Local, Every: 10 * time.Second, Run: d.KeyCheck.Run}}}
+}
+
+func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
+	all, err := d.SystemCA.Conditions(ctx)
+	return append(all, d.KeyCheck.Conditions()...), err
 }
 
 func (d Deps) routes(a *rest.API) {

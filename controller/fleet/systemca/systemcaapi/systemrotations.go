@@ -34,7 +34,8 @@ func (p SystemRotationPath) name() string { return systemRotations[len("/v1/"):]
 
 // SystemRotationStart is the request to start a reviewed plan.
 type SystemRotationStart struct {
-	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of rotations:plan"`
+	systemca.NewRoot
+	PlanHash string `json:"planHash" minLength:"64" maxLength:"64" doc:"of rotations:plan, or of rotations:planKeyChange with the same choices"`
 	Reason   string `json:"reason" minLength:"1" maxLength:"1024"`
 }
 
@@ -81,7 +82,15 @@ func (s *api) systemRotations() {
 		Path: systemRotations + ":plan", Tags: tags,
 		Summary: "Show what a rotation of the system CA would do; nothing is changed or stored"}, "systemRotation:plan",
 		func(ctx context.Context, _ *struct{}) (*rest.Body[systemca.SystemPlan], error) {
-			p, err := s.SystemCA.Plan(ctx)
+			p, err := s.SystemCA.Plan(ctx, systemca.NewRoot{})
+			return &rest.Body[systemca.SystemPlan]{Body: p}, err
+		})
+	// The SDKs have released :plan without a body.
+	rest.Handle(s.API, huma.Operation{OperationID: "planSystemKeyChange", Method: http.MethodPost,
+		Path: systemRotations + ":planKeyChange", Tags: tags,
+		Summary: "Like :plan, for a rotation that moves the key to another place or replaces a lost key"}, "systemRotation:plan",
+		func(ctx context.Context, in *struct{ Body systemca.NewRoot }) (*rest.Body[systemca.SystemPlan], error) {
+			p, err := s.SystemCA.Plan(ctx, in.Body)
 			return &rest.Body[systemca.SystemPlan]{Body: p}, err
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startSystemRotation", Method: http.MethodPost, Path: systemRotations,
@@ -91,7 +100,7 @@ func (s *api) systemRotations() {
 			rest.Created
 			Body SystemRotationStart
 		}) (*rest.One[SystemRotation], error) {
-			return oneSystemRotation(s.SystemCA.Start(ctx, in.Body.PlanHash, in.Body.Reason, rest.Actor(ctx)))
+			return oneSystemRotation(s.SystemCA.Start(ctx, in.Body.NewRoot, in.Body.PlanHash, in.Body.Reason, rest.Actor(ctx)))
 		})
 	s.systemRotationVerb("pause", "Pause a rotation: no further identity is replaced")
 	s.systemRotationVerb("resume", "Resume a paused rotation")

@@ -1,9 +1,9 @@
 package assess
 
 import (
-	"cmp"
 	"context"
 	"crypto/fips140"
+	"fmt"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/audit"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/catalog"
+	"github.com/cassandra-security-manager/csm/controller/inventory/privatekeys"
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger/archive"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -68,16 +69,22 @@ func takeIssuer(i *authority.Issuer, now time.Time, keyAge time.Duration, take f
 		}
 		return
 	}
-	purpose, protection := "issuing", cmp.Or(string(i.Places[0].Holder), "software")
+	purpose := "issuing"
 	if i.IsAnchor() {
 		purpose = "root"
 	}
-	if i.Places[0].Sealed {
-		protection = "sealed-by-" + protection
-	}
 	take(&Subject{Kind: catalog.Key, Resource: i.Name, Label: "key of " + label, Exposure: signsOthers,
 		Source: compliance.FromRecords,
-		Facts:  catalog.Facts{"purpose": purpose, "algorithm": alg, "protection": protection, "age": keyAge}})
+		Facts:  catalog.Facts{"purpose": purpose, "algorithm": alg, "protection": protectionOf(i), "age": keyAge}})
+}
+
+// protectionOf returns the place of a CA's classical key, in the words of the fact key.protection.
+func protectionOf(i *authority.Issuer) string {
+	place := privatekeys.PlaceOf(i.Places[0])
+	if place == privatekeys.Sealed || place == privatekeys.Shredded {
+		return "software"
+	}
+	return string(place)
 }
 
 // DataKeys is the source of the active keys that encrypt a tenant's secrets.
@@ -112,10 +119,19 @@ func Settings(store *state.Store, c login.Config, approvals *approval.Approvals)
 		retention, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) (archive.Retention, error) {
 			return archive.ReadRetention(ctx, q, tenant)
 		})
+		if err != nil {
+			return err
+		}
+		system, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) (*authority.Authority, error) {
+			return authority.InState(ctx, q, authority.SystemName)
+		})
+		if err != nil {
+			return fmt.Errorf("read the system CA: %w", err)
+		}
 		take(&Subject{Kind: catalog.System, Resource: name, Label: "the controllers", Exposure: guardsTenant,
 			Source: compliance.FromRecords,
 			Facts: catalog.Facts{"fips_mode": fips140.Enabled(), "audit_log": store.InForce(audit.Tree),
-				"audit_retention": retention.Audit}})
-		return err
+				"audit_retention": retention.Audit, "ca_key_protection": protectionOf(system.ActiveRoot())}})
+		return nil
 	}
 }

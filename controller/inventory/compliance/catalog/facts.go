@@ -49,7 +49,7 @@ var schema = map[string]struct{ bools, ints, strings, lists, durations string }{
 		lists: "superusers inherited_superusers broad_roles"},
 	Access: {bools: "require_mfa", ints: "min_password_length max_failures", lists: "approval_actions",
 		durations: "lockout session_idle disable_unused_after"},
-	System: {bools: "fips_mode audit_log", durations: "audit_retention"},
+	System: {bools: "fips_mode audit_log", strings: "ca_key_protection", durations: "audit_retention"},
 }
 
 // variables holds the type of each fact by its full name, such as "certificate.key_bits".

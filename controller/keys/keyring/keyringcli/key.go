@@ -17,7 +17,7 @@ import (
 // Command is the noun key.
 func Command(a *cli.App) *cobra.Command {
 	return cli.Group("key", "Encryption keys and recovery shares; HSMs and Vault",
-		list(a), rotate(a),
+		list(a), locations(a), rotate(a),
 		shred(a), kek(a), custodians(a), recovery(a), split(), join())
 }
 

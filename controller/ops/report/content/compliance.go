@@ -37,8 +37,12 @@ func (r Reader) Compliance(ctx context.Context, profile string) (*document.Docum
 		d.Subtitle = "Assessment of " + s.Time.UTC().Format("2 January 2006, 15:04 UTC")
 		d.Sections = s.sections(findings, history)
 	}
+	keys, err := r.keySections(ctx)
+	if err != nil {
+		return nil, err
+	}
 	proofs, err := r.auditSections(ctx)
-	d.Sections = append(d.Sections, proofs...)
+	d.Sections = slices.Concat(d.Sections, keys, proofs)
 	return d, err
 }
 
