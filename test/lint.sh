@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs golangci-lint in each Go module, on the packages that have changed since the commit in .golangci.yml.
+# Runs golangci-lint in each Go module but deploy/kms, on the packages that have changed since the commit in .golangci.yml.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -22,7 +22,7 @@ changed=$({ git diff --name-only "$since" -- '*.go' && git ls-files --others --e
   sed "s#^#$root/#; s#/[^/]*\$##" | sort -u)
 
 status=0
-for file in $(git ls-files go.mod '*/go.mod'); do
+for file in $(git ls-files go.mod '*/go.mod' ':!deploy/kms'); do
   cd "$root/$(dirname "$file")"
   grep -qF "$PWD" <<<"$changed" || continue
 

@@ -91,5 +91,5 @@ func (c *KeyCheck) Conditions() []health.Condition {
 
 	return []health.Condition{systemKeyOut.On(authority.SystemName,
 		"%s cannot sign with the system CA's key, so no identity is issued or renewed: %s", c.Controller, fault.From(errors.Unwrap(last.err)).Message).
-		From(last.failingSince).Do("bring the HSM or Vault back within 10 days, before the first identities expire")}
+		From(last.failingSince).Do("bring the HSM or Vault back within 9 days, before the first identities expire")}
 }

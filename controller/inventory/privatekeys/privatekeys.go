@@ -79,8 +79,8 @@ const (
 
 const notChosen = "it was made without --key-protection"
 
-// Reasons says why the keys of each purpose can be outside an HSM or Vault. The security model must name each purpose.
-var Reasons = map[Purpose]string{
+// reasons says why the keys of each purpose can be outside an HSM or Vault. The security model must name each purpose.
+var reasons = map[Purpose]string{
 	SystemCA:      notChosen + "; move it with `csm rotation plan --system --key-protection hsm`",
 	RootCA:        notChosen + "; rotate to a CA that has it",
 	IssuingCA:     notChosen + "; rotate to a CA that has it",
@@ -112,5 +112,5 @@ func reason(k PrivateKey) string {
 	case k.Place == External && k.Purpose != Recovery:
 		return "CSM has only the certificate"
 	}
-	return Reasons[k.Purpose]
+	return reasons[k.Purpose]
 }

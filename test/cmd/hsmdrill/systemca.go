@@ -54,7 +54,7 @@ func (d *drill) restartWithoutHSMs(ctx context.Context) error {
 func (d *drill) awaitSystemKey(ctx context.Context, signs bool) error {
 	return controllers.Eventually(ctx, time.Minute, func() error {
 		var status json.RawMessage
-		if err := d.plane.API.Do(ctx, http.MethodGet, "/v1/system/health", nil, &status); err != nil {
+		if err := d.plane.API.Do(ctx, http.MethodGet, "/v1/system", nil, &status); err != nil {
 			return err
 		}
 		if strings.Contains(string(status), `"system-key-out"`) == signs {

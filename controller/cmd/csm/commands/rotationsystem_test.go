@@ -50,6 +50,16 @@ func TestTheSystemCAIsRotatedByTheSameCommands(t *testing.T) {
 	}
 }
 
+func TestThePlaceOfTheSystemCAsKeyIsShownAndPlanned(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	u.wantText(u.ok(u.run("key", "locations", "-o", "wide")).out, "csm rotation plan --system --key-protection hsm")
+	u.wantText(u.ok(u.run("rotation", "plan", "--system", "--key-protection", "hsm")).out, "the new key is made in an HSM")
+	u.wantText(u.ok(u.run("rotation", "plan", "--system", "--key-lost")).out, "csm rotation start --system --key-lost")
+	u.exits(2, u.run("rotation", "plan", "--system", "--key-protection", "safe"))
+	u.exits(2, u.run("rotation", "plan", "-c", "prod", "--to", "internal", "--key-lost"))
+}
+
 func TestThePreviousSystemRootIsRetired(t *testing.T) {
 	t.Parallel()
 	u := startController(t, "")

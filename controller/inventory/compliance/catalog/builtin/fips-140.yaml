@@ -20,7 +20,7 @@ controls:
   - id: "key-storage"
     title: CA keys are in a validated module
     rules: [key-in-module]
-    manual: CSM does not know whether your HSM or Vault has a validation certificate.
+    manual: CSM does not know whether your HSM or Vault has a validation certificate. The rule leaves out the system CA; see `csm key locations`.
   - id: "jvm-module"
     title: Cassandra's JVM uses a validated module
     manual: The agent does not see the JVM's security providers.

@@ -11,6 +11,7 @@ import { Prose } from '@/ui/Prose'
 import { Status } from '@/ui/Status'
 import { CreateAuthority, ExternalRoot, ImportAuthority } from './CreateAuthority'
 import { describeAuthority, Hierarchy } from './Hierarchy'
+import { KeyLocations } from './KeyLocations'
 import { KeyStores } from './KeyStores'
 
 export default function AuthoritiesScreen() {
@@ -41,6 +42,7 @@ export default function AuthoritiesScreen() {
       </Loaded>
       <ExternalRoot tenant={tenant} />
       <KeyStores />
+      <KeyLocations />
     </Page>
   )
 }
