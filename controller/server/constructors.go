@@ -26,7 +26,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout/rolloutapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/rotationapi"
-	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca/systemcaapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance/assess"
@@ -178,7 +177,7 @@ func (s Services) backup() feature.Feature {
 
 func (s Services) systemCA() feature.Feature {
 	return systemcaapi.Feature(systemcaapi.Deps{SystemCA: s.SystemCA, Automatic: s.Config.CARenewal,
-		KeyCheck: &systemca.KeyCheck{Rotations: s.SystemCA, Controller: s.Env.Controller, Unsealed: s.Keyring.Unsealed}})
+		Controller: s.Env.Controller, Unsealed: s.Keyring.Unsealed})
 }
 
 func (s Services) tenants() feature.Feature {

@@ -402,6 +402,15 @@ groups:
       summary: "Commands take more than a second on {{ $labels.instance }}"
       description: "Look at disk and network of the controllers."
       runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/disk-full.md
+  - alert: CSMSystemKeyOut
+    expr: "csm_system_key_failing == 1"
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: "{{ $labels.instance }} cannot sign with the key of the system CA"
+      description: "No identity is issued or renewed there, and the first ones expire in 9 days. csm status says why."
+      runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/system-key-lost.md
   - alert: CSMVaultOut
     expr: "csm_vault_ready == 0"
     for: 5m

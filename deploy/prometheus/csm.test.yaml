@@ -767,6 +767,22 @@ tests:
         summary: "1 nodes of prod: agent-away"
         description: "csm doctor names the nodes and the next step for each."
         runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/README.md
+- name: CSMSystemKeyOut
+  interval: 1m
+  input_series:
+  - series: "csm_system_key_failing{instance=\"csm1:9644\", job=\"csm\"}"
+    values: "0x5 1x30"
+  alert_rule_test:
+  - eval_time: 9m
+    alertname: CSMSystemKeyOut
+  - eval_time: 12m
+    alertname: CSMSystemKeyOut
+    exp_alerts:
+    - exp_labels: {severity: critical, instance: "csm1:9644", job: "csm"}
+      exp_annotations:
+        summary: "csm1:9644 cannot sign with the key of the system CA"
+        description: "No identity is issued or renewed there, and the first ones expire in 9 days. csm status says why."
+        runbook_url: https://github.com/cassandra-security-manager/csm/blob/main/docs/runbooks/system-key-lost.md
 - name: CSMVaultOut
   interval: 1m
   input_series:

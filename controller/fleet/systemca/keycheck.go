@@ -3,7 +3,6 @@ package systemca
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
@@ -11,85 +10,62 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// checkKeyEvery is long because the record of an HSM's operations keeps each test. A failed test is repeated sooner.
-const checkKeyEvery = 5 * time.Minute
+// testKeyEvery is long because the record of an HSM's operations keeps each test. A failed test is repeated at each call.
+const testKeyEvery = 5 * time.Minute
 
 var systemKeyOut = health.Define(health.Kind{Type: "system-key-out", Scope: health.System, Severity: health.Error,
 	Check: health.CheckControllers, Runbook: "system-key-lost",
 	Doc: "The system CA's key is in an HSM or Vault, and does not sign."})
 
-// KeyCheck tests the system CA's key if an HSM or Vault holds it. An idle system may not use that key for weeks, so a
-// token that has lost it would otherwise look well until identities are about to expire.
-type KeyCheck struct {
-	Rotations  *Rotations
-	Controller string
-	// Unsealed reports whether this controller may use keys.
-	Unsealed func() bool
-
-	mu   sync.Mutex
-	last keyTest
-}
-
-// keyTest is the result of one test. failingSince is zero if err is nil.
+// keyTest is the result of one test. since is when the key began to give this result.
 type keyTest struct {
-	key                string
-	time, failingSince time.Time
-	err                error
+	key         string
+	time, since time.Time
+	err         error
 }
 
-// Run tests the key if that is due. Each controller calls it every few seconds.
-func (c *KeyCheck) Run(ctx context.Context) error {
-	desired, err := c.Rotations.DesiredRoots(ctx)
-	if err != nil || desired.Signing == nil {
+// TestKey lets the system CA's key sign if an HSM or Vault holds it. Each unsealed controller calls it every few seconds.
+// An idle system may not use the key for weeks, so a token that lost it would look well until identities are about to expire.
+func (r *Rotations) TestKey(ctx context.Context) error {
+	desired, err := r.DesiredRoots(ctx)
+	if err != nil {
 		return err
 	}
-
-	root, now := desired.Signing, c.Rotations.clock.Now()
-	last := c.result()
-	if last.key != root.Key {
-		last = keyTest{}
-	}
-	if root.Holder() == "" || !c.Unsealed() { // a sealed controller has its own condition
-		c.setResult(keyTest{})
-		return nil
-	}
-	if last.err == nil && now.Sub(last.time) < checkKeyEvery {
+	root := desired.Signing
+	if root == nil || root.Holder() == "" {
+		r.keyTest.Store(nil)
 		return nil
 	}
 
-	next := keyTest{key: root.Key, time: now, err: c.Rotations.roots.CheckSystemKey(ctx, root, systemActor)}
-	switch {
-	case ctx.Err() != nil:
+	last, now := r.keyTest.Load(), r.clock.Now()
+	isSameKey := last != nil && last.key == root.Key
+	if isSameKey && last.err == nil && now.Sub(last.time) < testKeyEvery {
 		return nil
-	case next.err != nil && last.err != nil:
-		next.failingSince = last.failingSince
-	case next.err != nil:
-		next.failingSince = now
 	}
-	c.setResult(next)
+
+	next := &keyTest{key: root.Key, time: now, since: now, err: r.roots.CheckSystemKey(ctx, root, systemActor)}
+	if isSameKey && last.err != nil && next.err != nil {
+		next.since = last.since
+	}
+	r.keyTest.Store(next)
 	return nil
 }
 
-func (c *KeyCheck) result() keyTest {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.last
+// KeyFails reports whether the key failed its last test on this controller. tested is false for a key in the state.
+func (r *Rotations) KeyFails() (fails, tested bool) {
+	last := r.keyTest.Load()
+	return last != nil && last.err != nil, last != nil
 }
 
-func (c *KeyCheck) setResult(t keyTest) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.last = t
-}
-
-// Conditions reports a failed test.
-func (c *KeyCheck) Conditions() []health.Condition {
-	last := c.result()
-	if last.err == nil {
+// KeyConditions reports a failed test of the key. controller is this controller's name.
+func (r *Rotations) KeyConditions(controller string) []health.Condition {
+	last := r.keyTest.Load()
+	if last == nil || last.err == nil {
 		return nil
 	}
 
 	return []health.Condition{systemKeyOut.On(authority.SystemName,
-		"%s cannot sign with the system CA's key, so no identity is issued or renewed: %s", c.Controller, fault.From(errors.Unwrap(last.err)).Message).
-		From(last.failingSince).Do("bring the HSM or Vault back within 9 days, before the first identities expire")}
+		"%s cannot sign with the system CA's key, so no identity is issued or renewed: %s", controller,
+		fault.From(errors.Unwrap(last.err)).Message).
+		From(last.since).Do("bring the HSM or Vault back within 9 days, before the first identities expire")}
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -45,6 +46,7 @@ type Rotations struct {
 	clock clockwork.Clock
 	roots Successions
 	machine
+	keyTest atomic.Pointer[keyTest] // nil unless an HSM or Vault holds the key
 
 	mu      sync.Mutex
 	watch   *state.Watch

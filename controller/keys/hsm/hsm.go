@@ -259,6 +259,14 @@ func (s *Tokens) statesText() (text string) {
 	return text
 }
 
+// problemsText is like statesText, with each token's problem. During init there is no other way to see it.
+func (s *Tokens) problemsText() (text string) {
+	for _, v := range s.Status() {
+		text += strings.TrimSuffix(fmt.Sprintf("; token %s is %s: %s", v.Name, v.State, v.Problem), ": ")
+	}
+	return text
+}
+
 // anyRecovering reports whether a local token is being reopened, or is lost in a drill.
 func (s *Tokens) anyRecovering() bool {
 	return slices.ContainsFunc(s.tokens, func(t *token) bool {
@@ -354,7 +362,7 @@ func (s *Tokens) GenerateHere(ctx context.Context, r wire.GenerateRequest) (out 
 		t, h = s.chooseToken(nil, nil)
 	}
 	if t == nil {
-		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works").
+		return out, fault.New(fault.Unavailable, "no-token", "this controller has no token that works%s", s.problemsText()).
 			Do("see `csm key hsm list`; tokens are named in hsm.tokens of controller.yaml")
 	}
 	began := time.Now()

@@ -23,7 +23,7 @@ import (
 // expect repeats a command of csm until it exits with code and its output matches pattern. It returns the pattern's last group.
 func (w world) expect(line string, code int, pattern string) (group string) {
 	w.t.Helper()
-	w.must(controllers.Eventually(w.t.Context(), 90*time.Second, func() error {
+	w.must(controllers.Eventually(w.t.Context(), time.Minute, func() error {
 		out, got := manual.Shell{Dir: w.Dir, Bin: w.Bin}.Try(w.t, "csm "+line)
 		found := regexp.MustCompile(pattern).FindStringSubmatch(out)
 		if got != code || found == nil {
@@ -51,6 +51,7 @@ func (w world) startCommand(flags string) string {
 // finishRotation retires the old root once all identities have moved.
 func (w world) finishRotation() {
 	w.t.Helper()
+	w.expect("rotation status --system -o json", 0, `"phase": *"reissued"`)
 	hash := w.expect("rotation retire --system --dry-run", 0, `to do it: .* --plan ([0-9a-f]{16})`)
 	w.expect("rotation retire --system --reason test --plan "+hash, 0, "")
 	w.expect("rotation status --system -o json", 0, `"state": *"done"`)
@@ -86,7 +87,7 @@ func TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss(t *testing.T) {
 	w.expect("key locations", 0, `(?s)system-ca +system/root +sealed.*agent +default/prod +file +2.*node +default/prod +file +2`)
 
 	t.Log("an absent or full token starts no rotation")
-	w.expect(w.startCommand("--key-protection hsm"), 5, "no-token|has no token|has a token")
+	w.expect(w.startCommand("--key-protection hsm"), 5, "no controller has an HSM")
 	token, pin := rudehsm.NewToken(t, "prod", "1234"), filepath.Join(w.Dir, "token.pin")
 	w.must(os.WriteFile(pin, []byte(token.PIN), 0o600))
 	w.must(first.Configure(fmt.Sprintf("hsm: {tokens: [{name: a, module: %s, label: prod, pin: \"file:%s\", environment: [%s]}]}\n",
@@ -203,7 +204,7 @@ func TestInitMakesEveryCAInVault(t *testing.T) {
 	w := world{startIn(t, controllers.Options{Dir: dir, Bin: programs.Dir(t), Host: r.Host, Regions: []string{"eu-west", "us-east", "ap-south"},
 		Root: "lab", InitFlags: []string{"--key-protection", "vault"}, Extra: config}), t}
 	w.setContext()
-	w.expect("key locations", 0, `(?s)system-ca +system/root +vault.*root/eu-west-1 +vault.*root/root +vault`)
+	w.expect("key locations", 0, `(?s)system-ca +system/root +vault.*root/root +vault.*root/eu-west-1 +vault`)
 
 	t.Log("a rotation keeps the place")
 	w.expect(w.startCommand(""), 0, "root-2")

@@ -41,6 +41,9 @@ func (g Guard) Authenticate(ctx context.Context, leaf *x509.Certificate, id iden
 // RenewalDue reports whether the caller should renew: a third of the certificate's lifetime has passed, or another root
 // of the system CA signs now. It is false for a holder who cannot renew.
 func (g Guard) RenewalDue(ctx context.Context, who *rest.Principal) bool {
+	if fails, _ := g.SystemCA.KeyFails(); fails { // each command of csm would wait for the HSM
+		return false
+	}
 	if holder, ok := g.People.Holder(ctx, who); !ok || !g.Clock.Now().Before(g.People.RenewUntil(holder, who.Leaf.NotAfter)) {
 		return false
 	}

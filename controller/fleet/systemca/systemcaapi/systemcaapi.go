@@ -2,12 +2,10 @@
 package systemcaapi
 
 import (
-	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
@@ -16,8 +14,9 @@ type Deps struct {
 	SystemCA *systemca.Rotations
 	// Automatic is the setting ca_renewal.
 	Automatic bool
-	// KeyCheck tests the key on this controller.
-	KeyCheck *systemca.KeyCheck
+	// Controller is the name of this controller, and Unsealed reports whether it may use keys.
+	Controller string
+	Unsealed   func() bool
 }
 
 type api struct {
@@ -29,14 +28,10 @@ type api struct {
 func Feature(d Deps) feature.Feature {
 	scheduler := &systemca.Scheduler{Rotations: d.SystemCA, OnlyExpired: !d.Automatic}
 	return feature.Feature{Permissions: permissions, Routes: d.routes, Conditions: d.conditions, Diagnose: d.SystemCA.Waits,
+		Metrics: []feature.Metrics{d.metrics()},
 		Loops: []feature.Loop{{Name: "rotate the system CA in time", AfterRestore: feature.Live, Leader: true, Every: 10 * time.Second,
 			Run: scheduler.Run},
-			{Name: "test the key of the system CA", AfterRestore: feature.Local, Every: 10 * time.Second, Run: d.KeyCheck.Run}}}
-}
-
-func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
-	all, err := d.SystemCA.Conditions(ctx)
-	return append(all, d.KeyCheck.Conditions()...), err
+			{Name: "test the key of the system CA", AfterRestore: feature.Local, Every: 10 * time.Second, Run: d.testKey}}}
 }
 
 func (d Deps) routes(a *rest.API) {
