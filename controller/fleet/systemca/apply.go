@@ -42,7 +42,8 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	}
 	r := row{name: fmt.Sprintf("%s/rotations/r%d", authority.SystemName, a.Index), phase: phases.Distribute,
 		before: p.issuer.Name, after: c.GetRoot().GetName(),
-		newWithOld: append([]byte{}, c.NewWithOld...), oldWithNew: c.OldWithNew, planHash: c.PlanHash, reason: c.Reason}
+		newWithOld: append([]byte{}, c.NewWithOld...), oldWithNew: append([]byte{}, c.OldWithNew...), // nil would be NULL
+		planHash: c.PlanHash, reason: c.Reason}
 	if err := authority.AddSystemRoot(a, c.Root); err != nil {
 		return nil, err
 	}
@@ -70,7 +71,10 @@ func checkNewRoot(before *authority.Issuer, c *clusterv1.StartSystemRotation, ke
 	if certificate.SameKey(next.PublicKey, before.Certificate.PublicKey) || bytes.Equal(next.RawSubject, before.Certificate.RawSubject) {
 		return fault.New(fault.Invalid, "bad-root", "the root that comes has the name or the key of the one before")
 	}
-	if err := authority.CheckCross(c.NewWithOld, next, before.Certificate); err != nil && !keyLost {
+	if keyLost {
+		return nil
+	}
+	if err := authority.CheckCross(c.NewWithOld, next, before.Certificate); err != nil {
 		return err
 	}
 	return authority.CheckCross(c.OldWithNew, before.Certificate, next)

@@ -134,8 +134,7 @@ func controllerTrusts(s Step, v View, x Identity) *Reason {
 }
 
 // agentTrusts checks that an agent trusts the root that remains. A disconnected agent does not block the reissue,
-// because controllers send cross-certificates for as long as both roots are trusted. Without the old key there is none
-// that leads to the new root.
+// because controllers send cross-certificates for as long as both roots are trusted. Without the old key there are none.
 func agentTrusts(s Step, v View, x Identity) *Reason {
 	trusts := x.TrustsAfter
 	if v.Phase.Undo() {

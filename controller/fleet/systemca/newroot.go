@@ -47,7 +47,7 @@ func newRootOf(a *state.Apply, c *clusterv1.StartSystemRotation) (NewRoot, error
 	}
 
 	holder, err := keyring.HolderOf(a.Context(), a.Querier(), c.GetRoot().GetKey())
-	return NewRoot{KeyProtection: holder.Flag(), KeyLost: len(c.NewWithOld) == 0}, err
+	return NewRoot{KeyProtection: holder.Flag(), KeyLost: len(c.NewWithOld)+len(c.OldWithNew) == 0}, err
 }
 
 // keyLost reports whether the rotation started without the old root's key.
@@ -70,7 +70,7 @@ func describeKey(present keyring.Protection, o authority.SuccessionOptions) (not
 
 	if o.KeyLost {
 		notes = append(notes,
-			"the present pin stops working when the controllers move: give csm, SDKs and pods the new pin, which start prints",
+			"the present pin stops working when the controllers move: then give csm, SDKs and pods the pin that start prints",
 			"the rotation waits for agents that are not connected; one that you skip must rejoin",
 			"a rollback is possible only in the phase distribute")
 	}

@@ -359,7 +359,7 @@ type DesiredRoots struct {
 	Signers string
 	// Retired are roots that are no longer trusted but have not expired. They identify agents that missed a rotation.
 	Retired []*x509.Certificate
-	// Cross holds the cross-certificates between the two roots, one for each direction unless the old key is lost.
+	// Cross holds the cross-certificates between the two roots, one for each direction. It is empty if the old key is lost.
 	Cross [][]byte
 	// Lineage leads from retired roots to their successors; see readLineage.
 	Lineage [][]byte
@@ -453,8 +453,8 @@ func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {
 			return w, err
 		}
 	}
-	if len(w.Bundle) > 1 {
-		w.Cross = slices.DeleteFunc([][]byte{x.newWithOld, x.oldWithNew}, func(der []byte) bool { return len(der) == 0 })
+	if len(w.Bundle) > 1 && !x.keyLost() {
+		w.Cross = [][]byte{x.newWithOld, x.oldWithNew}
 	}
 	return w, nil
 }

@@ -40,7 +40,7 @@ func configureSystemRoot(tmpl *x509.Certificate, trustDomain string) {
 type Succession struct {
 	Root *clusterv1.IssuerRecord
 	// NewWithOld certifies the new root's name and key with the old root. OldWithNew is the reverse.
-	// NewWithOld is empty if the old key is lost.
+	// Both are empty if the old key is lost.
 	NewWithOld, OldWithNew []byte
 }
 
@@ -48,7 +48,7 @@ type Succession struct {
 type SuccessionOptions struct {
 	// KeyProtection is empty for a key that is sealed in the state.
 	KeyProtection keyring.Protection
-	// KeyLost leaves out the cross-certificate that the old root would sign.
+	// KeyLost leaves out the cross-certificates. csm would take old-with-new alone for a rollback, and move its pin back.
 	KeyLost bool
 }
 
@@ -108,14 +108,16 @@ func (s *Authorities) Succeed(ctx context.Context, o SuccessionOptions, actor st
 		return nil, err
 	}
 	out := &Succession{Root: rec}
-	if out.OldWithNew, err = s.crossSign(ctx, old.Certificate, now, next, actor); err != nil || o.KeyLost {
-		return out, err
+	if o.KeyLost {
+		return out, nil
 	}
 	before, err := s.keys.Signer(ctx, old.Key)
 	if err != nil {
 		return nil, err
 	}
-	out.NewWithOld, err = s.crossSign(ctx, now, old.Certificate, before, actor)
+	if out.NewWithOld, err = s.crossSign(ctx, now, old.Certificate, before, actor); err == nil {
+		out.OldWithNew, err = s.crossSign(ctx, old.Certificate, now, next, actor)
+	}
 	return out, err
 }
 

@@ -123,9 +123,10 @@ func TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss(t *testing.T) {
 	n2.kill()
 	n2.await("away", func(v nodeView) bool { return !v.Agent.Connected })
 	newPin := w.expect(w.startCommand("--key-lost"), 0, `--ca-pin (sha256:\w+)`)
-	w.expect("context set test --ca-pin "+newPin, 0, "")
 	w.expect("rotation explain --system", 0, `(?s)n2.*agent-trusts`)
 	n2.start()
+	w.expect("rotation status --system", 7, "is not trusted")
+	w.expect("context set test --ca-pin "+newPin, 0, "")
 	w.finishRotation()
 	w.expect("key locations", 0, `system-ca +system/root-3 +hsm`)
 	n1.renew()
@@ -157,7 +158,8 @@ func TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss(t *testing.T) {
 		t.Fatalf("restore with a new key: %v\n%s", err, out)
 	}
 	w.must(first.Start())
-	w.expect("context set test --ca-pin "+regexp.MustCompile(`sha256:\w+`).FindString(out), 0, "")
+	pins := regexp.MustCompile(`sha256:\w+`).FindAllString(out, -1) // the output includes that of the earlier restores
+	w.expect("context set test --ca-pin "+pins[len(pins)-1], 0, "")
 	w.expect("key locations", 0, `(?s)system-ca +system/root-4 +hsm.*root-ca +default/root/root +sealed`)
 	n1.rejoin()
 	w.expect("backup resume --reason test --plan "+w.expect("backup resume --dry-run", 0, planHash.String()), 0, "")

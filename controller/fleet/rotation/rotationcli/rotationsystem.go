@@ -154,7 +154,7 @@ func (r rotationView) identities() string {
 	}
 	var b strings.Builder
 	if r.KeyLost {
-		fmt.Fprintf(&b, "  every client needs the new pin: csm context set NAME --ca-pin %s\n", r.NewCAPin)
+		fmt.Fprintf(&b, "  from the phase reissue on, clients need the new pin: csm context set NAME --ca-pin %s\n", r.NewCAPin)
 	}
 	for _, x := range slices.Concat(r.Controllers, r.Administrators) {
 		trusts := ""
