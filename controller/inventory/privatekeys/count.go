@@ -3,54 +3,44 @@ package privatekeys
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // counted are the keys that the list counts by owner. Each query returns owners and counts.
 var counted = []struct {
-	key          PrivateKey
-	table, query string
+	key   PrivateKey
+	query string
 }{
-	{PrivateKey{Purpose: AccessTokens, Place: Sealed}, "login_token_keys",
+	{PrivateKey{Purpose: AccessTokens, Place: Sealed},
 		`SELECT 'system', count(*) FROM login_token_keys WHERE length(sealed_key) > 0 GROUP BY 1`},
-	{PrivateKey{Purpose: Administrator, Place: File, Detail: "with their holders"}, "admins",
+	{PrivateKey{Purpose: Administrator, Place: File, Detail: "with their holders"},
 		`SELECT 'system', count(*) FROM admins WHERE state = 'active' GROUP BY 1`},
-	{PrivateKey{Purpose: Agent, Place: File, Detail: "state_dir of each agent"}, "agents",
+	{PrivateKey{Purpose: Agent, Place: File, Detail: "state_dir of each agent"},
 		`SELECT n.cluster, count(*) FROM nodes n JOIN agents g USING (uid, incarnation) GROUP BY 1 ORDER BY 1`},
-	{PrivateKey{Purpose: Node, Place: File, Detail: "keystores on the nodes"}, "stores",
+	{PrivateKey{Purpose: Node, Place: File, Detail: "keystores on the nodes"},
 		`SELECT n.cluster, count(DISTINCT s.leaf_sha256) FROM stores s JOIN nodes n ON n.name = s.node
 		WHERE length(s.leaf_sha256) > 0 GROUP BY 1 ORDER BY 1`},
-	{PrivateKey{Purpose: Push, Place: Sealed}, "push_settings",
+	{PrivateKey{Purpose: Push, Place: Sealed},
 		`SELECT cluster, 1 FROM push_settings WHERE length(sealed_key) > 0 ORDER BY 1`},
-	{PrivateKey{Purpose: Gateway, Place: Memory, Detail: "in each process of a gateway"}, "gateways",
+	{PrivateKey{Purpose: Gateway, Place: Memory, Detail: "in each process of a gateway"},
 		`SELECT DISTINCT cluster, 0 FROM gateways ORDER BY 1`},
-	{PrivateKey{Purpose: Application, Place: Sealed, Detail: "in stored bundles"}, "bundle_versions",
+	{PrivateKey{Purpose: Application, Place: Sealed, Detail: "in stored bundles"},
 		`SELECT b.cluster, count(*) FROM bundle_versions v JOIN bundles b ON b.name = v.bundle
 		WHERE length(v.sealed) > 0 AND NOT v.client_key GROUP BY 1 ORDER BY 1`},
-	{PrivateKey{Purpose: Application, Place: Sealed, Detail: "until they are taken"}, "offered_keys",
+	{PrivateKey{Purpose: Application, Place: Sealed, Detail: "until they are taken"},
 		`SELECT 'tenants/' || tenant, count(*) FROM offered_keys WHERE length(sealed) > 0 GROUP BY 1 ORDER BY 1`},
 }
 
 func countKeys(ctx context.Context, q state.Querier) (out []PrivateKey, _ error) {
-	tables, err := state.Collect(ctx, q, state.Text, `SELECT name FROM sqlite_schema WHERE type = 'table'`)
-	if err != nil {
-		return nil, fmt.Errorf("list the tables: %w", err)
-	}
-
 	for _, c := range counted {
-		if !slices.Contains(tables, c.table) { // the upgrade that adds it is not finalized
-			continue
-		}
-
 		keys, err := state.Collect(ctx, q, func(row state.Scanner) (PrivateKey, error) {
 			k := c.key
 			err := row.Scan(&k.Owner, &k.Count)
 			return k, err
 		}, c.query)
 		if err != nil {
-			return nil, fmt.Errorf("count the keys in %s: %w", c.table, err)
+			return nil, fmt.Errorf("count the %s keys: %w", c.key.Purpose, err)
 		}
 		out = append(out, keys...)
 	}

@@ -161,25 +161,24 @@ func TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss(t *testing.T) {
 	pins := regexp.MustCompile(`sha256:\w+`).FindAllString(out, -1) // the output includes that of the earlier restores
 	w.expect("context set test --ca-pin "+pins[len(pins)-1], 0, "")
 	w.expect("key locations", 0, `(?s)system-ca +system/root-4 +hsm.*root-ca +default/root/root +sealed`)
-	n1.rejoin()
+	n1.rejoin(pins[len(pins)-1])
 	w.expect("backup resume --reason test --plan "+w.expect("backup resume --dry-run", 0, planHash.String()), 0, "")
 	w.finishRotation()
 	n1.renew()
 }
 
-// rejoin gives the agent a new identity, and the pin that the system has now.
-func (h *host) rejoin() {
+// rejoin gives the agent a new identity, and a new pin.
+func (h *host) rejoin(pin string) {
 	w := h.w
 	w.t.Helper()
 	h.kill()
 	token := w.expect("node rejoin prod/"+h.name+" -o json", 0, `"token": *"([^"]+)"`)
-	pin := w.expect("status -o json", 0, `sha256:\w+`)
 
 	config, err := os.ReadFile(filepath.Join(h.dir, "agent.yaml"))
 	w.must(err)
 	w.must(os.WriteFile(filepath.Join(h.dir, "agent.yaml"), regexp.MustCompile(`sha256:\w+`).ReplaceAll(config, []byte(pin)), 0o600))
 	w.must(os.WriteFile(filepath.Join(h.dir, "token"), []byte(token), 0o600))
-	w.must(os.Remove(filepath.Join(h.dir, "state", "identity.json")))
+	w.must(os.Remove(filepath.Join(h.dir, "state", "cassandra", "identity.json")))
 	h.start()
 	w.expect("node get prod/"+h.name+" -o json", 0, `(?s)"connected": *true`)
 }

@@ -12,14 +12,20 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access"
+	"github.com/cassandra-security-manager/csm/controller/access/login"
+	"github.com/cassandra-security-manager/csm/controller/apps/gateway"
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
+	"github.com/cassandra-security-manager/csm/controller/fleet/push"
 	"github.com/cassandra-security-manager/csm/controller/inventory/compliance"
 	"github.com/cassandra-security-manager/csm/controller/inventory/scan"
+	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/sections"
 	"github.com/cassandra-security-manager/csm/controller/ops/report/trend"
 	"github.com/cassandra-security-manager/csm/controller/ops/servicelevel"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
+	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/platform/document"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
@@ -36,7 +42,8 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{t: t}
 	f.log = statetest.New(t, ledger.Module(authority.Issuers{}), fleet.Module(), scan.Module(), access.Module(), compliance.Module(),
-		servicelevel.Module(), trend.Module(), f.rows.Module())
+		servicelevel.Module(), trend.Module(), keyring.Module(), authority.Module(), login.Module(login.Hooks{}), push.Module(),
+		gateway.Module(), bundle.Module(nil), serverkeys.Module(), f.rows.Module())
 	f.Reader = Reader{Store: f.log.Store, Tenant: "default", Now: f.log.Clock.Now()}
 	f.addCertificate("old", -2*day, "found_certificates", statetest.Row{})
 	f.addCertificate("db 1", 3*day, "certificates", statetest.Row{})

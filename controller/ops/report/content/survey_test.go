@@ -40,11 +40,12 @@ func TestAComplianceReportOpensWithItsScopeAndHoldsEverySubject(t *testing.T) {
 	r := f.must(f.Compliance(t.Context(), "pci-dss"))
 	period := f.Now.UTC().Add(-119*time.Hour).Format(sections.MinuteLayout) + " to " + f.Now.UTC().Format(sections.MinuteLayout)
 	for got, want := range map[string]string{
-		r.Sections[0].Text[0]:          "CSM assessed 0 nodes, 120 ports",
-		r.rows("Scope", 4):             "Ports scan dmz 120 " + period,
-		r.rows("What to fix first", 3): "120 of 120, such as\n192.0.2.",
-		r.rows("Controls", 5):          "Unknown because the manual part is not attested.",
-		r.rows("Evidence", 9):          "pci-dss 4.2.1; pci-dss 12.3.3",
+		r.Sections[0].Text[0]:                   "CSM assessed 0 nodes, 120 ports",
+		r.rows("Scope", 4):                      "Ports scan dmz 120 " + period,
+		r.rows("What to fix first", 3):          "120 of 120, such as\n192.0.2.",
+		r.rows("Controls", 5):                   "Unknown because the manual part is not attested.",
+		r.rows("Where the private keys are", 4): "recovery system external",
+		r.rows("Evidence", 9):                   "pci-dss 4.2.1; pci-dss 12.3.3",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)

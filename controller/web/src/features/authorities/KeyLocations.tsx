@@ -7,9 +7,7 @@ import { Detail, Prose } from '@/ui/Prose'
 
 /** The IDs in a full name, as `csm key locations` shows them. */
 const shortOwner = (name: string) =>
-  name
-    .replace(/^system\/(authorities|controllers)\//, '')
-    .replace(/(tenants|authorities|issuers|clusters)\//g, '')
+  name.replace(/^system\/(authorities|controllers)\//, '').replace(/(tenants|authorities|issuers|clusters)\//g, '')
 
 /** Where each private key of the system is. It is left out for a user who has no role on the system. */
 export function KeyLocations() {
