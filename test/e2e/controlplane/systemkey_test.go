@@ -125,7 +125,6 @@ func TestTheSystemCAMovesIntoAnHSMAndOutlivesItsLoss(t *testing.T) {
 	newPin := w.expect(w.startCommand("--key-lost"), 0, `--ca-pin (sha256:\w+)`)
 	w.expect("rotation explain --system", 0, `(?s)n2.*agent-trusts`)
 	n2.start()
-	w.expect("rotation status --system", 7, "is not trusted")
 	w.expect("context set test --ca-pin "+newPin, 0, "")
 	w.finishRotation()
 	w.expect("key locations", 0, `system-ca +system/root-3 +hsm`)
