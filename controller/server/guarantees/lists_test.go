@@ -53,6 +53,7 @@ var notWatched = exceptions{
 	"listOwnApiKeys listUserApiKeys listOwnSessions listUserSessions": "a view of system/apiKeys or system/sessions, which have watches",
 	"searchCertificates listInventory listFoundCertificates":          "the result of a query over several sources",
 	"listExpiringItems":                                 "a view of many collections, which also changes with time",
+	"listKeyLocations":                                  "a view of many collections",
 	"listAuditEntries listTenantAuditEntries":           "channels deliver audit events",
 	"listAuditActions listDrills listIdentityProviders": "the program or its configuration defines the items",
 	"listRegions listKeks listVaults listTokens":        "controllers report it when they are asked",

@@ -236,9 +236,9 @@ var mutants = []mutant{
 	{sysGates, `const reachableFor = 20 * time.Second`, `const reachableFor = 20 * time.Hour`},
 	{sysGates, `if x.TrustsBefore && x.TrustsAfter {`, `if x.TrustsAfter {`},
 	{sysGates, `if x.TrustsBefore && x.TrustsAfter {`, `if x.TrustsBefore {`},
-	{sysGates, `case trusts, s == StepReissue && !x.Connected:`, `case trusts, true:`},
-	{sysGates, `case trusts, s == StepReissue && !x.Connected:`, `case trusts, !x.Connected:`},
-	{sysGates, `case trusts, s == StepReissue && !x.Connected:`, `case trusts, s == StepReissue:`},
+	{sysGates, `case trusts, s == StepReissue && !x.Connected && !v.KeyLost:`, `case trusts, true:`},
+	{sysGates, `case trusts, s == StepReissue && !x.Connected && !v.KeyLost:`, `case trusts, !x.Connected:`},
+	{sysGates, `case trusts, s == StepReissue && !x.Connected && !v.KeyLost:`, `case trusts, s == StepReissue:`},
 	{sysGates, `		trusts = x.TrustsBefore
 `, `		trusts = x.TrustsAfter
 `},
@@ -284,7 +284,7 @@ var mutants = []mutant{
 
 	{sysApply, `if len(p.Blockers) > 0 {`, `if false {`},
 	{sysApply, `if p.Hash != hex.EncodeToString(c.PlanHash) {`, `if false && p.Hash != hex.EncodeToString(c.PlanHash) {`},
-	{sysApply, `if err := checkNewRoot(a, p.issuer, c); err != nil {`, `if err := checkNewRoot(a, p.issuer, c); false && err != nil {`},
+	{sysApply, `if err := checkNewRoot(p.issuer, c, chosen.KeyLost); err != nil {`, `if err := checkNewRoot(p.issuer, c, chosen.KeyLost); false && err != nil {`},
 	{sysApply, "if _, err := a.Exec(`DELETE FROM identity_sightings`); err != nil {", `if err := error(nil); err != nil {`},
 	{sysApply, `err = r.switchRoots(a, r.after, r.before, authority.Trusted)`, `err = r.switchRoots(a, r.after, r.before, authority.Retired)`},
 	{sysApply, `err = r.switchRoots(a, r.before, r.after, authority.Retired)`, `err = r.switchRoots(a, r.before, r.after, authority.Trusted)`},
@@ -313,7 +313,7 @@ var mutants = []mutant{
 	{sysApply, `if leaf.Issuer == "" {`, `if false {`},
 	{sysView, `s.stray[id] = leaf.Seq < l.Seq`, `s.stray[id] = false && leaf.Seq < l.Seq`},
 	{sysWish, `if x.phase.Undo() {`, `if false {`},
-	{sysWish, `if len(w.Bundle) > 1 {`, `if false {`},
+	{sysWish, `if len(w.Bundle) > 1 && !x.keyLost() {`, `if false {`},
 
 	{phasesFile, `func (p Phase) Ended() bool { return p == Done || p == RolledBack }`, `func (p Phase) Ended() bool { return p == Done }`},
 }

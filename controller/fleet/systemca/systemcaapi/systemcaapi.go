@@ -2,10 +2,12 @@
 package systemcaapi
 
 import (
+	"context"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/systemca"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 )
 
@@ -38,4 +40,16 @@ func (d Deps) routes(a *rest.API) {
 	s := &api{a, d}
 	s.systemRotations()
 	s.plans()
+}
+
+func (d Deps) testKey(ctx context.Context) error {
+	if !d.Unsealed() { // a sealed controller has its own condition
+		return nil
+	}
+	return d.SystemCA.TestKey(ctx)
+}
+
+func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
+	all, err := d.SystemCA.Conditions(ctx)
+	return append(all, d.SystemCA.KeyConditions(d.Controller)...), err
 }

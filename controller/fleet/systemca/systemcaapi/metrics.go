@@ -6,23 +6,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
-	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
 var keyFailing = feature.Desc("csm_system_key_failing",
 	"1 while this controller cannot sign with the system CA's key; absent unless an HSM or Vault holds that key.")
-
-func (d Deps) testKey(ctx context.Context) error {
-	if !d.Unsealed() { // a sealed controller has its own condition
-		return nil
-	}
-	return d.SystemCA.TestKey(ctx)
-}
-
-func (d Deps) conditions(ctx context.Context) ([]health.Condition, error) {
-	all, err := d.SystemCA.Conditions(ctx)
-	return append(all, d.SystemCA.KeyConditions(d.Controller)...), err
-}
 
 func (d Deps) metrics() feature.Metrics {
 	return feature.Metrics{Descs: []*prometheus.Desc{keyFailing}, Collect: func(_ context.Context, to chan<- prometheus.Metric) error {
