@@ -53,12 +53,13 @@ func (m machine) applyStart(a *state.Apply, c *clusterv1.StartSystemRotation) (*
 	if err := insertRow(a, r); err != nil {
 		return nil, err
 	}
-	started := "started"
 	if chosen.KeyLost {
-		started = "started without the old key"
+		if err := addEvent(a, r, "the old root's key is lost"); err != nil {
+			return nil, err
+		}
 	}
 	return &clusterv1.SystemRotationReply{Name: r.name, Action: "start"}, addEvent(a, r,
-		fmt.Sprintf("%s (%s to %s): %s", started, shortName(r.before), shortName(r.after), c.Reason))
+		fmt.Sprintf("started (%s to %s): %s", shortName(r.before), shortName(r.after), c.Reason))
 }
 
 // checkNewRoot checks that the new root differs from the old one in name and key, and that the cross-certificates are

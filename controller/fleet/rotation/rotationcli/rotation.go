@@ -147,6 +147,7 @@ func rotationPlan(a *cli.App) *cobra.Command {
 		Long:    "Nothing is changed or stored. Exit code 0 when the rotation can start, 3 when it would be refused. `csm rotation start` needs the hash of the plan.",
 		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency"}
 	rotationTo(a, c, &q)
+	q.newRoot.addFlags(c)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if onSystem(s) {
 			return showSystemPlan(s, q)
@@ -172,7 +173,6 @@ func rotationTo(a *cli.App, c *cobra.Command, q *rotationAsk) {
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return a.AuthorityNames(cmd), cobra.ShellCompDirectiveNoFileComp
 	})
-	q.newRoot.addFlags(c)
 }
 
 func planText(p api.RotationPlan, q rotationAsk) string {
@@ -280,6 +280,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 		Example: "  csm rotation start -c prod-eu --to root-2027 --plan 8c1f0e5a99d0b3c7 --reason 'yearly' --wait --timeout 4h\n" +
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
 	rotationTo(a, c, &q)
+	q.newRoot.addFlags(c)
 	c.Flags().StringVar(&bake, "bake", "", "pause between waves (default 1m; with --emergency none)")
 	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan; 'closing' leaves old internode connections to your rolling restart")
 	return a.Run(c, func(s *cli.Session, _ []string) error {

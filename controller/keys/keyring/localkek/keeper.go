@@ -186,6 +186,11 @@ func (k *Keeper) Run(ctx context.Context) error {
 			if err := k.reconcile(ctx); err != nil || k.KEK.Sealed() {
 				pause = retryPause
 			}
+		} else if k.KEK.Sealed() { // the state cannot record the status yet, but the seal may be back
+			if err := k.retryOutsideSeals(ctx); err != nil {
+				k.Logger.Warn("the key encryption key is still sealed", "error", err)
+				pause = retryPause
+			}
 		}
 		select {
 		case <-ctx.Done():
