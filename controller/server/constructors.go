@@ -175,7 +175,8 @@ func (s Services) backup() feature.Feature {
 }
 
 func (s Services) systemCA() feature.Feature {
-	return systemcaapi.Feature(systemcaapi.Deps{UsedBy: s.CAUsage.Find, SystemCA: s.SystemCA, Automatic: s.Config.CARenewal})
+	return systemcaapi.Feature(systemcaapi.Deps{UsedBy: s.CAUsage.Find, SystemCA: s.SystemCA, Automatic: s.Config.CARenewal,
+		Controller: s.Env.Controller, Unsealed: s.Keyring.Unsealed})
 }
 
 func (s Services) tenants() feature.Feature {

@@ -2623,7 +2623,7 @@ components:
           format: date-time
           type: string
         usedBy:
-          description: what depends on it; only in the answer of getAuthority
+          description: what depends on it; only in the answers of getAuthority and getSystemAuthority
           items:
             $ref: '#/components/schemas/AuthorityUse'
           type:
@@ -2666,7 +2666,7 @@ components:
         detail:
           type: string
         kind:
-          description: cluster, port, ledger, acme-directory, application, database or certificate
+          description: 'cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents'
           examples:
             - cluster
           type: string
@@ -4199,12 +4199,15 @@ components:
       additionalProperties: false
       properties:
         kind:
+          description: 'certificate: of an application of the tenant, which the CQL ports accept'
           enum:
             - root
             - intermediate
             - issuing
             - peer
             - bundle
+            - gateway
+            - certificate
           type: string
         name:
           examples:
@@ -4212,6 +4215,9 @@ components:
           type: string
         notAfter:
           format: date-time
+          type: string
+        subject:
+          description: of a certificate, or the host of a gateway
           type: string
       required:
         - kind
@@ -10383,6 +10389,20 @@ components:
       required:
         - id
       type: object
+    NewRoot:
+      additionalProperties: false
+      properties:
+        keyLost:
+          description: the present key cannot sign any more, so the present pin will not lead to the new root
+          type: boolean
+        keyProtection:
+          description: 'where the new root''s key is made; any: encrypted in the state. Default: where the present key is'
+          enum:
+            - hsm
+            - vault
+            - any
+          type: string
+      type: object
     NewScan:
       additionalProperties: false
       properties:
@@ -12376,6 +12396,34 @@ components:
         - items
         - revision
       type: object
+    PagePrivateKey:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/PrivateKey'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
     PageProof:
       additionalProperties: false
       properties:
@@ -13220,6 +13268,8 @@ components:
             - "null"
         owner:
           type: string
+        peersOnly:
+          type: boolean
         planHash:
           type: string
         risks:
@@ -13613,6 +13663,46 @@ components:
           type: string
       required:
         - port
+      type: object
+    PrivateKey:
+      additionalProperties: false
+      properties:
+        algorithm:
+          type: string
+        count:
+          description: number of keys; absent if CSM does not count them
+          format: int64
+          type: integer
+        detail:
+          description: the file, the seals, or the state of a CA that does not sign
+          type: string
+        owner:
+          description: full name of the CA, controller, cluster or tenant that the key belongs to
+          type: string
+        place:
+          description: 'hsm, vault: it never leaves them; sealed: stored encrypted; file: readable by whoever has the disk; external: CSM does not hold it'
+          enum:
+            - hsm
+            - vault
+            - sealed-by-hsm
+            - sealed-by-vault
+            - sealed
+            - file
+            - memory
+            - external
+            - shredded
+            - unknown
+          type: string
+        purpose:
+          description: what the key is for, such as system-ca or node
+          type: string
+        reason:
+          description: why it is outside an HSM or Vault
+          type: string
+      required:
+        - owner
+        - purpose
+        - place
       type: object
     ProbeAnswer:
       additionalProperties: false
@@ -16529,6 +16619,7 @@ components:
             - rekey
             - takeover
             - algorithm
+            - peer
           type: string
         labels:
           additionalProperties:
@@ -16654,7 +16745,6 @@ components:
         authority:
           description: 'authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA''s, the take-over'
           maxLength: 256
-          minLength: 1
           type: string
         emergency:
           description: what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
@@ -16672,8 +16762,9 @@ components:
           type:
             - array
             - "null"
-      required:
-        - authority
+        peers:
+          description: 'in place of authority: replace only the CA of the internode ports'
+          type: boolean
       type: object
     RotationControl:
       additionalProperties: false
@@ -16763,6 +16854,7 @@ components:
             - rekey
             - takeover
             - algorithm
+            - peer
           type: string
         members:
           items:
@@ -16845,7 +16937,6 @@ components:
         authority:
           description: 'authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA''s, the take-over'
           maxLength: 256
-          minLength: 1
           type: string
         bake:
           description: rest between two waves; default 1m, in an emergency none
@@ -16876,6 +16967,9 @@ components:
           type:
             - array
             - "null"
+        peers:
+          description: 'in place of authority: replace only the CA of the internode ports'
+          type: boolean
         planHash:
           description: of rotations:plan for the same body
           maxLength: 64
@@ -16888,7 +16982,6 @@ components:
       required:
         - planHash
         - reason
-        - authority
       type: object
     RoutingTable:
       additionalProperties: false
@@ -18522,6 +18615,8 @@ components:
             - "null"
         owner:
           type: string
+        peersOnly:
+          type: boolean
         setAside:
           items:
             type: string
@@ -18893,6 +18988,12 @@ components:
         hash:
           description: what start takes; another one when controllers or administrators are others
           type: string
+        keyProtection:
+          description: 'where the new root''s key is made; absent: encrypted in the state'
+          enum:
+            - hsm
+            - vault
+          type: string
         kind:
           enum:
             - system
@@ -18981,6 +19082,9 @@ components:
           type: string
         etag:
           type: string
+        keyLost:
+          description: it started without the old root's key, so clients need the new pin
+          type: boolean
         kind:
           enum:
             - system
@@ -18990,6 +19094,9 @@ components:
             type: string
           type: object
         name:
+          type: string
+        newCaPin:
+          description: pin of the new root; only in the answer for one rotation
           type: string
         next:
           type: string
@@ -19102,8 +19209,18 @@ components:
     SystemRotationStart:
       additionalProperties: false
       properties:
+        keyLost:
+          description: the present key cannot sign any more, so the present pin will not lead to the new root
+          type: boolean
+        keyProtection:
+          description: 'where the new root''s key is made; any: encrypted in the state. Default: where the present key is'
+          enum:
+            - hsm
+            - vault
+            - any
+          type: string
         planHash:
-          description: of rotations:plan
+          description: of rotations:plan, or of rotations:planKeyChange with the same choices
           maxLength: 64
           minLength: 64
           type: string
@@ -22852,6 +22969,52 @@ paths:
       tags:
         - rotations
       x-csm-permission: systemRotation:plan
+  /v1/system/authorities/system/rotations:planKeyChange:
+    post:
+      operationId: planSystemKeyChange
+      requestBody:
+        content:
+          application/json:
+            example: {}
+            schema:
+              $ref: '#/components/schemas/NewRoot'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SystemPlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Like :plan, for a rotation that moves the key to another place or replaces a lost key
+      tags:
+        - rotations
+      x-csm-permission: systemRotation:plan
   /v1/system/backupSettings:
     get:
       operationId: getBackupSettings
@@ -25100,6 +25263,43 @@ paths:
       tags:
         - keys
       x-csm-permission: kek:rotate
+  /v1/system/keyLocations:
+    get:
+      operationId: listKeyLocations
+      parameters:
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PagePrivateKey'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List where each private key is, and why it is outside an HSM or Vault
+      tags:
+        - keys
+      x-csm-permission: keyLocation:list
   /v1/system/ledger:
     get:
       operationId: getLedger
@@ -34696,7 +34896,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: Get when the CAs and bundles of a cluster expire
+      summary: Get when the CAs, bundles, gateways and application certificates of a cluster expire
       tags:
         - clusters
       x-csm-permission: cluster:get
@@ -44029,7 +44229,6 @@ paths:
         content:
           application/json:
             example:
-              authority: root
               planHash: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
               reason: CHG-1042
             schema:
@@ -44487,8 +44686,7 @@ paths:
       requestBody:
         content:
           application/json:
-            example:
-              authority: root
+            example: {}
             schema:
               $ref: '#/components/schemas/RotationBody'
         required: true

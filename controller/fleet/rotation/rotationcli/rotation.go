@@ -46,6 +46,8 @@ type rotationView struct {
 	// These are set only for the system CA.
 	Controllers, Administrators []api.Identity
 	Agents                      api.SystemAgents
+	NewCAPin                    string
+	KeyLost                     bool
 	// firstLook is when the live display began. A reason that it dates to this time may be older.
 	firstLook time.Time
 }
@@ -103,6 +105,7 @@ type rotationAsk struct {
 	peers     bool
 	emergency bool
 	keep      []string
+	newRoot   newRoot
 }
 
 // authority returns the full name of the next CA, or "" if none is named.
@@ -136,6 +139,10 @@ func (q rotationAsk) words() string {
 }
 
 func planRotation(s *cli.Session, q rotationAsk) (p api.RotationPlan, raw json.RawMessage, err error) {
+	if q.newRoot != (newRoot{}) {
+		return p, nil, fault.New(fault.Invalid, "usage", "--key-protection and --key-lost need --system").
+			Do("for a cluster, give --key-protection to `csm ca create`")
+	}
 	domain, err := fleetcli.TrustName(s, "")
 	if err != nil {
 		return p, nil, err
@@ -153,6 +160,7 @@ func rotationPlan(a *cli.App) *cobra.Command {
 		Example: "  csm ca create root-2027 --region eu-west\n  csm rotation plan -c prod-eu --to root-2027\n  csm rotation plan -c prod-eu --to root-2027 --emergency\n" +
 			"  csm rotation plan -c prod-eu --internode"}
 	rotationTarget(a, c, &q)
+	q.newRoot.addFlags(c)
 	return a.Run(c, func(s *cli.Session, _ []string) error {
 		if onSystem(s) {
 			return showSystemPlan(s, q)
@@ -293,6 +301,7 @@ func rotationStart(a *cli.App) *cobra.Command {
 		Example: "  csm rotation start -c prod-eu --to root-2027 --plan 8c1f0e5a99d0b3c7 --reason 'yearly' --wait --timeout 4h\n" +
 			"  csm rotation start -c prod-eu --to root-2027 --emergency --keep by-hand --plan 51bb20d1c6a7e904 --reason 'INC-4711' --wait"}
 	rotationTarget(a, c, &q)
+	q.newRoot.addFlags(c)
 	c.Flags().StringVar(&bake, "bake", "", "pause between waves (default 1m; with --emergency none)")
 	c.Flags().StringSliceVar(&except, "except", nil, "clients that may lose access, as named in the plan; 'closing' leaves old internode connections to your rolling restart")
 	return a.Run(c, func(s *cli.Session, _ []string) error {

@@ -268,6 +268,11 @@ func PlanSystemRotation() Request[api.SystemPlan] {
 	return request[api.SystemPlan]("POST", target{path: "system/authorities/system/rotations:plan"}, nil, nil)
 }
 
+// PlanSystemKeyChange: Like :plan, for a rotation that moves the key to another place or replaces a lost key.
+func PlanSystemKeyChange(body api.NewRoot) Request[api.SystemPlan] {
+	return request[api.SystemPlan]("POST", target{path: "system/authorities/system/rotations:planKeyChange"}, body, nil)
+}
+
 // GetSystemAuthority: Get the system authority.
 func GetSystemAuthority(name string) Request[api.Authority] {
 	return request[api.Authority]("GET", named(name, "", "system/authorities/{authority}"), nil, nil)
@@ -511,6 +516,11 @@ func ReplaceRecoveryKey(body api.ReplaceRecoveryKeyRequest) Request[Empty] {
 // RotateKeks: Have controllers replace their key encryption keys. Each does it by itself, as soon as it is open.
 func RotateKeks(body api.RotateKeksRequest) Request[Empty] {
 	return request[Empty]("POST", target{path: "system/keks:rotate"}, body, nil)
+}
+
+// ListKeyLocations: List where each private key is, and why it is outside an HSM or Vault.
+func ListKeyLocations() Request[Page[api.PrivateKey]] {
+	return request[Page[api.PrivateKey]]("GET", target{path: "system/keyLocations"}, nil, nil)
 }
 
 // GetLedger: Get the kind of the ledger and the state of its outbox.
@@ -1540,7 +1550,7 @@ func ProposeDatabaseRoles(name string) Request[api.RolesProposal] {
 	return request[api.RolesProposal]("POST", named(name, "/databaseUsage:propose", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
-// GetClusterExpiries: Get when the CAs and bundles of a cluster expire.
+// GetClusterExpiries: Get when the CAs, bundles, gateways and application certificates of a cluster expire.
 func GetClusterExpiries(name string) Request[api.ClusterExpiries] {
 	return request[api.ClusterExpiries]("GET", named(name, "/expiries", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }

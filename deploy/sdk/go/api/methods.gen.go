@@ -249,6 +249,11 @@ func (m Methods) PlanSystemRotation(ctx context.Context, opts ...option.Option) 
 	return callJSON[SystemPlan](ctx, m, "POST", "/v1/system/authorities/system/rotations:plan", nil, opts)
 }
 
+// PlanSystemKeyChange: Like :plan, for a rotation that moves the key to another place or replaces a lost key.
+func (m Methods) PlanSystemKeyChange(ctx context.Context, body NewRoot, opts ...option.Option) (*SystemPlan, error) {
+	return callJSON[SystemPlan](ctx, m, "POST", "/v1/system/authorities/system/rotations:planKeyChange", body, opts)
+}
+
 // GetSystemAuthority: Get the system authority.
 func (m Methods) GetSystemAuthority(ctx context.Context, authority string, opts ...option.Option) (*Authority, error) {
 	return callJSON[Authority](ctx, m, "GET", fillPath("/v1/system/authorities/%s", authority), nil, opts)
@@ -492,6 +497,11 @@ func (m Methods) ReplaceRecoveryKey(ctx context.Context, body ReplaceRecoveryKey
 // RotateKeks: Have controllers replace their key encryption keys. Each does it by itself, as soon as it is open.
 func (m Methods) RotateKeks(ctx context.Context, body RotateKeksRequest, opts ...option.Option) error {
 	return callEmpty(ctx, m, "POST", "/v1/system/keks:rotate", body, opts)
+}
+
+// ListKeyLocations: List where each private key is, and why it is outside an HSM or Vault.
+func (m Methods) ListKeyLocations(ctx context.Context, opts ...option.Option) iter.Seq2[PrivateKey, error] {
+	return callPages[PrivateKey](ctx, m, "GET", "/v1/system/keyLocations", nil, opts)
 }
 
 // GetLedger: Get the kind of the ledger and the state of its outbox.
@@ -1464,7 +1474,7 @@ func (m Methods) ProposeDatabaseRoles(ctx context.Context, tenant, cluster strin
 	return callJSON[RolesProposal](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/databaseUsage:propose", tenant, cluster), nil, opts)
 }
 
-// GetClusterExpiries: Get when the CAs and bundles of a cluster expire.
+// GetClusterExpiries: Get when the CAs, bundles, gateways and application certificates of a cluster expire.
 func (m Methods) GetClusterExpiries(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterExpiries, error) {
 	return callJSON[ClusterExpiries](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/expiries", tenant, cluster), nil, opts)
 }

@@ -492,7 +492,7 @@ type Authority struct {
 	TrustDomain   string            `json:"trustDomain,omitzero"` // of all system identities; empty for a tenant's authority
 	UID           string            `json:"uid"`
 	UpdateTime    time.Time         `json:"updateTime"`
-	UsedBy        []AuthorityUse    `json:"usedBy,omitzero"`   // what depends on it; only in the answer of getAuthority
+	UsedBy        []AuthorityUse    `json:"usedBy,omitzero"`   // what depends on it; only in the answers of getAuthority and getSystemAuthority
 	Warnings      []string          `json:"warnings,omitzero"` // only in the answer that creates it
 }
 
@@ -502,7 +502,7 @@ type AuthorityChange struct {
 
 type AuthorityUse struct {
 	Detail string `json:"detail,omitzero"`
-	Kind   string `json:"kind"`          // cluster, port, ledger, acme-directory, application, database or certificate
+	Kind   string `json:"kind"`          // cluster, internode, port, ledger, acme-directory, application, database or certificate; for the system CA: controller or agents
 	Name   string `json:"name,omitzero"` // missing in an entry that stands for several
 	Remedy string `json:"remedy"`        // how to move it to another authority, called NEW
 }
@@ -916,9 +916,10 @@ type ClusterExpiries struct {
 }
 
 type ClusterExpiry struct {
-	Kind     string    `json:"kind"` // (known values: root, intermediate, issuing, peer, bundle)
+	Kind     string    `json:"kind"` // certificate: of an application of the tenant, which the CQL ports accept (known values: root, intermediate, issuing, peer, bundle, gateway, certificate)
 	Name     string    `json:"name"`
 	NotAfter time.Time `json:"notAfter"`
+	Subject  string    `json:"subject,omitzero"` // of a certificate, or the host of a gateway
 }
 
 type ClusterPort struct {
@@ -2555,6 +2556,11 @@ type NewRoleBody struct {
 	Permissions      []string `json:"permissions,omitzero"`      // a * is replaced by the permissions that it matches now
 }
 
+type NewRoot struct {
+	KeyLost       *bool   `json:"keyLost,omitzero"`       // the present key cannot sign any more, so the present pin will not lead to the new root
+	KeyProtection *string `json:"keyProtection,omitzero"` // where the new root's key is made; any: encrypted in the state. Default: where the present key is (known values: hsm, vault, any)
+}
+
 type NewScan struct {
 	Deep    *bool    `json:"deep,omitzero"`  // list all versions, suites and certificates, with up to 128 connections to an open port
 	Every   *string  `json:"every,omitzero"` // time between two runs; default: no schedule
@@ -2755,6 +2761,7 @@ type Plan struct {
 	Nodes          []string  `json:"nodes,omitzero"`
 	Now            []Reason  `json:"now,omitzero"`
 	Owner          string    `json:"owner,omitzero"`
+	PeersOnly      bool      `json:"peersOnly,omitzero"`
 	PlanHash       string    `json:"planHash"`
 	Risks          []Risk    `json:"risks,omitzero"` // what the new certificates would break; the rollout fails on a node with a blocker
 	Seconds        float64   `json:"seconds"`
@@ -2844,6 +2851,16 @@ type PortToAccept struct {
 type PortToWithdraw struct {
 	Port   int64   `json:"port"`
 	Reason *string `json:"reason,omitzero"`
+}
+
+type PrivateKey struct {
+	Algorithm string `json:"algorithm,omitzero"`
+	Count     int64  `json:"count,omitzero"`  // number of keys; absent if CSM does not count them
+	Detail    string `json:"detail,omitzero"` // the file, the seals, or the state of a CA that does not sign
+	Owner     string `json:"owner"`           // full name of the CA, controller, cluster or tenant that the key belongs to
+	Place     string `json:"place"`           // hsm, vault: it never leaves them; sealed: stored encrypted; file: readable by whoever has the disk; external: CSM does not hold it (known values: hsm, vault, sealed-by-hsm, sealed-by-vault, sealed, file, memory, external, shredded, unknown)
+	Purpose   string `json:"purpose"`         // what the key is for, such as system-ca or node
+	Reason    string `json:"reason,omitzero"` // why it is outside an HSM or Vault
 }
 
 type ProbeAnswer struct {
@@ -3647,7 +3664,7 @@ type Rotation struct {
 	Emergency       bool              `json:"emergency,omitzero"`
 	EndTime         time.Time         `json:"endTime,omitzero"`
 	ETag            string            `json:"etag"`
-	Kind            string            `json:"kind"` // (known values: root, rekey, takeover, algorithm)
+	Kind            string            `json:"kind"` // (known values: root, rekey, takeover, algorithm, peer)
 	Labels          map[string]string `json:"labels,omitzero"`
 	Members         []MemberState     `json:"members,omitzero"`
 	Name            string            `json:"name"`
@@ -3673,9 +3690,10 @@ type RotationAside struct {
 }
 
 type RotationBody struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority *string  `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Emergency *bool    `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     *bool    `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 }
 
 type RotationControl struct {
@@ -3701,7 +3719,7 @@ type RotationPlan struct {
 	Emergency       bool         `json:"emergency,omitzero"`
 	Hash            string       `json:"hash"`
 	Holds           []Reason     `json:"holds,omitzero"`
-	Kind            string       `json:"kind"` // (known values: root, rekey, takeover, algorithm)
+	Kind            string       `json:"kind"` // (known values: root, rekey, takeover, algorithm, peer)
 	Members         []PlanMember `json:"members"`
 	Notes           []string     `json:"notes,omitzero"`
 	Phases          []string     `json:"phases"`           // what happens in each phase, in order
@@ -3718,11 +3736,12 @@ type RotationRetire struct {
 }
 
 type RotationStart struct {
-	Authority string   `json:"authority"`          // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
+	Authority *string  `json:"authority,omitzero"` // authority that signs from then on; name or id. The present one: its newest issuer, or, where leaves are another CA's, the take-over
 	Bake      *string  `json:"bake,omitzero"`      // rest between two waves; default 1m, in an emergency none
 	Emergency *bool    `json:"emergency,omitzero"` // what the plan lists under relaxed is given up, and the old CA is withdrawn by itself
 	Except    []string `json:"except,omitzero"`    // clients that may break, as the plan names them
 	Keep      []string `json:"keep,omitzero"`      // with emergency: what is not given up all the same
+	Peers     *bool    `json:"peers,omitzero"`     // in place of authority: replace only the CA of the internode ports
 	PlanHash  string   `json:"planHash"`           // of rotations:plan for the same body
 	Reason    string   `json:"reason"`
 }
@@ -4124,6 +4143,7 @@ type Spec struct {
 	MaxUnavailable int64     `json:"maxUnavailable"`
 	Nodes          []string  `json:"nodes,omitzero"`
 	Owner          string    `json:"owner,omitzero"`
+	PeersOnly      bool      `json:"peersOnly,omitzero"`
 	SetAside       []string  `json:"setAside,omitzero"`
 	StartTime      time.Time `json:"startTime,omitzero"`
 	Undo           bool      `json:"undo,omitzero"`
@@ -4222,8 +4242,9 @@ type SystemPlan struct {
 	Blockers        []Reason `json:"blockers"`
 	CAPin           string   `json:"caPin"`
 	Controllers     []string `json:"controllers"`
-	Hash            string   `json:"hash"` // what start takes; another one when controllers or administrators are others
-	Kind            string   `json:"kind"` // (known values: system)
+	Hash            string   `json:"hash"`                   // what start takes; another one when controllers or administrators are others
+	KeyProtection   string   `json:"keyProtection,omitzero"` // where the new root's key is made; absent: encrypted in the state (known values: hsm, vault)
+	Kind            string   `json:"kind"`                   // (known values: system)
 	Notes           []string `json:"notes"`
 	Phases          []string `json:"phases"`
 }
@@ -4245,9 +4266,11 @@ type SystemRotation struct {
 	Creator         string                `json:"creator"`
 	EndTime         time.Time             `json:"endTime,omitzero"`
 	ETag            string                `json:"etag"`
-	Kind            string                `json:"kind"` // (known values: system)
+	KeyLost         bool                  `json:"keyLost,omitzero"` // it started without the old root's key, so clients need the new pin
+	Kind            string                `json:"kind"`             // (known values: system)
 	Labels          map[string]string     `json:"labels,omitzero"`
 	Name            string                `json:"name"`
+	NewCAPin        string                `json:"newCaPin,omitzero"` // pin of the new root; only in the answer for one rotation
 	Next            string                `json:"next,omitzero"`
 	Phase           string                `json:"phase"`     // (known values: distribute, reissue, reissued, retire, done, undo-reissue, undo-distribute, rolled-back)
 	PhaseTime       time.Time             `json:"phaseTime"` // since when it is in this phase
@@ -4272,8 +4295,10 @@ type SystemRotationRetire struct {
 }
 
 type SystemRotationStart struct {
-	PlanHash string `json:"planHash"` // of rotations:plan
-	Reason   string `json:"reason"`
+	KeyLost       *bool   `json:"keyLost,omitzero"`       // the present key cannot sign any more, so the present pin will not lead to the new root
+	KeyProtection *string `json:"keyProtection,omitzero"` // where the new root's key is made; any: encrypted in the state. Default: where the present key is (known values: hsm, vault, any)
+	PlanHash      string  `json:"planHash"`               // of rotations:plan, or of rotations:planKeyChange with the same choices
+	Reason        string  `json:"reason"`
 }
 
 type SystemTimelineEntry struct {
