@@ -1,1 +1,0 @@
-import{Mc as e,mt as t,ol as n,pl as r}from"./index-8pI90RPU.js";var i=r(n(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:t.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};
