@@ -25,6 +25,8 @@ const (
 	// fleetRamp is how many agents join in a second, fleetReturn how many of a simulator that starts again come back with full handshakes:
 	// they share the machine with the controllers.
 	fleetRamp, fleetReturn = 25, 45
+	// maxJoining is how many agents of a simulator may wait for their first target.
+	maxJoining = 16
 )
 
 // crowd is a control plane with simulated agents.
@@ -122,7 +124,7 @@ func (e *crowd) lay(ctx context.Context, dir string, from, to int) error {
 		if err != nil {
 			return err
 		}
-		s.Mode = "observe"
+		s.Mode, s.Lifelike, s.Clients, s.MaxJoining = "observe", true, clientHosts, maxJoining
 		s.Ramp = fleetRamp * float64(len(part)) / float64(len(rings))
 		if err := fleetsim.Lay(ctx, s, fleetsim.TokensOf(e.p)); err != nil {
 			return err
@@ -307,7 +309,8 @@ func (e *crowd) cost(ctx context.Context) error {
 // word says one thing to all agents, by one command that changes the target of each: a freeze of everything.
 func (e *crowd) word(ctx context.Context) error {
 	at := time.Now()
-	if err := e.p.API.Do(ctx, http.MethodPost, "/v1/system:freeze", map[string]string{"reason": "a figure"}, nil); err != nil {
+	answered, err := e.command(ctx, "freeze")
+	if err != nil {
 		return err
 	}
 	told := func(a fleetsim.Agent) bool { return a.Open && a.Target.After(at) }
@@ -324,14 +327,25 @@ func (e *crowd) word(ctx context.Context) error {
 	}
 	slices.Sort(took)
 	load := fmt.Sprintf("%d simulated agents with streams to three controllers; one command that changes what each is told (a freeze of all); until the agent has its new target", e.agents)
+	e.b.add(figure{Name: "one command to all agents, its answer", Value: answered.Seconds(), Unit: "s", Goal: "< 1 s",
+		Holds: yes(answered < time.Second), Load: load})
 	e.b.add(figure{Name: "one command to all agents, p99", Value: took[(len(took)*99-1)/100], Unit: "s", Load: load})
 	e.b.add(figure{Name: "one command to all agents, last", Value: took[len(took)-1], Unit: "s", Goal: "< 30 s",
 		Holds: yes(took[len(took)-1] < 30), Load: load})
 	at = time.Now()
-	if err := e.p.API.Do(ctx, http.MethodPost, "/v1/system:unfreeze", map[string]string{"reason": "a figure"}, nil); err != nil {
+	if _, err := e.command(ctx, "unfreeze"); err != nil {
 		return err
 	}
 	return e.until(ctx, 5*time.Minute, told) // or the next figure would include this command
+}
+
+// command sends a verb of the system until it is answered, and returns how long that took. Repeating these verbs changes nothing.
+func (e *crowd) command(ctx context.Context, verb string) (time.Duration, error) {
+	began := time.Now()
+	err := every(ctx, time.Second, 5*time.Minute, func() error {
+		return e.p.API.Do(ctx, http.MethodPost, "/v1/system:"+verb, object{"reason": "a figure"}, nil)
+	})
+	return time.Since(began), err
 }
 
 // restart kills all controllers at once and counts until each agent has its target again.

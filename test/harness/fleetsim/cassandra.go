@@ -135,7 +135,7 @@ func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 		h.stop()
 		return cassandra.Presence{CQLExpected: true}
 	}
-	needsNoStores := h.spec.Lifelike && h.spec.Mode == "observe"
+	needsNoStores := h.spec.runsPlaintext()
 
 	h.mu.Lock()
 	up, stored, inst, boots := h.up, h.stored, h.inst, h.boots

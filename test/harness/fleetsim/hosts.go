@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"time"
 
@@ -28,6 +29,8 @@ type Spec struct {
 	Rings []Ring `json:"rings"`
 	// Ramp is how many agents start in a second; 0 is all at once.
 	Ramp float64 `json:"ramp,omitempty"`
+	// MaxJoining slows the ramp to what the controllers can carry: it is how many started agents may lack a target. 0 is no limit.
+	MaxJoining int `json:"maxJoining,omitempty"`
 	// Sources is the network of 16 bits or fewer from whose upper half the agents connect; 127.0.0.0/8 when it is not given.
 	Sources netip.Prefix `json:"sources,omitzero"`
 	// Listen is where the program tells how its agents are: host:port on loopback.
@@ -36,8 +39,8 @@ type Spec struct {
 	Faults Faults `json:"faults"`
 	// Mode of the agents, as in agent.yaml; empty is manage. One that observes joins, has its stream and its target, and installs nothing.
 	Mode string `json:"mode,omitempty"`
-	// Lifelike gives each node a process that can restart, internode links, logins, and attempts on its protections. Its Cassandra also
-	// runs in mode observe.
+	// Lifelike gives each node a process that can restart, internode links, logins, and attempts on its protections. In mode observe, its
+	// Cassandra runs without TLS.
 	Lifelike bool `json:"lifelike,omitempty"`
 	// Clients is how many client hosts are connected to each node.
 	Clients int `json:"clients,omitempty"`
@@ -71,6 +74,8 @@ type Faults struct {
 	// Silent is how many probes of a neighbour hear nothing.
 	Silent float64 `json:"silent,omitempty"`
 }
+
+func (s Spec) runsPlaintext() bool { return s.Lifelike && s.Mode == "observe" }
 
 // Name of a node.
 func Name(number int) string { return fmt.Sprintf("n%05d", number) }
@@ -157,7 +162,10 @@ func (s Spec) lay(ctx context.Context, r Ring, number int, tokens Tokens) error 
 	yaml := fmt.Sprintf("cluster_name: %s\nendpoint_snitch: GossipingPropertyFileSnitch\nlisten_address: %s\nrpc_address: %[2]s\n"+
 		"server_encryption_options: {internode_encryption: all, require_endpoint_verification: true, %[3]s}\nclient_encryption_options: {enabled: true, %[3]s}\n",
 		r.Cluster, Address(number), section)
-	if s.Lifelike {
+	switch {
+	case s.runsPlaintext():
+		yaml, _, _ = strings.Cut(yaml, "server_encryption_options")
+	case s.Lifelike:
 		yaml += securedAccess
 	}
 	dc, rack := r.place(number)

@@ -77,6 +77,9 @@ func (s *Sim) Run(ctx context.Context) error {
 			case <-ctx.Done():
 			}
 		}
+		if limit := s.spec.MaxJoining; limit > 0 && i >= limit {
+			s.agents[i-limit].awaitTarget(ctx)
+		}
 		wg.Go(func() {
 			if err := s.run(ctx, a); err != nil {
 				cancel(fmt.Errorf("%s: %w", Name(a.number), err))
@@ -88,6 +91,15 @@ func (s *Sim) Run(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// awaitTarget gives up after half a minute, so that one agent cannot hold back the fleet.
+func (a *agent) awaitTarget(ctx context.Context) {
+	for end := time.Now().Add(30 * time.Second); a.ear.now().Target.IsZero() && time.Now().Before(end); {
+		if a.take(ctx, 50*time.Millisecond) != nil {
+			return
+		}
+	}
 }
 
 func (s *Sim) run(ctx context.Context, a *agent) error {
