@@ -78,7 +78,7 @@ func (c *doorChoice) read(ctx context.Context, q state.Querier, s Spec, now time
 	if c.cluster, err = protection.ReadCluster(ctx, q, s.Cluster, now); err != nil {
 		return err
 	}
-	if c.facts, err = readFacts(ctx, q, s, now); err != nil {
+	if c.facts, err = readFactsWithoutClients(ctx, q, s, now); err != nil {
 		return fmt.Errorf("read the nodes of %s: %w", s.Cluster, err)
 	}
 	if c.nodes, err = readReportedNodes(ctx, q, s.Cluster); err != nil {

@@ -50,7 +50,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 		if err != nil {
 			return out, err
 		}
-		f, err := readFacts(ctx, q, spec, m.Clock.Now())
+		f, err := readFactsWithoutClients(ctx, q, spec, m.Clock.Now())
 		if err != nil {
 			return out, err
 		}

@@ -76,7 +76,8 @@ func (r *run) readFactsToAdvance(ctx context.Context, q state.Querier, now time.
 		n := f.node(m.node)
 		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE
 	}
-	if r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass) {
+	mayReachGate := r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass)
+	if mayReachGate && r.Spec.Goal != Restart {
 		f.clients, err = ring.Clients(ctx, q, r.Spec.Cluster)
 	}
 	return f, err

@@ -130,7 +130,7 @@ func (m Migrations) checkWayBack(ctx context.Context, name string) error {
 		if err != nil || r.Back {
 			return err
 		}
-		f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+		f, err := readFactsWithoutClients(ctx, q, r.Spec, m.Clock.Now())
 		if err != nil {
 			return err
 		}

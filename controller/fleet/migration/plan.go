@@ -104,7 +104,7 @@ func planFromState(ctx context.Context, q state.Querier, s Spec, now time.Time) 
 	} else if !found {
 		return nil, MigrationPlan{}, record.NoCluster(s.Cluster)
 	}
-	f, err := readFacts(ctx, q, s, now)
+	f, err := readFactsWithoutClients(ctx, q, s, now)
 	if err != nil {
 		return nil, MigrationPlan{}, err
 	}
