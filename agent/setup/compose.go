@@ -108,7 +108,7 @@ func inside(root, dir string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-var jmxPortLine = regexp.MustCompile(`(?m)^JMX_PORT=["']?(\d{1,5})\b`)
+var jmxPortLine = regexp.MustCompile(`(?m)^(?:JMX_PORT=["']?|[^#\n]*-Dcassandra\.jmx\.(?:local|remote)\.port=)(\d{1,5})\b`)
 
 // jmxPort is the port of the running Cassandra or of cassandra.yaml, else the one that cassandra-env.sh sets.
 func jmxPort(i *cassandra.Instance) int {

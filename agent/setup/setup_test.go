@@ -52,6 +52,19 @@ func newRequest(t *testing.T) (r Request, top string) {
 		Search: cassandra.Search{Dir: top, Proc: top + "/proc", Env: func(string) string { return "" }}}, top
 }
 
+func TestTheJMXPortOfAStoppedNodeMayBeAnOption(t *testing.T) {
+	r, top := newRequest(t)
+	write(t, top+"/conf/cassandra-env.sh", `JMX_PORT="7199"
+JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.local.port=$JMX_PORT"
+JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.local.port=7399"
+# JVM_OPTS="$JVM_OPTS -Dcassandra.jmx.local.port=1"
+`)
+
+	if got := apply(t, r).Cassandra[0].JMX.Port; got != 7399 {
+		t.Errorf("got the port %d, want 7399", got)
+	}
+}
+
 func apply(t *testing.T, r Request) config.Config {
 	t.Helper()
 	h, err := Prepare(r)

@@ -26,4 +26,5 @@ type ClusterExpiry struct {
 	Name     string    `json:"name" example:"tenants/default/bundles/orders"`
 	Subject  string    `json:"subject,omitempty" doc:"of a certificate, or the host of a gateway"`
 	NotAfter time.Time `json:"notAfter"`
+	PEM      string    `json:"pem,omitempty" doc:"the certificate of a peer CA, which is the anchor of the internode ports"`
 }

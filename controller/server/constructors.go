@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/accessapi"
 	"github.com/cassandra-security-manager/csm/controller/access/approval/approvalapi"
@@ -172,6 +173,18 @@ func (s Services) reports() feature.Feature {
 
 func (s Services) backup() feature.Feature {
 	return backupapi.Feature(backupapi.Deps{UsedBy: s.CAUsage.Find, Env: s.Env, Backups: s.Backups})
+}
+
+func (s Services) caUsage() feature.Feature {
+	testKeys := func(ctx context.Context) error {
+		if !s.Keyring.Unsealed() { // a sealed controller has its own condition
+			return nil
+		}
+		return s.CAUsage.TestKeys(ctx, s.Router.Serves, s.Authorities.CheckKey)
+	}
+
+	return feature.Feature{Conditions: s.CAUsage.Conditions,
+		Loops: []feature.Loop{{Name: "test the keys that sign for rings", AfterRestore: feature.Local, Every: 30 * time.Second, Run: testKeys}}}
 }
 
 func (s Services) systemCA() feature.Feature {

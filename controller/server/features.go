@@ -115,7 +115,7 @@ var features = []struct {
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
-	{state.Module{Name: "causage"}, func(s Services) feature.Feature { return feature.Feature{Conditions: s.CAUsage.Conditions} }},
+	{state.Module{Name: "causage"}, Services.caUsage},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},
 	{access.Module(access.DeleteAPIKeysOf, acme.ForgetApplication), Services.people},
 	{grace.Module(), nil},

@@ -4216,6 +4216,9 @@ components:
         notAfter:
           format: date-time
           type: string
+        pem:
+          description: the certificate of a peer CA, which is the anchor of the internode ports
+          type: string
         subject:
           description: of a certificate, or the host of a gateway
           type: string

@@ -38,7 +38,7 @@ func (w *world) succeed() *successor {
 	key := sha256.Sum256([]byte("c1"))
 	w.propose(&clusterv1.AdmitFirst{Member: &clusterv1.Member{Name: "c1", Id: "c1", Address: "c1:9642", Key: key[:], Voter: true}})
 	s := &successor{world: w, Rotations: systemca.New(w.log.Store, w.log, w.log.Clock, w.cas)}
-	p, err := s.Plan(w.t.Context())
+	p, err := s.Plan(w.t.Context(), systemca.NewRoot{})
 	w.must(err)
 	r, err := s.Start(w.t.Context(), p.Hash, "yearly", ann)
 	w.must(err)

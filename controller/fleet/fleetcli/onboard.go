@@ -117,6 +117,7 @@ func handOver(s *cli.Session, cluster string) (handover, error) {
 			"renew each certificate before its notAfter: CSM no longer does",
 			"stop and remove csm-agent on each node when the stores have a new owner; it changes nothing meanwhile",
 			"keep the anchors in every truststore until no certificate chains to them",
+			"if otherExpiries has a peer CA, keep its pem in the internode truststores until those ports have other certificates",
 			"give each application a certificate from the new owner before its bundle or its own certificate expires",
 			"if the cluster has a gateway, give it a certificate from the new owner, or let its clients connect to the nodes"}}
 	nodes, raws, _, err := cli.List(s, op.ListNodes(cluster), 0)

@@ -1,11 +1,13 @@
 package rotation
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -48,6 +50,11 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 	if s.r.kind == Takeover {
 		out = append(out, restoreNotes(s.standings)...)
 	}
+	weaker, err := s.weakerKeyNotes()
+	if err != nil {
+		return nil, err
+	}
+	out = append(out, weaker...)
 	if !v.relaxes(relaxWidth) {
 		p, err := ring.PlacementOf(s.ctx, s.q, s.r.cluster)
 		if err != nil {
@@ -60,6 +67,26 @@ func (s *viewLoader) planNotes(v View) ([]string, error) {
 		out = append(out, paceNote(s.standings, p, width))
 	}
 	return out, nil
+}
+
+// weakerKeyNotes warns if the ring leaves keys in an HSM or Vault for sealed ones.
+func (s *viewLoader) weakerKeyNotes() ([]string, error) {
+	if s.r.before == "" || s.r.before == s.r.after {
+		return nil, nil
+	}
+
+	before, err1 := authority.InState(s.ctx, s.q, s.r.before)
+	after, err2 := authority.InState(s.ctx, s.q, s.r.after)
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+
+	isHeld := func(i authority.Issuer) bool { return i.Holder() != "" }
+	if !slices.ContainsFunc(before.Issuers, isHeld) || slices.ContainsFunc(after.Issuers, isHeld) {
+		return nil, nil
+	}
+	return []string{fmt.Sprintf("%s has keys in an HSM or Vault, but the controllers hold those of %s, and of any peer CA made for it",
+		shortName(s.r.before), shortName(s.r.after))}, nil
 }
 
 // stillAsideNotes warns of members that have not finished the previous rotation.

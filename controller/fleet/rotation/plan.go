@@ -295,7 +295,7 @@ func (s *viewLoader) startBlockers(c clusterFacts, v View, gates Gates) ([]Reaso
 	}
 	if s.r.kind == Rekey && !anyLeaf(v, phases.Before) {
 		out = append(out, Reason{Code: "nothing-to-do", Message: "every leaf is of the newest issuer of this authority already",
-			Remedy: "make a new issuer or authority first: `csm ca create`"})
+			Remedy: "make a new issuer or authority first; `csm ca list` shows the present ones"})
 	}
 	ofPeers, err := s.peerBlockers(v)
 	return append(out, ofPeers...), err

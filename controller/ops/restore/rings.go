@@ -94,7 +94,7 @@ func (c *comparison) compareMembers(ctx context.Context, q state.Querier, status
 		}
 	}
 	c.add(health.Warning, "members of the ring that the backup does not know", strangers,
-		"CSM does not renew them until they join again: `csm cluster join-command`")
+		"CSM does not renew them until they join again: `csm cluster join-command NODE --ip ADDRESS --rejoin`")
 	return err
 }
 

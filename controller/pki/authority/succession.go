@@ -127,16 +127,27 @@ func (s *Authorities) CheckSystemKey(ctx context.Context, root *Issuer, actor st
 		return nil
 	}
 
-	signer, err := s.keys.Signer(ctx, root.Key)
-	if err == nil {
-		digest := sha512.Sum384([]byte("csm tests the key of the system CA"))
-		_, err = keyring.SignerFor(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText}).Sign(s.rand, digest[:], crypto.SHA384)
-	}
-	if err != nil {
+	if err := s.signTestText(ctx, root, actor); err != nil {
 		return fault.Wrap(err, fault.Unavailable, "system-key-out", "the key of the system CA does not sign").
 			Do("bring its HSM or Vault back; if the key is lost for good, see docs/runbooks/system-key-lost.md")
 	}
 	return nil
+}
+
+// CheckKey lets an issuer's classical key sign a fixed text.
+func (s *Authorities) CheckKey(ctx context.Context, i *Issuer) error {
+	return s.signTestText(ctx, i, systemActor)
+}
+
+func (s *Authorities) signTestText(ctx context.Context, i *Issuer, actor string) error {
+	signer, err := s.keys.Signer(ctx, i.Key)
+	if err != nil {
+		return err
+	}
+
+	digest := sha512.Sum384([]byte("csm tests the key of a CA"))
+	_, err = keyring.SignerFor(signer, keyring.Purpose{Actor: actor, Object: keyring.TestText}).Sign(s.rand, digest[:], crypto.SHA384)
+	return err
 }
 
 // crossSign certifies the name and key of one root with another. The result is valid only while both roots are.

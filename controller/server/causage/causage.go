@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
@@ -39,7 +40,8 @@ type Finder struct {
 	Env    feature.Env
 	Config settings.Config
 
-	slow sync.Map // authority's name -> answer
+	slow     sync.Map // authority's name -> answer
+	keyTests atomic.Pointer[keyTests]
 }
 
 type answer struct {

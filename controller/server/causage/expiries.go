@@ -10,15 +10,17 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // selectOwn selects the CAs in the JSON array ?2, and the cluster's bundles and gateways. A gateway has the newest certificate
 // for its host.
-const selectOwn = `SELECT kind, name, '', not_after FROM issuers WHERE name IN (SELECT value FROM json_each(?2))
-	UNION ALL SELECT 'bundle', b.name, '', max(v.not_after_ms) FROM bundles b JOIN bundle_versions v ON v.bundle = b.name
+const selectOwn = `SELECT kind, name, '', not_after, iif(kind = 'peer', certificate, NULL) FROM issuers
+		WHERE name IN (SELECT value FROM json_each(?2))
+	UNION ALL SELECT 'bundle', b.name, '', max(v.not_after_ms), NULL FROM bundles b JOIN bundle_versions v ON v.bundle = b.name
 		WHERE b.cluster = ?1 AND v.state = 'active' GROUP BY b.name
-	UNION ALL SELECT 'gateway', g.name, g.host, max(c.not_after) FROM gateways g JOIN certificates c
+	UNION ALL SELECT 'gateway', g.name, g.host, max(c.not_after), NULL FROM gateways g JOIN certificates c
 		ON c.tenant = ?3 AND c.template = 'server' AND c.state = 'active' AND instr(c.subject || ',', 'CN=' || g.host || ',') = 1
 		WHERE g.cluster = ?1 GROUP BY g.name`
 
@@ -44,7 +46,11 @@ func (f *Finder) Expiries(ctx context.Context, cluster string) ([]fleet.ClusterE
 		names, _ := json.Marshal(cas) // strings always encode
 
 		own, err := state.Collect(ctx, q, func(r state.Scanner) (e fleet.ClusterExpiry, err error) {
-			return e, r.Scan(&e.Kind, &e.Name, &e.Subject, state.Millis(&e.NotAfter))
+			var der []byte
+			if err = r.Scan(&e.Kind, &e.Name, &e.Subject, state.Millis(&e.NotAfter), &der); len(der) > 0 {
+				e.PEM = string(certificate.EncodeDER(der))
+			}
+			return e, err
 		}, selectOwn, cluster, string(names), tenant)
 		if err != nil {
 			return nil, fmt.Errorf("read what expires in %s: %w", cluster, err)

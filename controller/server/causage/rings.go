@@ -16,7 +16,7 @@ import (
 
 var cannotRenew = health.Define(health.Kind{Type: "cannot-renew", Scope: health.Cluster, Severity: health.Error,
 	Check: health.CheckControllers,
-	Doc:   "The CA that must sign the next certificates of a cluster's nodes is lost, retired, revoked or expired."})
+	Doc:   "The CA that must sign the next certificates of a cluster's nodes is lost, retired, revoked or expired, or its key does not sign."})
 
 // A ring is a managed cluster with the CAs that sign for it.
 type ring struct {
@@ -98,6 +98,8 @@ func (f *Finder) Conditions(ctx context.Context) ([]health.Condition, error) {
 		rings, err := readRings(ctx, q, now, `1`)
 		for _, r := range rings {
 			if c, found := r.judge(now); found {
+				out = append(out, c)
+			} else if c, found := r.judgeKeys(f.lastKeyTests()); found {
 				out = append(out, c)
 			}
 		}

@@ -78,6 +78,9 @@ func TestBackupsExpiryAndTheHandOverKnowEachCA(t *testing.T) {
 	var got []string
 	for _, e := range h.OtherExpiries {
 		got = append(got, e.Kind)
+		if hasPEM := hasText(e.PEM, "BEGIN CERTIFICATE"); hasPEM != (e.Kind == "peer") {
+			t.Errorf("%s: got the PEM %q, want one only for the peer CA", e.Name, e.PEM)
+		}
 	}
 	slices.Sort(got)
 	if want := []string{"certificate", "gateway", "issuing", "peer", "root"}; !slices.Equal(got, want) {

@@ -290,7 +290,7 @@ func (r rotationView) hands() (out []ringview.Hand) {
 	default:
 		out = append(out, cli.Hand("stop", "rotation", "pause", r.Name, cli.ReasonFlag))
 	}
-	if slices.Contains([]string{"distribute", "reissue", "reissued"}, r.Phase) {
+	if r.Phase == "distribute" || !r.KeyLost && slices.Contains([]string{"reissue", "reissued"}, r.Phase) {
 		out = append(out, cli.Hand("back", "rotation", "rollback", r.Name, cli.ReasonFlag))
 	}
 	return out

@@ -919,6 +919,7 @@ type ClusterExpiry struct {
 	Kind     string    `json:"kind"` // certificate: of an application of the tenant, which the CQL ports accept (known values: root, intermediate, issuing, peer, bundle, gateway, certificate)
 	Name     string    `json:"name"`
 	NotAfter time.Time `json:"notAfter"`
+	PEM      string    `json:"pem,omitzero"`     // the certificate of a peer CA, which is the anchor of the internode ports
 	Subject  string    `json:"subject,omitzero"` // of a certificate, or the host of a gateway
 }
 
