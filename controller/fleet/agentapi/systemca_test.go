@@ -40,7 +40,7 @@ func (w *world) succeed() *successor {
 	s := &successor{world: w, Rotations: systemca.New(w.log.Store, w.log, w.log.Clock, w.cas)}
 	p, err := s.Plan(w.t.Context(), systemca.NewRoot{})
 	w.must(err)
-	r, err := s.Start(w.t.Context(), p.Hash, "yearly", ann)
+	r, err := s.Start(w.t.Context(), systemca.NewRoot{}, p.Hash, "yearly", ann)
 	w.must(err)
 	s.name = r.Name
 	s.renewed()
@@ -125,9 +125,9 @@ func TestAnIdentityThatExpiredLongAgoComesBackInTheMiddleOfARotation(t *testing.
 	}
 
 	s = &successor{world: w, Rotations: s.Rotations}
-	p, err := s.Plan(t.Context())
+	p, err := s.Plan(t.Context(), systemca.NewRoot{})
 	w.must(err)
-	r, err := s.Start(t.Context(), p.Hash, "again", ann)
+	r, err := s.Start(t.Context(), systemca.NewRoot{}, p.Hash, "again", ann)
 	w.must(err)
 	s.name = r.Name
 	_, err = s.Control(t.Context(), s.name, "resume", "gone", ann, a.node)
