@@ -218,7 +218,7 @@ func networkOf(client string) (string, error) {
 func (r *run) advanceAndStore(a *state.Apply, change func(facts) error) (*clusterv1.MigrationReply, error) {
 	var f facts
 	var err error
-	if change == nil {
+	if change == nil || r.Spec.Goal == Restart {
 		f, err = r.readFactsToAdvance(a.Context(), a.Querier(), a.Now)
 	} else {
 		f, err = readFacts(a.Context(), a.Querier(), r.Spec, a.Now)

@@ -68,19 +68,27 @@ func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f f
 // readFactsToAdvance leaves out the clients if advance cannot reach a gate that needs them. Each node has hundreds.
 func (r *run) readFactsToAdvance(ctx context.Context, q state.Querier, now time.Time) (facts, error) {
 	f, err := readFactsWithoutClients(ctx, q, r.Spec, now)
-	if err != nil {
-		return f, err
+	if err == nil && r.mayWeighClients(f) {
+		f.clients, err = ring.Clients(ctx, q, r.Spec.Cluster)
 	}
+	return f, err
+}
 
+// readFactsToShow is like readFactsToAdvance, but always has the plaintext clients.
+func (r *run) readFactsToShow(ctx context.Context, q state.Querier, now time.Time) (facts, error) {
+	f, err := r.readFactsToAdvance(ctx, q, now)
+	if err == nil && !r.mayWeighClients(f) {
+		f.clients, err = ring.PlaintextClients(ctx, q, r.Spec.Cluster)
+	}
+	return f, err
+}
+
+func (r *run) mayWeighClients(f facts) bool {
 	staysInPass := func(m *member) bool {
 		n := f.node(m.node)
 		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE
 	}
-	mayReachGate := r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass)
-	if mayReachGate && r.Spec.Goal != Restart {
-		f.clients, err = ring.Clients(ctx, q, r.Spec.Cluster)
-	}
-	return f, err
+	return r.Spec.Goal != Restart && (r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass))
 }
 
 func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {

@@ -109,7 +109,7 @@ func (m Migrations) readViews(ctx context.Context, selected func(string) bool, w
 			}
 			v := r.toMigration()
 			if r.Ended == 0 {
-				f, err := readFacts(ctx, q, r.Spec, m.Clock.Now())
+				f, err := r.readFactsToShow(ctx, q, m.Clock.Now())
 				if err != nil {
 					return nil, err
 				}

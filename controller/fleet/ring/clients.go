@@ -176,7 +176,11 @@ var clientRows = derived.List[[]clientRow]{Name: "clients", Read: readClientRows
 },
 	From: map[string]string{"clients_seen": "node"}}
 
-func readClientRows(ctx context.Context, q state.Querier, first, last string) (out [][]clientRow, err error) {
+func readClientRows(ctx context.Context, q state.Querier, first, last string) ([][]clientRow, error) {
+	return selectClientRows(ctx, q, first, last, `1`)
+}
+
+func selectClientRows(ctx context.Context, q state.Querier, first, last, condition string) (out [][]clientRow, err error) {
 	cluster := resource.Cluster(resource.Segment(first, "tenants"), resource.Segment(first, "clusters"))
 	_, err = state.Collect(ctx, q, func(r state.Scanner) (none struct{}, err error) {
 		var x clientRow
@@ -189,7 +193,7 @@ func readClientRows(ctx context.Context, q state.Querier, first, last string) (o
 		out[len(out)-1] = append(out[len(out)-1], x)
 		return none, err
 	}, `SELECT node, address, user, driver, driver_version, tls, protocol, connections, first_ms, last_ms, fresh_leaf FROM clients_seen
-		WHERE cluster = ? AND node BETWEEN ? AND ? ORDER BY node, address, user, driver, driver_version, tls, protocol`,
+		WHERE cluster = ? AND node BETWEEN ? AND ? AND `+condition+` ORDER BY node, address, user, driver, driver_version, tls, protocol`,
 		cluster, first, last)
 	return out, err
 }
@@ -216,6 +220,17 @@ func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients,
 	if err != nil {
 		return SeenClients{}, err
 	}
+	looks, err := clientLooks.Of(ctx, q, cluster)
+	return SeenClients{Clients: joinClients(nodes, looks), Looks: looks}, err
+}
+
+// PlaintextClients is like Clients, but leaves out those with TLS.
+func PlaintextClients(ctx context.Context, q state.Querier, cluster string) (SeenClients, error) {
+	nodes, err := selectClientRows(ctx, q, cluster+"/", cluster+"0", `tls = ''`) // '0' follows '/'
+	if err != nil {
+		return SeenClients{}, err
+	}
+
 	looks, err := clientLooks.Of(ctx, q, cluster)
 	return SeenClients{Clients: joinClients(nodes, looks), Looks: looks}, err
 }
