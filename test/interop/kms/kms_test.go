@@ -7,6 +7,7 @@ package kms_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -181,7 +182,7 @@ func TestAWSKMSSealsAController(t *testing.T) {
 	must(t, controllers.Eventually(ctx, time.Minute, func() error {
 		var status json.RawMessage
 		if err := p.API.Do(ctx, http.MethodGet, "/v1/system", nil, &status); err != nil || !bytes.Contains(status, []byte("failed to unwrap")) {
-			return fmt.Errorf("status: got %s, %w, want the seal's problem", status, err)
+			return errors.Join(err, fmt.Errorf("status: got %s, want the seal's problem", status))
 		}
 		return nil
 	}))
