@@ -355,6 +355,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 			acted = true
 			n.look(ctx, true)
 			n.sendFacts()
+			n.noteNext(s.Name)
 			n.publish()
 			continue
 		}

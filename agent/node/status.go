@@ -26,6 +26,15 @@ func (n *Node) note(store string, a decide.Action) {
 	}
 }
 
+// noteNext replaces a decision that was carried out, so that the status does not show it as pending.
+func (n *Node) noteNext(store string) {
+	for _, s := range n.storesNow() {
+		if s.Name == store {
+			n.note(store, decide.Next(n.view(s)))
+		}
+	}
+}
+
 func (n *Node) status() nodestatus.Status {
 	s := nodestatus.Status{Instance: n.o.Instance.StateName(), Config: n.o.Instance.Config, Version: cli.Version,
 		Mode: decide.ModeWord(n.mode()), Copied: n.folder.Copied(),

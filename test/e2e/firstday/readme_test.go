@@ -104,6 +104,10 @@ func TestThreeCommandsSecureAStockCassandra(t *testing.T) {
 // agentFindsNothingWrong runs the commands whose exit codes the scripts on a node rely on.
 func (m *machine) agentFindsNothingWrong() {
 	m.t.Helper()
+
+	// The agent reports a move to the controller before it writes its own status.
+	m.until("the agent's status", func() bool { return !strings.Contains(m.open("csm-agent status").exits(0), "  install") })
+
 	for _, command := range []string{"ensure", "ensure --fatal-only", "ensure --before-start", "status", "plan", "inspect", "probe"} {
 		m.open("csm-agent " + command).exits(0)
 	}
