@@ -357,7 +357,7 @@ func (n *Node) prove(ctx context.Context, s *cassandra.Store, a decide.Action) e
 	began := n.o.Clock.Now()
 	o, err := n.installer.Reprove(ctx, n.site(s))
 	if err == nil && o == nil {
-		err = fault.New(fault.Unavailable, "cassandra-down", "Cassandra stopped before its new certificate could be verified").
+		err = fault.New(fault.Unavailable, "cassandra-down", "Cassandra stopped before its new certificate could be proved").
 			Do("it is tried again when it is up")
 	}
 	out := install.Outcome{Result: agentv1.MoveOutcome_MOVE_OUTCOME_PROVEN, Claim: claim, Store: s.Name, Generation: f.Generation}

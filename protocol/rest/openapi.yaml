@@ -1784,6 +1784,19 @@ components:
         - createTime
         - updateTime
       type: object
+    ApplicationAccess:
+      additionalProperties: false
+      properties:
+        clusters:
+          description: those in which CSM owns the role with the application's name
+          items:
+            $ref: '#/components/schemas/ClusterAccess'
+          type:
+            - array
+            - "null"
+      required:
+        - clusters
+      type: object
     ApplicationBody:
       additionalProperties: false
       properties:
@@ -3070,6 +3083,9 @@ components:
           examples:
             - tenants/default/bundles/orders-prod-eu
           type: string
+        next:
+          description: what its owner must do because the cluster has a new CA, and by when
+          type: string
         owner:
           examples:
             - user:alice
@@ -4164,6 +4180,31 @@ components:
         - updateTime
         - revision
       type: object
+    ClusterAccess:
+      additionalProperties: false
+      properties:
+        cluster:
+          type: string
+        differs:
+          description: the ring does not have the role as declared
+          type: boolean
+        grants:
+          description: as declared
+          items:
+            $ref: '#/components/schemas/DataGrant'
+          type:
+            - array
+            - "null"
+        memberOf:
+          description: it also has the permissions of these roles
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - cluster
+      type: object
     ClusterChange:
       additionalProperties: false
       properties:
@@ -4257,6 +4298,16 @@ components:
             - 8778
           format: int64
           type: integer
+        reach:
+          description: who gets through, on the node where that is easiest
+          enum:
+            - anyone
+            - unknown
+            - metrics
+            - credentials
+            - nodes
+            - local
+          type: string
         remedy:
           description: what to change on the nodes; absent if the port needs no attention
           type: string
@@ -4361,7 +4412,7 @@ components:
       additionalProperties: false
       properties:
         authorities:
-          description: the CAs of the verified certificates; only if the request names the cluster
+          description: the CAs of the proved certificates; only if the request names the cluster
           items:
             type: string
           type:
@@ -4423,8 +4474,13 @@ components:
             - unknown
             - ok
           type: string
+        unpaged:
+          description: no working channel would tell a person of a lost protection; only if the request names the cluster
+          type: boolean
+        verdict:
+          $ref: '#/components/schemas/ClusterVerdict'
         verified:
-          description: running nodes whose certificates from CSM were all verified by a handshake
+          description: running nodes whose certificates from CSM were all proved by a handshake
           format: int64
           type: integer
         work:
@@ -4440,6 +4496,49 @@ components:
         - running
         - verified
         - problems
+      type: object
+    ClusterVerdict:
+      additionalProperties: false
+      properties:
+        cause:
+          $ref: '#/components/schemas/DoctorFinding'
+          description: the finding whose remedy comes first; only if the request names the cluster
+        state:
+          description: the first that applies
+          enum:
+            - released
+            - empty
+            - stopped
+            - reopened
+            - open
+            - critical
+            - at-risk
+            - frozen
+            - attention
+            - unknown
+            - secured
+            - sound
+          type: string
+        text:
+          examples:
+            - 'prod is not safe: anyone who can reach it can read and change all its data.'
+          type: string
+        title:
+          examples:
+            - Open to anyone
+          type: string
+        tone:
+          enum:
+            - bad
+            - warn
+            - idle
+            - ok
+          type: string
+      required:
+        - state
+        - title
+        - text
+        - tone
       type: object
     ClusterWork:
       additionalProperties: false
@@ -6020,7 +6119,7 @@ components:
           description: it does not make the system degraded
           type: boolean
         causedBy:
-          description: type of its root cause, on the same node or on the cluster's nodes
+          description: type of its root cause, on the same node, on the cluster or on its nodes
           examples:
             - held
           type: string
@@ -6037,6 +6136,9 @@ components:
         command:
           $ref: '#/components/schemas/RemedyCommand'
           description: the command of next, if it has one
+        headline:
+          description: the start of a long message, without its list of keys or raw error
+          type: string
         message:
           examples:
             - the certificate of store node expires in 6d
@@ -8700,6 +8802,19 @@ components:
         - items
         - more
       type: object
+    Keyspaces:
+      additionalProperties: false
+      properties:
+        names:
+          description: without Cassandra's own
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - names
+      type: object
     Ledger:
       additionalProperties: false
       properties:
@@ -9568,6 +9683,8 @@ components:
           type: string
         goal:
           type: string
+        impact:
+          $ref: '#/components/schemas/PlanImpact'
         outages:
           description: which clients are not served while a node restarts; secure.warnings has them too
           items:
@@ -13240,6 +13357,8 @@ components:
           type: integer
         gradual:
           type: boolean
+        impact:
+          $ref: '#/components/schemas/PlanImpact'
         kind:
           enum:
             - renew
@@ -13341,6 +13460,37 @@ components:
       required:
         - name
         - detail
+      type: object
+    PlanImpact:
+      additionalProperties: false
+      properties:
+        affectsClients:
+          description: some clients must change, or may lose access
+          type: boolean
+        clients:
+          examples:
+            - 2 must change
+          type: string
+        disrupts:
+          description: some queries can fail
+          type: boolean
+        outage:
+          examples:
+            - none
+          type: string
+        restarts:
+          examples:
+            - 9, one node at a time
+          type: string
+        time:
+          examples:
+            - about 18m
+          type: string
+      required:
+        - restarts
+        - time
+        - outage
+        - clients
       type: object
     PlanMember:
       additionalProperties: false
@@ -16851,6 +17001,8 @@ components:
           type:
             - array
             - "null"
+        impact:
+          $ref: '#/components/schemas/PlanImpact'
         kind:
           enum:
             - root
@@ -17872,6 +18024,13 @@ components:
           type:
             - array
             - "null"
+        notes:
+          description: side effects that need no decision
+          items:
+            type: string
+          type:
+            - array
+            - "null"
         quiet:
           description: how long clients are watched before each step that could cut them off
           examples:
@@ -17898,6 +18057,7 @@ components:
             - array
             - "null"
         warnings:
+          description: the outages, and what a person should decide before the start
           items:
             type: string
           type:
@@ -29250,6 +29410,41 @@ paths:
       tags:
         - applications
       x-csm-permission: application:get
+  /v1/tenants/{tenant}/applications/{application}/access:
+    get:
+      operationId: getApplicationAccess
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/application'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ApplicationAccess'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the grants of an application's database roles
+      tags:
+        - database roles
+      x-csm-permission: application:get
   /v1/tenants/{tenant}/applications/{application}/holders:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'
@@ -34094,6 +34289,41 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:get
+  /v1/tenants/{tenant}/clusters/{cluster}/database/keyspaces:
+    get:
+      operationId: getKeyspaces
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Keyspaces'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Read from a ring the keyspaces that roles can be granted
+      tags:
+        - database roles
+      x-csm-permission: database:get
   /v1/tenants/{tenant}/clusters/{cluster}/database:apply:
     post:
       operationId: applyDatabase
@@ -36231,7 +36461,7 @@ paths:
       security:
         - bearer: []
         - administrator: []
-      summary: List how neighbours verified the node's ports, newest change first; pageSize counts changes
+      summary: List how neighbours proved the node's ports, newest change first; pageSize counts changes
       tags:
         - nodes
       x-csm-permission: node:get

@@ -20,7 +20,7 @@ var (
 	// pasted matches a flag, a comment, a relative path or an encoded key. Their line is probably meant for a shell or a file.
 	pasted = regexp.MustCompile(`^--?[a-zA-Z]|^#$|^\./|^[A-Za-z0-9+/=]{66,}$`)
 	// lineLabel matches a line's indentation and its label, such as "  do:  ", or the time and phase of a timeline.
-	lineLabel = regexp.MustCompile(`^ *(?:[a-z]{1,8}(?:: +|  +)|critical |\d{4}-\S+ \S+ \S+  \S+ +)?`)
+	lineLabel = regexp.MustCompile(`^ *(?:[a-z]{1,8}: +|[a-z-]{1,12}  +|- |critical |\d{4}-\S+ \S+ \S+  \S+ +)?`)
 )
 
 // terminalWidth returns the number of columns of w. It is 0 for a pipe, a file, and a terminal that reports no size.

@@ -76,6 +76,9 @@ func (s *Service) checkLogin(ctx context.Context, cluster string, l Login) (role
 	if err != nil {
 		return want, nil, err
 	}
+	if err := checkParents(cluster, actual, want.MemberOf); err != nil {
+		return want, nil, err
+	}
 	if !actual.Version5 && l.Password != "" {
 		want.Identities = nil
 	}

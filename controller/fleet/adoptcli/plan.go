@@ -32,6 +32,7 @@ type plan struct {
 	Hash     string   `json:"hash"`
 
 	change cli.Change
+	impact api.PlanImpact
 }
 
 type step struct {
@@ -40,11 +41,24 @@ type step struct {
 	ByOperator bool `json:"byOperator,omitempty"`
 }
 
+func impactOf(r ring) api.PlanImpact {
+	out := api.PlanImpact{Restarts: "none", Time: "one node at a time, until each is proved", Outage: "none", Clients: "no known client must change"}
+	if !r.takeover() {
+		return out
+	}
+
+	out.Clients = "each one that verifies the nodes must first trust the CA " + resource.Last(r.Cluster.Authority)
+	if n := len(restarts(r)); n > 0 {
+		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "none, if all data has a second replica"
+	}
+	return out
+}
+
 func makePlan(r ring) plan {
 	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, Nodes: len(r.Nodes), Takeover: r.takeover(),
 		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: r.qualify(risks(r)), Blockers: r.qualify(blockers(r)), Steps: []step{},
 		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
-	p.Hash = p.change.Hash()
+	p.Hash, p.impact = p.change.Hash(), impactOf(r)
 	add := func(byOperator bool, format string, args ...any) {
 		p.Steps = append(p.Steps, step{fmt.Sprintf(format, args...), byOperator})
 	}
@@ -136,6 +150,9 @@ func (p plan) text(csm func(words string) string) string {
 		return b.String()
 	}
 	line("Plan for %s (nodes: %d)", id, p.Nodes)
+	b.WriteString(cli.ImpactLines(&p.impact))
+	writeReasons(line, "risk", p.Risks)
+
 	for i, s := range p.Steps {
 		who := "CSM:"
 		if s.ByOperator {
@@ -148,7 +165,6 @@ func (p plan) text(csm func(words string) string) string {
 			}
 		}
 	}
-	writeReasons(line, "risk", p.Risks)
 	if p.Takeover {
 		line("")
 		line("Before you go on: a client that verifies the nodes must also trust the CA %s, or its next connection fails.", ca)

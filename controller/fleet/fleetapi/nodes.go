@@ -225,7 +225,7 @@ func (s *api) moves() {
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "listProofs", Method: http.MethodGet,
 		Path: "/v1/tenants/{tenant}/clusters/{cluster}/nodes/{node}/proofs", Tags: []string{"nodes"},
-		Summary: "List how neighbours verified the node's ports, newest change first; pageSize counts changes"}, "node:get",
+		Summary: "List how neighbours proved the node's ports, newest change first; pageSize counts changes"}, "node:get",
 		func(ctx context.Context, in *struct {
 			NodePath
 			rest.List

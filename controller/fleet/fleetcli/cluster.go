@@ -46,22 +46,22 @@ func clusterList(a *cli.App) *cobra.Command {
 	})
 }
 
-// clustersWithStatus shows people each cluster's status in place of "active", which would pass for healthy.
+// clustersWithStatus shows people each cluster's verdict in place of "active", which would pass for healthy.
 func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
 	if !ui.Terminal(s.Out) || s.Format() != "table" {
 		return clustersView(s, clusters)
 	}
 
-	status := map[string]string{}
+	titles, styles := map[string]string{}, map[string]ui.Style{}
 	for _, summary := range ReadSummaries(s.Cmd.Context(), s, s.NameIn("clusters", "-")) {
-		status[summary.Cluster] = summary.Status
+		titles[summary.Cluster], styles[verdictOf(summary).Title] = verdictOf(summary).Title, verdictStyle(summary)
 	}
 	for i, c := range clusters {
-		clusters[i].State = cli.Pick(status[c.Name], c.State)
+		clusters[i].State = cli.Pick(titles[c.Name], c.State)
 	}
 
 	view := clustersView(s, clusters)
-	view.Table.Columns[1].Style = statusStyle
+	view.Table.Columns[1].Style = func(title string) ui.Style { return styles[title] }
 	return view
 }
 

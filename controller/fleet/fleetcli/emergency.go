@@ -30,7 +30,7 @@ func Reissue(a *cli.App) *cobra.Command {
 	var each time.Duration
 	c := &cobra.Command{Use: "reissue", Short: "In an emergency, renew the certificates of all nodes now, one node at a time",
 		Args: cobra.NoArgs,
-		Long: "Each node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. Then the next node starts, without a pause.\n" +
+		Long: "Each node creates a new key, gets a certificate, installs and reloads it, and a neighbour proves it. Then the next node starts, without a pause.\n" +
 			"Nodes whose certificate expires first go first. Verification, freezes, HOLD files and rollback work as always. A node that is blocked is left out, and\n" +
 			"stops no other. The command stops at the first install that fails; the other nodes keep their certificates. If you run it again, that node\n" +
 			"goes last. It restarts no node.\n" +

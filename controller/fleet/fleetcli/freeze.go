@@ -36,7 +36,7 @@ func FreezeCommand(a *cli.App, noun, verb string) *cobra.Command {
 	var until string
 	if verb == "freeze" {
 		c.Long = "No agent below starts a change until the freeze is lifted. A change that is in progress finishes, or is rolled back, within 30 s. Agents still report,\n" +
-			"verify each other and renew their own identity. `csm status` lists what will expire during the freeze."
+			"prove each other and renew their own identity. `csm status` lists what will expire during the freeze."
 		c.Flags().StringVar(&until, "until", "", "end of the freeze: a time span like 4h, or a time like 2026-01-31T18:00:00Z")
 	}
 	return a.Run(c, func(s *cli.Session, args []string) error {

@@ -77,11 +77,11 @@ func nodeList(a *cli.App) *cobra.Command {
 func nodeGet(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "get NODE", Short: "Show a node: agent, Cassandra, keystores and problems",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Long: "With --wait-ready the command first waits until the node's Cassandra runs, and CSM has verified the stores that it wrote.\n" +
+		Long: "With --wait-ready the command first waits until the node's Cassandra runs, and CSM has proved the stores that it wrote.\n" +
 			"Exit code 9 when --timeout ends first.",
 		Example: "  csm node get prod-eu/n7\n  csm node get prod-eu/n8 --wait-ready\n  csm node get n7 -c prod-eu -o json"}
 	// Released programs ignore --wait here, and scripts pass it to every command.
-	wait := c.Flags().Bool("wait-ready", false, "wait until Cassandra runs and its certificate is verified")
+	wait := c.Flags().Bool("wait-ready", false, "wait until Cassandra runs and its certificate is proved")
 	return a.OnNode(c, func(s *cli.Session, name string) error {
 		n, raw, err := cli.Get(s, op.GetNode(name))
 		if err != nil {
@@ -111,7 +111,7 @@ func awaitedOfNode(n api.Node) string {
 
 	for _, store := range n.Stores {
 		if store.State == "moving" || store.State == "installed-unproven" {
-			return "a handshake that verifies the certificate of " + cli.Short(n.Name)
+			return "a handshake that proves the certificate of " + cli.Short(n.Name)
 		}
 	}
 	return ""
@@ -153,7 +153,7 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	}
 	fmt.Fprintln(s.Out)
 	t := &ui.Table{Columns: []ui.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle},
-		{Name: "LEAF"}, {Name: "PROVEN"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
+		{Name: "LEAF"}, {Name: "PROVED"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
 		{Name: "GENERATION"}, {Name: "KEYSTORE"}, {Name: "TRUSTSTORE", Wide: true}, {Name: "DETAIL", Wide: true}}}
 	for _, st := range n.Stores {
 		gen := fmt.Sprint(st.Installed)
@@ -205,7 +205,7 @@ func changeState(s *cli.Session, name string, r op.Request[api.Node]) error {
 
 func nodeMoves(a *cli.App) *cobra.Command {
 	var limit int
-	c := &cobra.Command{Use: "moves NODE", Short: "List the certificate changes of a node, and how neighbours verified them",
+	c := &cobra.Command{Use: "moves NODE", Short: "List the certificate changes of a node, and how neighbours proved them",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.NodeNames),
 		Example: "  csm node moves prod-eu/n7\n  csm node moves prod-eu/n7 -o json | jq '.items[0].proofs'"}
 	c.Flags().IntVar(&limit, "limit", 20, "maximum number of results; 0 for all")
@@ -245,8 +245,8 @@ func nodeRenew(a *cli.App) *cobra.Command {
 	var store string
 	c := &cobra.Command{Use: "renew NODE", Short: "Renew the certificates of a node", Args: cobra.ExactArgs(1),
 		ValidArgsFunction: a.CompleteWith(a.NodeNames),
-		Long: "The node creates a new key, gets a certificate, installs and reloads it, and a neighbour verifies it. With --wait the command shows progress:\n" +
-			"exit code 0 when the certificate is verified, 1 when it was rolled back or failed, 3 when the node refused it, 9 when --timeout ended first\n" +
+		Long: "The node creates a new key, gets a certificate, installs and reloads it, and a neighbour proves it. With --wait the command shows progress:\n" +
+			"exit code 0 when the certificate is proved, 1 when it was rolled back or failed, 3 when the node refused it, 9 when --timeout ended first\n" +
 			"or an operator must act.",
 		Example: "  csm node renew prod-eu/n7 --wait --timeout 5m\n  csm node renew prod-eu/n7 --store client --reason 'key rotation'"}
 	c.Flags().StringVar(&store, "store", "", "only this keystore (default all)")

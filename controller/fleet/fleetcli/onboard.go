@@ -21,7 +21,7 @@ import (
 func clusterOnboard(a *cli.App) *cobra.Command {
 	c := &cobra.Command{Use: "onboard NAME", Short: "Add the cluster's CA to the truststores of nodes that use another CA",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.ClusterNames),
-		Long: "One node at a time, each agent in mode manage adds the CA to its truststore, reloads Cassandra, and a neighbour verifies that both nodes still connect.\n" +
+		Long: "One node at a time, each agent in mode manage adds the CA to its truststore, reloads Cassandra, and a neighbour proves that both nodes still connect.\n" +
 			"Existing certificates and trust anchors stay. To replace the certificates too, start a rotation afterwards.",
 		Example: "  csm cluster onboard prod-eu --reason 'change 4711' --dry-run\n  csm cluster onboard prod-eu --reason 'change 4711' --plan HASH"}
 	return a.OnCluster(c, func(s *cli.Session, name string) error {

@@ -41,35 +41,49 @@ func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.Cl
 
 // SummaryTable has one line for each cluster.
 func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "STATUS", Style: statusStyle}, {Name: "RUNNING", Right: true},
-		{Name: "PROBLEMS", Right: true}, {Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
+	styles := map[string]ui.Style{}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }},
+		{Name: "STATUS", Style: statusStyle, Wide: true}, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
+		{Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
+
 	for _, c := range all {
-		t.Add(resource.Last(c.Cluster), c.Status, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems), s.Ago(c.NextExpiry),
-			describeWork(s, c.Work))
+		styles[verdictOf(c).Title] = verdictStyle(c)
+		t.Add(resource.Last(c.Cluster), verdictOf(c).Title, c.Status, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems),
+			s.Ago(c.NextExpiry), describeWork(s, c.Work))
 	}
 	return t
 }
 
-// SafetyWarnings has one line for each cluster that is at risk or not safe.
-func SafetyWarnings(all []api.ClusterSummary) (text string) {
+// verdictOf falls back to the status, which is all that a controller of an earlier release sends.
+func verdictOf(c api.ClusterSummary) api.ClusterVerdict {
+	return *cmp.Or(c.Verdict, &api.ClusterVerdict{Title: c.Status})
+}
+
+func verdictStyle(c api.ClusterSummary) ui.Style {
+	return map[string]ui.Style{"ok": ui.Good, "warn": ui.Warn, "bad": ui.Bad}[verdictOf(c).Tone]
+}
+
+// VerdictLines has one sentence for each cluster that needs attention.
+func VerdictLines(all []api.ClusterSummary) (text string) {
 	for _, c := range all {
-		if c.Safety != nil && len(c.Safety.Failed) > 0 {
+		if verdictOf(c).Tone == "bad" || verdictOf(c).Tone == "warn" {
+			text += ui.OneLine(verdictOf(c).Text) + "\n"
+		}
+		if hidesWeakness(c) {
 			text += ui.OneLine(c.Safety.Text) + "\n"
 		}
 	}
 	return text
 }
 
-func describeSafety(v *api.SafetyVerdict) string {
-	if len(v.Unknown) == 0 || len(v.Failed) > 0 {
-		return v.Text
-	}
-	return v.Text + " Unknown: " + strings.Join(v.Unknown, ", ")
+// hidesWeakness reports whether the verdict is about something more urgent than a known weakness.
+func hidesWeakness(c api.ClusterSummary) bool {
+	return c.Safety != nil && len(c.Safety.Failed) > 0 && c.Safety.Text != verdictOf(c).Text
 }
 
-// describeVerified names the CAs that the nodes serve. The cluster's own is that of their next certificates.
-func describeVerified(sum api.ClusterSummary) string {
-	text := fmt.Sprintf("verified on %d of %d nodes", sum.Verified, sum.Nodes)
+// describeProved names the CAs that the nodes serve. The cluster's own is that of their next certificates.
+func describeProved(sum api.ClusterSummary) string {
+	text := fmt.Sprintf("proved on %d of %d nodes", sum.Verified, sum.Nodes)
 
 	var ids []string
 	for _, name := range sum.Authorities {
@@ -116,10 +130,13 @@ func showCluster(s *cli.Session, name string) error {
 
 func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.Pairs) {
 	p.Add("cluster", "%s", resource.Last(c.Name))
-	p.Add("status", "%s", sum.Status)
-	if sum.Safety != nil {
-		p.Add("safety", "%s", describeSafety(sum.Safety))
+	if sum.Verdict != nil {
+		p.Add("verdict", "%s\n%s", sum.Verdict.Title, ui.OneLine(sum.Verdict.Text))
 	}
+	if hidesWeakness(sum) {
+		p.Add("safety", "%s", sum.Safety.Text)
+	}
+	p.Add("status", "%s", sum.Status)
 	if c.Frozen != nil {
 		p.Add("frozen", "%s", s.FreezeText(*c.Frozen))
 	}
@@ -130,7 +147,7 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 	}
 	p.Add("nodes", "%s", nodes)
 
-	p.Add("certificates", "%s", describeVerified(sum))
+	p.Add("certificates", "%s", describeProved(sum))
 	if !sum.NextExpiry.IsZero() {
 		p.Add("next expiry", "%s on %s", s.At(sum.NextExpiry), resource.Last(sum.NextExpiryNode))
 	}
@@ -138,6 +155,9 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 		p.Add(x.Title, "%s", describeProtection(s, x, sum.Nodes))
 	}
 
+	if sum.Unpaged && sum.Nodes > 0 {
+		p.Add("alerts", "no channel would page anyone; see `csm notify create --help`")
+	}
 	p.Add("in progress", "%s", cmp.Or(describeWork(s, sum.Work), cli.NodesCell(c.Moving), "nothing"))
 	p.Add("problems", "%d", sum.Problems)
 	return p
@@ -146,17 +166,17 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 func describeProtection(s *cli.Session, p api.Protection, nodes int) string {
 	switch {
 	case !p.TestTime.IsZero():
-		return "required, tested " + s.Ago(p.TestTime)
+		return "on, tested " + s.Ago(p.TestTime)
 	case p.State == "on":
-		return "required by the settings, not tested"
+		return "on, not tested"
 	case p.Required && p.State != "unknown":
-		return fmt.Sprintf("LOST: in force on %d of %d nodes", p.Nodes, nodes)
+		return fmt.Sprintf("LOST: on for %d of %d nodes", p.Nodes, nodes)
 	case p.State == "off":
-		return "not required"
+		return "off"
 	case p.State == "partly":
-		return fmt.Sprintf("required on only %d of %d nodes", p.Nodes, nodes)
+		return fmt.Sprintf("on for only %d of %d nodes", p.Nodes, nodes)
 	case p.Nodes > 0:
-		return fmt.Sprintf("required on %d of %d nodes, unknown on the others", p.Nodes, nodes)
+		return fmt.Sprintf("on for %d of %d nodes, unknown for the others", p.Nodes, nodes)
 	}
 	return "unknown"
 }

@@ -173,12 +173,8 @@ func (r *run) doorWarnings(c protection.Cluster) (out []string) {
 				users = "CSM has seen " + strings.Join(clients, ", ")
 			}
 			out = append(out, "JMX becomes local, which cuts off remote tools such as Reaper ("+users+"); "+
-				"tools on a node must use 127.0.0.1; --skip jmx leaves it open")
+				"tools on a node must use 127.0.0.1; `--skip jmx` leaves it open")
 		}
-	}
-
-	if slices.Contains(r.newDoors(), tlschange.NodesOnly) || r.Secure.runs(StageEncryption) {
-		out = append(out, "sstableloader and Medusa's restore with it need new settings (docs/guides/doors.md#load-sstables)")
 	}
 	return out
 }

@@ -131,7 +131,7 @@ func keyConflicts(nodes []reportedNode) (out []Reason) {
 	for _, n := range nodes {
 		if other >= 0 && n.Internode.GetRsaOnly() && n.Internode.Mode != "all" {
 			out = append(out, Reason{Code: "peer-needs-rsa", Node: n.name,
-				Message: fmt.Sprintf("pass 2 would cut off %s: its cipher_suites need peers with RSA keys, "+
+				Message: fmt.Sprintf("encrypting the links would cut off %s: its cipher_suites need peers with RSA keys, "+
 					"and %s gets an elliptic-curve key",
 					resource.Last(n.name), resource.Last(nodes[other].name)),
 				Remedy: "use the same cipher_suites in server_encryption_options on all nodes, or remove the option"})

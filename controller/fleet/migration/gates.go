@@ -153,7 +153,7 @@ func (r *run) clientsAtRisk(f facts, c clientImpact, next int) (out []Reason) {
 			out = append(out, clientReason(x, code, "connects "+how, remedy))
 		}
 	}
-	return append(out, r.watchClients(f, c.tls != "", r.Spec.Quiet, fmt.Sprint("pass ", r.passTo(next)))...)
+	return append(out, r.watchClients(f, c.tls != "", r.Spec.Quiet, fmt.Sprint("pass ", r.position(r.passTo(next))))...)
 }
 
 func clientReason(x ring.Client, code, does, remedy string) Reason {

@@ -29,6 +29,8 @@ type MigrationPlan struct {
 	Outages  []string      `json:"outages,omitempty" doc:"which clients are not served while a node restarts; secure.warnings has them too"`
 	Hash     string        `json:"planHash"`
 	Secure   *SecurePlan   `json:"secure,omitempty" doc:"only for the goal secure"`
+
+	Impact *rollout.PlanImpact `json:"impact,omitempty"`
 }
 
 // PlannedPass is one rolling restart.
@@ -83,6 +85,7 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 		later, err := laterBlockers(ctx, q, s)
 		p.Blockers = append(p.Blockers, later...)
 		p.nameCluster()
+		p.Impact = r.impact(p)
 		return p, err
 	})
 }

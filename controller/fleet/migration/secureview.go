@@ -20,11 +20,15 @@ type SecurePlan struct {
 	Stages    []SecureStage    `json:"stages"`
 	Restarts  int              `json:"restarts" doc:"of single nodes, in all passes"`
 	Quiet     string           `json:"quiet" example:"24h0m0s" doc:"how long clients are watched before each step that could cut them off"`
-	Warnings  []string         `json:"warnings"`
+	Warnings  []string         `json:"warnings" doc:"the outages, and what a person should decide before the start"`
+	Notes     []string         `json:"notes,omitempty" doc:"side effects that need no decision"`
 	Clients   []SecureClient   `json:"clients" doc:"seen in the last 30 days"`
 	SecuredBy string           `json:"securedBy,omitempty" doc:"the migration that has already done all these stages"`
 	Roles     []string         `json:"roles,omitempty" doc:"the roles that the ring has, if CSM can read them"`
 	HostNames []AddedHostNames `json:"hostNames,omitempty" doc:"add these to the names of the nodes before the start"`
+
+	// isIncomplete means that a node cannot list its clients.
+	isIncomplete bool
 }
 
 // SecureStage is one result of securing a ring.
@@ -112,14 +116,8 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 		p.Blockers = append(p.Blockers, checkingReason)
 	}
 	v := &SecurePlan{Stages: r.describeStages(), Quiet: r.Spec.Quiet.String(), Clients: []SecureClient{}}
-	for _, pass := range p.Passes {
-		for _, n := range pass.Nodes {
-			if !n.NoRestart {
-				v.Restarts++
-			}
-		}
-	}
-	v.Warnings = append(append([]string{}, p.Outages...), r.warnings(f, v.Restarts)...)
+	v.Restarts, v.isIncomplete = p.countRestarts(), len(blindNodes(f, true)) > 0
+	v.Warnings = append(append([]string{}, p.Outages...), r.warnings(f)...)
 	cluster, err := protection.ReadCluster(ctx, q, r.Spec.Cluster, now)
 	if err != nil {
 		return nil, err
@@ -140,11 +138,9 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 		}
 	}
 
-	effects, err := r.readSideEffects(ctx, q, f)
-	if err != nil {
+	if err := r.addSideEffects(ctx, q, f, v); err != nil {
 		return nil, err
 	}
-	v.Warnings = append(v.Warnings, effects...)
 
 	if roles != nil {
 		v.Roles = roles.Names
@@ -189,14 +185,13 @@ func (r *run) needsOf(c ring.Client, impact clientImpact) []string {
 	return needs
 }
 
-func (r *run) warnings(f facts, restarts int) (out []string) {
+func (r *run) warnings(f facts) (out []string) {
 	warn := func(condition bool, format string, args ...any) {
 		if text := fmt.Sprintf(format, args...); condition && !slices.Contains(out, text) {
 			out = append(out, text)
 		}
 	}
 	s := r.Secure
-	warn(r.firstPass() == 0 && restarts > 0, "pass 0 does not wait for clients: any that rely on a weakened node lose their access")
 	warn(s.RetiresAgain, "the role cassandra is retired again at once: any client that uses it loses its access")
 	warn(!s.Alone && s.runs(StageLogins) && s.skips(StageReplication),
 		"unless system_auth is replicated in each data centre, each restart is an outage for some logins")
@@ -205,7 +200,7 @@ func (r *run) warnings(f facts, restarts int) (out []string) {
 		warn(s.runs(StageLogins) && !f.isInSmallDatacenter(m.node) && protection.LoginsNeedQuorum(m.Origin.AuthReads, n.Version),
 			"logins need two of three replicas, so two nodes down can be an outage even at ONE (docs/guides/secure.md#small-data-centres)")
 		warn(!s.Alone && s.runs(StageCertificates) && m.Origin.HasLogins() && !m.Origin.Client.AcceptsTLS(),
-			"CSM can replicate system_auth only after pass 1; with fewer than three replicas, logins fail during that pass")
+			"CSM can replicate system_auth only after the nodes accept TLS; with fewer than three replicas, logins fail during that pass")
 		warn(!m.Weakened && slices.ContainsFunc(n.Migration.GetProofs().GetProofs(), isLostAuditLog),
 			"nodetool has turned off or filtered the audit log of %s; run `nodetool enableauditlog` there", resource.Last(n.Node))
 		for _, o := range n.Migration.GetDoors().GetOverrides() {

@@ -8,37 +8,48 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
-func (r *run) readSideEffects(ctx context.Context, q state.Querier, f facts) ([]string, error) {
+// addSideEffects adds what the nodes' own settings cause to the warnings, and what any cluster has to the notes.
+func (r *run) addSideEffects(ctx context.Context, q state.Querier, f facts, v *SecurePlan) error {
 	nodes, err := state.Collect(ctx, q, scanReportedNode, `SELECT name, names, instance FROM nodes WHERE cluster = ? ORDER BY name`,
 		r.Spec.Cluster)
 	if err != nil {
-		return nil, fmt.Errorf("read the findings of the nodes: %w", err)
+		return fmt.Errorf("read the findings of the nodes: %w", err)
 	}
-	return r.Secure.sideEffects(slices.DeleteFunc(nodes, func(n reportedNode) bool { return f.node(n.name) == nil })), nil
+	nodes = slices.DeleteFunc(nodes, func(n reportedNode) bool { return f.node(n.name) == nil })
+
+	warnings, notes := r.Secure.sideEffects(nodes, len(v.Clients) > 0 || v.isIncomplete)
+	if slices.Contains(r.newDoors(), tlschange.NodesOnly) || r.Secure.runs(StageEncryption) {
+		notes = append(notes, "sstableloader and Medusa's restore with it need new settings (docs/guides/doors.md#load-sstables)")
+	}
+
+	v.Warnings, v.Notes = append(v.Warnings, warnings...), notes
+	return nil
 }
 
 // sideEffects names what clients lose when they stop being superusers, and how long a new audit log lasts.
-func (s *securing) sideEffects(nodes []reportedNode) (out []string) {
+func (s *securing) sideEffects(nodes []reportedNode, mayHaveClients bool) (warnings, notes []string) {
 	losesSuperuser := s.runs(StageLogins) || s.runs(StageRetire) && !s.RetiresAgain
-	if losesSuperuser {
-		out = append(out, "clients stop being superusers, so any guardrail begins to refuse their statements; see docs/guides/guardrails.md")
-		out = append(out, gatherFindings(nodes, "guardrails")...)
+	guardrails := gatherFindings(nodes, "guardrails")
+	if losesSuperuser && len(guardrails) > 0 {
+		warnings = append(guardrails, "clients stop being superusers, so these guardrails begin to refuse their statements; "+
+			"see docs/guides/guardrails.md")
 	}
-	if losesSuperuser || s.runs(StagePermissions) {
-		out = append(out, "applications need a grant to change functions or roles, and to read system tables that drivers do not read; "+
+	if mayHaveClients && (losesSuperuser || s.runs(StagePermissions)) {
+		notes = append(notes, "applications need a grant to change functions or roles, and to read system tables that drivers do not read; "+
 			"only superusers change triggers")
 	}
 
 	if s.runs(StageAudit) {
 		own := gatherFindings(nodes, "audit-retention")
-		if out = append(out, own...); len(own) == 0 {
-			out = append(out, "the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent writes and --out-dir exports; "+
-				"without it, 8 days")
+		if warnings = append(warnings, own...); len(own) == 0 {
+			notes = append(notes, "the audit log keeps about 204 days with roll_cycle: DAILY, which a current agent writes and "+
+				"`--out-dir` exports; without it, 8 days")
 		}
 	}
-	return out
+	return warnings, notes
 }
 
 // gatherFindings returns each different message of a code once, with its nodes.

@@ -34,6 +34,7 @@ type ClusterPort struct {
 	Port     int      `json:"port" example:"8778" doc:"0 if the option that would open it gives no number"`
 	Service  string   `json:"service,omitempty" example:"jolokia" doc:"absent if it is not known"`
 	Access   string   `json:"access" example:"open" doc:"what a client without a login gets: open, unknown, read-only, guarded, main or local"`
+	Reach    string   `json:"reach,omitempty" enum:"anyone,unknown,metrics,credentials,nodes,local" doc:"who gets through, on the node where that is easiest"`
 	File     string   `json:"file,omitempty" example:"cassandra-env.sh" doc:"the port is not open yet; this file opens it at the next start"`
 	Nodes    []string `json:"nodes"`
 	Message  string   `json:"message"`
@@ -201,7 +202,7 @@ func (c Cluster) portGroups() (groups []portGroup) {
 func (c Cluster) Ports() (out []ClusterPort) {
 	for _, g := range c.portGroups() {
 		p := ClusterPort{Port: int(g.number), Service: string(g.Service), Access: string(g.Access), File: g.file, Message: g.describe(),
-			Remedy: g.remedy(), Accepted: !g.IsSettled() && c.Declared.acceptance(g.port) != nil}
+			Reach: g.reach(), Remedy: g.remedy(), Accepted: !g.IsSettled() && c.Declared.acceptance(g.port) != nil}
 		for _, n := range g.nodes {
 			p.Nodes = append(p.Nodes, n.Name)
 		}

@@ -28,20 +28,53 @@ type Bundle struct {
 // exceptBundles is the exception that covers all bundles.
 const exceptBundles = "bundles"
 
-// breakingBundles returns the versions that the rotation would break, and counts the bundles that work. It is pure.
-func (r row) breakingBundles(all []bundle.Bundle, named map[string]bool) (out []Bundle, working int) {
+// breakingBundles returns the versions that the rotation would break, and counts the bundles that work.
+func (s *viewLoader) breakingBundles(all []bundle.Bundle, named map[string]bool) (out []Bundle, working int, _ error) {
 	for _, b := range all {
 		if b.Current().State.Works() {
 			working++
 		}
-		for _, v := range b.Versions {
-			if x, breaks := r.judgeBundle(b, v); breaks {
-				x.Named = named[x.Name] || named[exceptBundles]
-				out = append(out, x)
-			}
+
+		uses, err := bundle.ReadUses(s.ctx, s.q, b)
+		if err != nil {
+			return nil, 0, err
+		}
+		for _, x := range s.r.breakingVersions(b, uses) {
+			x.Named = named[x.Name] || named[exceptBundles]
+			out = append(out, x)
 		}
 	}
-	return out, working
+	return out, working, nil
+}
+
+// breakingVersions leaves out a version that the application has replaced by one that survives. It is pure.
+func (r row) breakingVersions(b bundle.Bundle, uses bundle.Uses) (out []Bundle) {
+	var survivors []bundle.Version
+	for _, v := range slices.Backward(b.Versions) {
+		x, breaks := r.judgeBundle(b, v)
+		if !breaks && v.State.Works() {
+			survivors = append(survivors, v)
+		}
+		if !breaks || uses.Replaced(v, survivors) {
+			continue
+		}
+
+		if uses != nil && !b.Temporary() { // before that, the rotation waits for a revocation
+			x.remedy = renewalRemedy(resource.Last(b.Name), v, survivors)
+		}
+		out = append(out, x)
+	}
+
+	slices.Reverse(out)
+	return out
+}
+
+func renewalRemedy(id string, old bundle.Version, survivors []bundle.Version) string {
+	if len(survivors) == 0 {
+		return fmt.Sprintf("its owner runs `csm bundle renew %s`, and restarts the application with the new file", id)
+	}
+	return fmt.Sprintf("it was renewed; wait until CSM sees only version %d in use, or run `csm bundle revoke %s --version %d`",
+		survivors[0].Number, id, old.Number)
 }
 
 // withoutBundles drops the seen clients that logged in with a bundle. The controller knows what a bundle trusts, and

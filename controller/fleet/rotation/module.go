@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -79,6 +80,7 @@ func (m machine) module() state.Module {
 			{Number: schemaWideRings, Opens: "wider waves in rotations of rings with more than 512 nodes"},
 			{Number: schemaOwnSessions, Opens: "rotations that do not wait for the controllers' own CQL sessions"},
 			{Number: schemaRestartChoice, Opens: "rotations that leave old connections to a rolling restart"},
+			{Number: bundle.SchemaReplaced, Opens: "rotations that go on once an application uses its renewed bundle"},
 		},
 		Commands: func(r *state.Registry) {
 			state.Handle(r, m.applyStart)

@@ -74,7 +74,7 @@ func (s *viewLoader) peerBlockers(v View) (out []Reason, _ error) {
 }
 
 func peerPhases(retire string) []string {
-	return []string{"distribute: CSM creates a peer CA, the agents add it to the internode truststores, and neighbours verify each port",
+	return []string{"distribute: CSM creates a peer CA, the agents add it to the internode truststores, and neighbours prove each port",
 		"reissue: the internode ports get certificates of that CA, rack by rack; CQL ports and clients do not change", retire}
 }
 

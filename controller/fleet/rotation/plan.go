@@ -252,7 +252,7 @@ func phasesOf(r row) []string {
 		return []string{"distribute: the root stays; every truststore is brought up to date",
 			"reissue: the nodes get certificates of the new issuer, rack by rack", "retire: by hand; no CA is removed"}
 	case Takeover:
-		return []string{"distribute: the agents add CSM's CA to every truststore, and verify each port",
+		return []string{"distribute: the agents add CSM's CA to every truststore, and prove each port",
 			"reissue: the nodes get certificates of that CA, rack by rack", "retire: by hand; the other CAs stay in the truststores"}
 	}
 	retire := "retire: by hand; nodes stop trusting the old CA, a canary first"
@@ -262,8 +262,8 @@ func phasesOf(r row) []string {
 	if r.kind == Peer {
 		return peerPhases(retire)
 	}
-	return []string{"distribute: the agents add the new CA to every truststore, and neighbours verify each port",
-		"reissue: the nodes get certificates of the new CA, rack by rack, and a neighbour verifies each", retire}
+	return []string{"distribute: the agents add the new CA to every truststore, and neighbours prove each port",
+		"reissue: the nodes get certificates of the new CA, rack by rack, and a neighbour proves each", retire}
 }
 
 // maxBundle is the most anchors of ours that a truststore may hold during a rotation.

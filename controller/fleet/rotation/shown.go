@@ -37,6 +37,7 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 			r.Shown.Code = wording.Released
 		case "nothing-to-do":
 			r.Shown.Code = wording.NothingToRotate
+			r.Remedy = "first create the authority to move to: `csm ca create NEW --region REGION`"
 		case "ring-known":
 			if len(v.Doubts) > 0 || r.Shown.Code != wording.AsStored {
 				r.Remedy = startPeers + "; remove a member that is lost with `nodetool removenode`"

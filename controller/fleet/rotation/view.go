@@ -104,7 +104,9 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 		return v, err
 	}
 	if s.r.kind != Peer {
-		v.Bundles, v.WorkingBundles = s.r.breakingBundles(bundles, named)
+		if v.Bundles, v.WorkingBundles, err = s.breakingBundles(bundles, named); err != nil {
+			return v, err
+		}
 	}
 	v.LinksAccepted, v.ByRestart = named[exceptLinks], named[ExceptClosing]
 	if v.MayChooseRestart, err = state.InForce(s.ctx, s.q, schemaRestartChoice); err != nil {

@@ -280,6 +280,10 @@ type Application struct {
 	Warnings    []string  `json:"warnings,omitzero"` // in the answer to a change: owners who cannot get certificates yet
 }
 
+type ApplicationAccess struct {
+	Clusters []ClusterAccess `json:"clusters"` // those in which CSM owns the role with the application's name
+}
+
 type ApplicationBody struct {
 	Authority   string   `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
 	Description string   `json:"description,omitzero"`
@@ -619,6 +623,7 @@ type Bundle struct {
 	LastUseTime time.Time       `json:"lastUseTime,omitzero"` // when a session of any version was last seen; short sessions can be missed
 	Login       string          `json:"login"`                // (known values: certificate, password, none)
 	Name        string          `json:"name"`
+	Next        string          `json:"next,omitzero"` // what its owner must do because the cluster has a new CA, and by when
 	Owner       string          `json:"owner"`
 	RenewTime   time.Time       `json:"renewTime,omitzero"`
 	RenewalDue  bool            `json:"renewalDue"` // renewTime has passed, or the cluster has a new CA
@@ -906,6 +911,13 @@ type Cluster struct {
 	UpdateTime    time.Time         `json:"updateTime"`
 }
 
+type ClusterAccess struct {
+	Cluster  string      `json:"cluster"`
+	Differs  bool        `json:"differs,omitzero"`  // the ring does not have the role as declared
+	Grants   []DataGrant `json:"grants,omitzero"`   // as declared
+	MemberOf []string    `json:"memberOf,omitzero"` // it also has the permissions of these roles
+}
+
 type ClusterChange struct {
 	CassandraName *string `json:"cassandraName,omitzero"` // cluster_name of cassandra.yaml
 	Region        *string `json:"region,omitzero"`        // prefer issuers of this region; empty for none
@@ -930,6 +942,7 @@ type ClusterPort struct {
 	Message  string   `json:"message"`
 	Nodes    []string `json:"nodes"`
 	Port     int      `json:"port"`             // 0 if the option that would open it gives no number
+	Reach    string   `json:"reach,omitzero"`   // who gets through, on the node where that is easiest (known values: anyone, unknown, metrics, credentials, nodes, local)
 	Remedy   string   `json:"remedy,omitzero"`  // what to change on the nodes; absent if the port needs no attention
 	Service  string   `json:"service,omitzero"` // absent if it is not known
 }
@@ -952,7 +965,7 @@ type ClusterProtections struct {
 }
 
 type ClusterSummary struct {
-	Authorities    []string        `json:"authorities,omitzero"` // the CAs of the verified certificates; only if the request names the cluster
+	Authorities    []string        `json:"authorities,omitzero"` // the CAs of the proved certificates; only if the request names the cluster
 	Cluster        string          `json:"cluster"`
 	Findings       []DoctorFinding `json:"findings,omitzero"`   // of the cluster and its CA; only if the request names the cluster
 	NextExpiry     time.Time       `json:"nextExpiry,omitzero"` // of the certificates in the nodes' stores
@@ -964,8 +977,18 @@ type ClusterSummary struct {
 	Running        int             `json:"running"`              // nodes whose Cassandra is known to run
 	Safety         *SafetyVerdict  `json:"safety,omitzero"`      // absent if the cluster has no nodes, or was released
 	Status         string          `json:"status"`               // the first that applies (known values: critical, released, frozen, warning, waiting, changing, empty, unknown, ok)
-	Verified       int             `json:"verified"`             // running nodes whose certificates from CSM were all verified by a handshake
+	Unpaged        bool            `json:"unpaged,omitzero"`     // no working channel would tell a person of a lost protection; only if the request names the cluster
+	Verdict        *ClusterVerdict `json:"verdict,omitzero"`
+	Verified       int             `json:"verified"` // running nodes whose certificates from CSM were all proved by a handshake
 	Work           []ClusterWork   `json:"work,omitzero"`
+}
+
+type ClusterVerdict struct {
+	Cause *DoctorFinding `json:"cause,omitzero"` // the finding whose remedy comes first; only if the request names the cluster
+	State string         `json:"state"`          // the first that applies (known values: released, empty, stopped, reopened, open, critical, at-risk, frozen, attention, unknown, secured, sound)
+	Text  string         `json:"text"`
+	Title string         `json:"title"`
+	Tone  string         `json:"tone"` // (known values: bad, warn, idle, ok)
 }
 
 type ClusterWork struct {
@@ -1379,10 +1402,11 @@ type Dismissal struct {
 
 type DoctorFinding struct {
 	Advice   bool           `json:"advice,omitzero"`   // it does not make the system degraded
-	CausedBy string         `json:"causedBy,omitzero"` // type of its root cause, on the same node or on the cluster's nodes
+	CausedBy string         `json:"causedBy,omitzero"` // type of its root cause, on the same node, on the cluster or on its nodes
 	Check    string         `json:"check"`             // the part of csm check that it belongs to
 	Code     string         `json:"code"`              // stable word for the kind of finding
 	Command  *RemedyCommand `json:"command,omitzero"`  // the command of next, if it has one
+	Headline string         `json:"headline,omitzero"` // the start of a long message, without its list of keys or raw error
 	Message  string         `json:"message"`
 	Next     string         `json:"next,omitzero"`     // what to do next
 	Resource string         `json:"resource,omitzero"` // full name
@@ -2126,6 +2150,10 @@ type KeyListBody struct {
 	More  bool       `json:"more"` // the token holds more keys than are listed
 }
 
+type Keyspaces struct {
+	Names []string `json:"names"` // without Cassandra's own
+}
+
 type Ledger struct {
 	Conditions  []Condition    `json:"conditions"`
 	Controllers []LedgerAccess `json:"controllers"`
@@ -2369,6 +2397,7 @@ type MigrationPlan struct {
 	Blockers []Reason      `json:"blockers,omitzero"` // the migration cannot start until these are corrected
 	Cluster  string        `json:"cluster"`
 	Goal     string        `json:"goal"`
+	Impact   *PlanImpact   `json:"impact,omitzero"`
 	Outages  []string      `json:"outages,omitzero"` // which clients are not served while a node restarts; secure.warnings has them too
 	Passes   []PlannedPass `json:"passes"`           // empty if the ring has reached the goal
 	PlanHash string        `json:"planHash"`
@@ -2748,30 +2777,31 @@ type PermissionUse struct {
 }
 
 type Plan struct {
-	Authority      string    `json:"authority,omitzero"`
-	BakeSeconds    float64   `json:"bakeSeconds"`
-	Blackouts      []string  `json:"blackouts,omitzero"`
-	Canary         int       `json:"canary"`
-	Cluster        string    `json:"cluster"`
-	EndTime        time.Time `json:"endTime"`
-	FailureBudget  int       `json:"failureBudget"`
-	Gradual        bool      `json:"gradual,omitzero"`
-	Kind           string    `json:"kind"` // (known values: renew, trust, leaf, shrink, back)
-	Left           []Left    `json:"left,omitzero"`
-	MaxUnavailable int       `json:"maxUnavailable"`
-	Nodes          []string  `json:"nodes,omitzero"`
-	Now            []Reason  `json:"now,omitzero"`
-	Owner          string    `json:"owner,omitzero"`
-	PeersOnly      bool      `json:"peersOnly,omitzero"`
-	PlanHash       string    `json:"planHash"`
-	Risks          []Risk    `json:"risks,omitzero"` // what the new certificates would break; the rollout fails on a node with a blocker
-	Seconds        float64   `json:"seconds"`
-	SetAside       []string  `json:"setAside,omitzero"`
-	StartTime      time.Time `json:"startTime,omitzero"`
-	Undo           bool      `json:"undo,omitzero"`
-	Waves          []Wave    `json:"waves"`
-	Width          int       `json:"width"`
-	Windows        []string  `json:"windows,omitzero"`
+	Authority      string      `json:"authority,omitzero"`
+	BakeSeconds    float64     `json:"bakeSeconds"`
+	Blackouts      []string    `json:"blackouts,omitzero"`
+	Canary         int         `json:"canary"`
+	Cluster        string      `json:"cluster"`
+	EndTime        time.Time   `json:"endTime"`
+	FailureBudget  int         `json:"failureBudget"`
+	Gradual        bool        `json:"gradual,omitzero"`
+	Impact         *PlanImpact `json:"impact,omitzero"`
+	Kind           string      `json:"kind"` // (known values: renew, trust, leaf, shrink, back)
+	Left           []Left      `json:"left,omitzero"`
+	MaxUnavailable int         `json:"maxUnavailable"`
+	Nodes          []string    `json:"nodes,omitzero"`
+	Now            []Reason    `json:"now,omitzero"`
+	Owner          string      `json:"owner,omitzero"`
+	PeersOnly      bool        `json:"peersOnly,omitzero"`
+	PlanHash       string      `json:"planHash"`
+	Risks          []Risk      `json:"risks,omitzero"` // what the new certificates would break; the rollout fails on a node with a blocker
+	Seconds        float64     `json:"seconds"`
+	SetAside       []string    `json:"setAside,omitzero"`
+	StartTime      time.Time   `json:"startTime,omitzero"`
+	Undo           bool        `json:"undo,omitzero"`
+	Waves          []Wave      `json:"waves"`
+	Width          int         `json:"width"`
+	Windows        []string    `json:"windows,omitzero"`
 }
 
 type PlanClient struct {
@@ -2779,6 +2809,15 @@ type PlanClient struct {
 	Name   string `json:"name"`           // as --except takes it; unseen and more stand for an unknown number of clients
 	Named  bool   `json:"named,omitzero"` // a person accepted that it may break
 	Seen   bool   `json:"seen,omitzero"`  // not registered: it was seen, or cannot be seen
+}
+
+type PlanImpact struct {
+	AffectsClients bool   `json:"affectsClients,omitzero"` // some clients must change, or may lose access
+	Clients        string `json:"clients"`
+	Disrupts       bool   `json:"disrupts,omitzero"` // some queries can fail
+	Outage         string `json:"outage"`
+	Restarts       string `json:"restarts"`
+	Time           string `json:"time"`
 }
 
 type PlanMember struct {
@@ -3720,6 +3759,7 @@ type RotationPlan struct {
 	Emergency       bool         `json:"emergency,omitzero"`
 	Hash            string       `json:"hash"`
 	Holds           []Reason     `json:"holds,omitzero"`
+	Impact          *PlanImpact  `json:"impact,omitzero"`
 	Kind            string       `json:"kind"` // (known values: root, rekey, takeover, algorithm, peer)
 	Members         []PlanMember `json:"members"`
 	Notes           []string     `json:"notes,omitzero"`
@@ -3954,12 +3994,13 @@ type SecureClient struct {
 type SecurePlan struct {
 	Clients   []SecureClient   `json:"clients"`            // seen in the last 30 days
 	HostNames []AddedHostNames `json:"hostNames,omitzero"` // add these to the names of the nodes before the start
+	Notes     []string         `json:"notes,omitzero"`     // side effects that need no decision
 	Quiet     string           `json:"quiet"`              // how long clients are watched before each step that could cut them off
 	Restarts  int              `json:"restarts"`           // of single nodes, in all passes
 	Roles     []string         `json:"roles,omitzero"`     // the roles that the ring has, if CSM can read them
 	SecuredBy string           `json:"securedBy,omitzero"` // the migration that has already done all these stages
 	Stages    []SecureStage    `json:"stages"`
-	Warnings  []string         `json:"warnings"`
+	Warnings  []string         `json:"warnings"` // the outages, and what a person should decide before the start
 }
 
 type SecureProgress struct {

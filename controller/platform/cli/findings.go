@@ -38,11 +38,14 @@ func CauseParagraphs(findings []api.DoctorFinding) (out []string) {
 	}
 
 	var order []key
-	causes := map[key]*cause{}
+	causes, byKind := map[key]*cause{}, map[key]*cause{}
 	for _, f := range findings {
 		k := keyOf(f)
 		if causes[k] == nil {
 			order, causes[k] = append(order, k), &cause{}
+		}
+		if kind := (key{owner: k.owner, kind: k.kind}); byKind[kind] == nil && k.causedBy == "" {
+			byKind[kind] = causes[k]
 		}
 		causes[k].findings = append(causes[k].findings, f)
 	}
@@ -52,8 +55,9 @@ func CauseParagraphs(findings []api.DoctorFinding) (out []string) {
 		c := causes[k]
 		cluster := resource.Cluster(resource.Segment(k.owner, "tenants"), resource.Segment(k.owner, "clusters"))
 
-		// A critical finding keeps its own paragraph, with its remedy.
-		if root := causes[key{owner: cluster, kind: k.causedBy}]; root != nil && root != c && c.findings[0].Severity != "critical" {
+		// A critical finding keeps its own paragraph, with its remedy. That of a lost protection cures all its consequences.
+		standsAlone := c.findings[0].Severity == "critical" && k.causedBy != "protection-lost"
+		if root := byKind[key{owner: cluster, kind: k.causedBy}]; root != nil && root != c && !standsAlone {
 			root.consequences = append(root.consequences, c)
 		} else {
 			roots = append(roots, c)
@@ -76,6 +80,9 @@ func (c *cause) paragraph() string {
 	}
 
 	for _, consequence := range c.consequences {
+		for i, f := range consequence.findings {
+			consequence.findings[i].Message = cmp.Or(f.Headline, f.Message)
+		}
 		add("thus", consequence.sentence())
 	}
 	add("next", first.Next)

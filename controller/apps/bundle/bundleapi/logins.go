@@ -14,12 +14,8 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-const (
-	// recentUse is a little more than the precision of a last use.
-	recentUse = 7 * time.Minute
-	// deployWithin is how long an application may take to move to a new version without an alert.
-	deployWithin = time.Hour
-)
+// deployWithin is how long an application may take to move to a new version without an alert.
+const deployWithin = time.Hour
 
 var (
 	bundleOldVersionInUse = health.Define(health.Kind{Type: "bundle-old-version-in-use", Scope: health.Tenant,
@@ -41,7 +37,7 @@ func oldVersionInUse(b Bundle, now time.Time) (c health.Condition, found bool) {
 		moved := slices.ContainsFunc(working[i+1:], func(newer BundleVersion) bool { return !newer.LastUseTime.IsZero() })
 		overlap := v.ExpireTime.Sub(replaced)
 		since := replaced.Add(min(deployWithin, overlap/4))
-		if v.LastUseTime.IsZero() || moved && now.Sub(v.LastUseTime) > recentUse || now.Before(since) {
+		if v.LastUseTime.IsZero() || moved && now.Sub(v.LastUseTime) > bundle.UseMargin || now.Before(since) {
 			continue
 		}
 		id := resource.Last(b.Name)

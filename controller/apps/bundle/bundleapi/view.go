@@ -15,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Bundle is a series of files with which one application or person reaches one cluster.
@@ -38,6 +39,7 @@ type Bundle struct {
 	RenewalDue  bool      `json:"renewalDue" doc:"renewTime has passed, or the cluster has a new CA"`
 	LastUseTime time.Time `json:"lastUseTime,omitzero" doc:"when a session of any version was last seen; short sessions can be missed"`
 	Warnings    []string  `json:"warnings,omitempty"`
+	Next        string    `json:"next,omitempty" doc:"what its owner must do because the cluster has a new CA, and by when"`
 
 	Versions []BundleVersion `json:"versions" doc:"oldest first"`
 
@@ -75,6 +77,40 @@ type viewer struct {
 type signer struct {
 	authority string
 	roots     []string
+}
+
+// postdates reports whether a version is older than the cluster's CA.
+func (s signer) postdates(v bundle.Version) bool {
+	return s.authority != "" && (s.authority != v.Authority || !v.Trusts(s.roots))
+}
+
+// adviseOnNewCA returns "" if no version holds up a change of the cluster's CA.
+func (w *viewer) adviseOnNewCA(ctx context.Context, b bundle.Bundle, s signer) (string, error) {
+	current, cluster := b.Current(), resource.Last(b.Cluster)
+	if s.postdates(current) {
+		return fmt.Sprintf("%s has a new CA. Renew this bundle now, and restart the application with the new file. "+
+			"The present file works until %s at the latest. A rotation waits for it, unless an operator lets it break.",
+			cluster, current.NotAfter.UTC().Format(time.RFC3339)), nil
+	}
+
+	old := slices.DeleteFunc(slices.Clone(b.Versions), func(v bundle.Version) bool { return !v.State.Works() || !s.postdates(v) })
+	if len(old) == 0 {
+		return "", nil
+	}
+
+	uses, err := bundle.ReadUses(ctx, w.q, b)
+	old = slices.DeleteFunc(old, func(v bundle.Version) bool { return uses.Replaced(v, []bundle.Version{current}) })
+	if len(old) == 0 || err != nil {
+		return "", err
+	}
+
+	const goesOn = "A rotation goes on when you revoke the old version"
+	text := fmt.Sprintf("%s has a new CA. Restart the application with version %d before %s, when version %d ends. %s",
+		cluster, current.Number, old[0].EndTime.UTC().Format(time.RFC3339), old[0].Number, goesOn)
+	if uses != nil && current.Login != database.LoginNone {
+		text += ", or within a quarter of an hour after CSM sees only the new one in use"
+	}
+	return text + ".", nil
 }
 
 func newViewer(q state.Querier, now time.Time) *viewer {
@@ -132,8 +168,11 @@ func (w *viewer) view(ctx context.Context, b bundle.Bundle) (Bundle, error) {
 		if err != nil {
 			return out, err
 		}
-		out.newCA = s.authority != "" && (s.authority != current.Authority || !current.Trusts(s.roots))
+		out.newCA = s.postdates(current)
 		out.RenewTime, out.RenewalDue = current.RenewTime, out.newCA || !w.now.Before(current.RenewTime)
+		if out.Next, err = w.adviseOnNewCA(ctx, b, s); err != nil {
+			return out, err
+		}
 	}
 	for _, v := range b.Versions {
 		role, err := w.roleOf(ctx, b, v)

@@ -70,6 +70,9 @@ func lastUse(s *cli.Session, t time.Time) string { return cmp.Or(s.Ago(t), "not 
 func bundleView(s *cli.Session, b api.Bundle) ui.View {
 	s.Warn(b.Warnings)
 	var p ui.Pairs
+	if b.Next != "" {
+		p.Add("next", "%s", b.Next)
+	}
 	p.Add("bundle", "%s", b.Name)
 	p.Add("application", "%s", cli.Pick(resource.Last(b.Application), "none; this is temporary access"))
 	p.Add("cluster", "%s", resource.Last(b.Cluster))

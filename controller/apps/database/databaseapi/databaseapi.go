@@ -34,6 +34,7 @@ func Feature(db *database.Service) feature.Feature {
 			s.connectionRoutes()
 			s.planRoutes()
 			s.roleRoutes()
+			s.applicationRoutes()
 		},
 		Loops:      db.Loops(),
 		Conditions: db.Conditions,

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
 // groups sorts the top-level commands for `csm --help`.
@@ -21,16 +22,19 @@ var groups = []struct{ title, commands string }{
 }
 
 // firstDay opens `csm --help`.
-const firstDay = `  csm examine 10.0.0.1                            # show how safe a cluster is; needs no controller
-  csm login ada                                   # log in; "csm context set" names the controllers
+const firstDay = `  csm-controller dev              # start a trial; it prints the next steps
+  csm examine 10.0.0.1            # show how safe a cluster is, without setup
+  csm login ada                   # log in to your controllers
   csm cluster create prod --ca root               # add a cluster
-  csm cluster join-command prod/n1 --ip 10.0.0.1  # print the line that joins a node
-  csm cluster adopt prod                          # take over the certificates of a cluster that has TLS
-  csm cluster secure prod                         # or turn on TLS and logins while it runs
-  csm status                                      # show the state of the system
-  csm doctor                                      # list problems, each with the next command
-  csm why prod/n1                                 # explain why a node waits
-  csm db grant -c prod --app web --keyspace shop  # give an application access`
+  csm cluster join-command prod/n1 --ip 10.0.0.1  # join a node
+  csm cluster adopt prod          # if it has TLS: take over its certificates
+  csm cluster secure prod         # turn on TLS and logins while it runs
+  csm db grant -c prod --app web --keyspace shop  # connect an application
+  csm status                      # is it fine?
+  csm doctor                      # if not: each problem, and what to do`
+
+// helpWidth is that of the narrowest common terminal.
+const helpWidth = 80
 
 // under adds further commands below a noun.
 func under(noun func(*cli.App) *cobra.Command, more ...func(*cli.App) *cobra.Command) func(*cli.App) *cobra.Command {
@@ -64,7 +68,7 @@ func overview(root *cobra.Command) string {
 		fmt.Fprintf(&b, "\n%s:\n", g.title)
 		for name := range strings.FieldsSeq(g.commands) {
 			c, _, _ := root.Find([]string{name})
-			fmt.Fprintf(&b, "  %-12s %s\n", name, c.Short)
+			fmt.Fprintf(&b, "  %-12s %s\n", name, strings.Join(ui.Wrap(c.Short, helpWidth-15), "\n"+strings.Repeat(" ", 15)))
 			shown = append(shown, name)
 		}
 	}
@@ -74,5 +78,5 @@ func overview(root *cobra.Command) string {
 		}
 	}
 	fmt.Fprintf(&b, "\nOther commands: %s\n\n", strings.Join(others, ", "))
-	return b.String() + "Use \"csm COMMAND --help\" for more. Add -v to see the global flags, such as -c CLUSTER, -o json and --dry-run.\n"
+	return b.String() + "Use \"csm COMMAND --help\" for more. Add -v to see the global flags,\nsuch as -c CLUSTER, -o json and --dry-run.\n"
 }

@@ -70,15 +70,14 @@ func (d destination) writePasses(s *cli.Session, p api.MigrationPlan) error {
 	if err := export(p, d.dir, formats[d.format]); err != nil {
 		return err
 	}
-	if p.Secure == nil {
-		s.Say("wrote %d passes into %s", len(p.Passes), d.dir)
+	if p.Secure == nil || len(p.Passes) > 0 {
+		s.Say("wrote %d passes into %s; apply NODE.yaml only when the pass with that title asks you to edit the node", len(p.Passes), d.dir)
+		for _, pass := range p.Passes {
+			s.Say("  pass-%d: %s", pass.Number, pass.Title)
+		}
 		return nil
 	}
 
-	if len(p.Passes) > 0 {
-		s.Say("wrote %d passes into %s; apply pass-N/NODE.yaml only when phase N asks you to edit that node", len(p.Passes), d.dir)
-		return nil
-	}
 	_, err := d.writeSecured(s, p.Cluster)
 	return err
 }

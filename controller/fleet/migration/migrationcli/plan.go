@@ -101,8 +101,15 @@ func planCommand(a *cli.App) *cobra.Command {
 
 func planText(p api.MigrationPlan, start string) string {
 	var b strings.Builder
-	for _, pass := range p.Passes {
-		fmt.Fprintf(&b, "pass %d: %s\n", pass.Number, pass.Title)
+	if len(p.Passes) > 0 {
+		fmt.Fprintf(&b, "Plan for %s\n%s", resource.Last(p.Cluster), cli.ImpactLines(p.Impact))
+	}
+	for _, x := range p.Blockers {
+		fmt.Fprintf(&b, "blocked: %s\n", strings.TrimSuffix(x.Message+"; "+x.Remedy, "; "))
+	}
+
+	for i, pass := range p.Passes {
+		fmt.Fprintf(&b, "pass %d: %s\n", i+1, pass.Title)
 		for _, g := range pass.Gates {
 			fmt.Fprintf(&b, "  begins when %s\n", g)
 		}
@@ -120,12 +127,7 @@ func planText(p api.MigrationPlan, start string) string {
 			fmt.Fprintf(&b, "  %s%s", strings.Join(nodes[text], ", "), text)
 		}
 	}
-	for _, outage := range p.Outages {
-		fmt.Fprintf(&b, "warning: %s\n", ui.OneLine(outage))
-	}
-	for _, x := range p.Blockers {
-		fmt.Fprintf(&b, "blocked: %s\n", strings.TrimSuffix(x.Message+"; "+x.Remedy, "; "))
-	}
+
 	switch {
 	case len(p.Blockers) > 0:
 	case len(p.Passes) == 0:

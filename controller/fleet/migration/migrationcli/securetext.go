@@ -1,7 +1,6 @@
 package migrationcli
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -36,27 +36,47 @@ func (x *securing) planText(p api.MigrationPlan) string {
 		}
 		return out.String()
 	}
-	out.add("Plan for %s (restarts: %d, one node at a time)", resource.Last(p.Cluster), p.Secure.Restarts)
-	for _, s := range p.Secure.Stages {
-		out.add("  %-13s %-8s %s", s.Name, s.State, s.Title)
+
+	out.add("Plan for %s", resource.Last(p.Cluster))
+	out.WriteString(cli.ImpactLines(p.Impact))
+	out.addSection("Decide before you start:", x.decisions(p))
+	out.addSection("Details:", x.details(p))
+	return out.String()
+}
+
+func (l *lines) addSection(title string, body *lines) {
+	if body.Len() > 0 {
+		l.WriteString("\n" + title + "\n" + body.String())
 	}
+}
+
+func (x *securing) decisions(p api.MigrationPlan) *lines {
+	var out lines
+	for _, c := range p.Secure.Clients {
+		if len(c.Needs) > 0 {
+			out.add("  - %s (user %q, driver %q) must %s", c.Address, c.User, c.Driver, strings.Join(c.Needs, ", and "))
+		}
+	}
+	if len(x.apps) == 0 && len(p.Secure.Clients) > 0 && stateOf(p.Secure.Stages, "logins") == "pending" {
+		out.add("  - add `--app NAME` for each application, now or when you run this command again")
+	}
+
+	for _, w := range p.Secure.Warnings {
+		if p.Impact == nil || !slices.Contains(p.Outages, w) {
+			out.add("  - %s", w)
+		}
+	}
+	return &out
+}
+
+func (x *securing) details(p api.MigrationPlan) *lines {
+	var out lines
+	x.addPasses(&out, p.Passes)
+	addStages(&out, p.Secure.Stages)
 	for _, added := range fleetcli.DescribeKeptNames(x.names) {
 		out.add("%s", added)
 	}
-	for _, pass := range p.Passes {
-		out.add("Pass %d: %s (%s)", pass.Number, pass.Title, whoActs(pass))
-		if pass.Number == 0 {
-			addRestored(&out, pass.Nodes)
-		} else if x.DryRun {
-			for _, c := range pass.Nodes[0].Changes {
-				out.add("  %s: %s", resource.Last(pass.Nodes[0].Node), keyChange(c))
-			}
-		}
-	}
-	out.add("Clients seen: %d. CSM watches them for %s before each step that could cut one off.", len(p.Secure.Clients), p.Secure.Quiet)
-	for _, c := range p.Secure.Clients {
-		out.add("  %s (user %q, driver %q) must %s", c.Address, c.User, c.Driver, cmp.Or(strings.Join(c.Needs, ", and "), "change nothing"))
-	}
+
 	created := slices.DeleteFunc(slices.Clone(x.apps), func(name string) bool {
 		return slices.Contains(p.Secure.Roles, name) || !writesRoles(p.Secure.Stages)
 	})
@@ -66,16 +86,48 @@ func (x *securing) planText(p api.MigrationPlan) string {
 	if len(created) > 0 {
 		out.add("New roles: %s. Their passwords go into %s.", strings.Join(created, ", "), x.file)
 	}
-	if len(x.apps) == 0 && len(p.Secure.Clients) > 0 && stateOf(p.Secure.Stages, "logins") == "pending" {
-		out.add("Add --app NAME for each application, now or when you run this command again.")
-	}
+
 	if slices.ContainsFunc(p.Passes, func(pass api.PlannedPass) bool { return pass.Number > 0 }) {
 		out.add("Way back: `csm migration rollback -c %s --reason ...` undoes the passes. The roles stay as they are.", resource.Last(p.Cluster))
 	}
-	for _, w := range p.Secure.Warnings {
-		out.add("warning: %s", w)
+	for _, note := range p.Secure.Notes {
+		out.add("note: %s", note)
 	}
-	return out.String()
+	return &out
+}
+
+func (x *securing) addPasses(out *lines, passes []api.PlannedPass) {
+	for i, pass := range passes {
+		out.add("Pass %d: %s (%s)", i+1, pass.Title, whoActs(pass))
+		if pass.Number == 0 {
+			addRestored(out, pass.Nodes)
+		} else if x.DryRun {
+			for _, c := range pass.Nodes[0].Changes {
+				out.add("  %s: %s", resource.Last(pass.Nodes[0].Node), keyChange(c))
+			}
+		}
+	}
+}
+
+// addStages leaves out those that are done. In a repair, some nodes lack them until its pass has ended.
+func addStages(out *lines, stages []api.SecureStage) {
+	var pending lines
+	var skipped []string
+	for _, s := range stages {
+		switch s.State {
+		case "pending":
+			pending.add("  %-12s  %s", s.Name, s.Title)
+		case "skipped":
+			skipped = append(skipped, s.Name)
+		}
+	}
+
+	if pending.Len() > 0 {
+		out.WriteString("Stages:\n" + pending.String())
+	}
+	if len(skipped) > 0 {
+		out.add("Left out: %s", strings.Join(skipped, ", "))
+	}
 }
 
 // addRestored describes the weakened nodes. Those with the same changes share their lines.
@@ -169,10 +221,11 @@ func (x *securing) resultText(proved []api.Protection, nodes []api.Node) string 
 		out.add("Move the passwords in %s to a safe place. CSM has no copy.", x.file)
 	}
 	if len(proved) > 0 {
-		out.add("CSM keeps trying these, and pages if one is lost. For Ansible or Puppet: csm protection export %s --out-dir vars", id)
+		out.add("CSM keeps trying these, and alerts your channels if one is lost. For Ansible or Puppet: csm protection export %s --out-dir vars", id)
 	}
 	if stateOf(result.Stages, "permissions") == "done" {
 		out.add("To narrow each application to the rights that it uses: csm db observe -c %s --for 7d", id)
+		out.add("Next, connect an application: csm db grant -c %s --app NAME --keyspace KEYSPACE", id)
 	}
 	return out.String()
 }

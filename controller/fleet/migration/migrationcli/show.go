@@ -73,8 +73,12 @@ func picture(m api.Migration) ringview.View {
 		v.About = "the way back"
 	}
 	places := map[string]ringview.Place{"gated": ringview.Now, "running": ringview.Now, "done": ringview.Over}
-	for _, p := range m.Passes {
-		v.Steps = append(v.Steps, ringview.Step{Name: fmt.Sprintf("%d %s", p.Number, p.Title), At: places[p.State]})
+	for i, p := range m.Passes {
+		position := i + 1
+		if m.Back {
+			position = len(m.Passes) - i
+		}
+		v.Steps = append(v.Steps, ringview.Step{Name: fmt.Sprintf("%d %s", position, p.Title), At: places[p.State]})
 	}
 	for _, n := range m.Nodes {
 		if n.Phase == "done" {

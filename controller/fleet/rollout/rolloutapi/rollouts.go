@@ -131,7 +131,7 @@ func (s *api) rollouts() {
 			if err != nil {
 				return nil, err
 			}
-			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p)}}, nil
+			return &rest.Body[Plan]{Body: Plan{p, s.risks(ctx, p), p.Impact()}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRollout", Method: http.MethodPost, Path: base + ":start",
 		Tags: tags, DefaultStatus: http.StatusCreated,
@@ -154,6 +154,8 @@ func (s *api) rollouts() {
 type Plan struct {
 	rollout.Plan
 	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rollout fails on a node with a blocker"`
+
+	Impact rollout.PlanImpact `json:"impact,omitzero"`
 }
 
 func (s *api) risks(ctx context.Context, p rollout.Plan) []readiness.Risk {

@@ -47,7 +47,7 @@ func (f *rolloutFlags) add(c *cobra.Command) {
 	fs.IntVar(&f.Width, "width", 0, "nodes that change at the same time within a wave (default 1)")
 	f.Canary = fs.Int("canary", 1, "number of nodes in the first wave")
 	fs.StringVar(&f.Bake, "bake", "1m", "pause between waves")
-	fs.IntVar(&f.MaxUnavailable, "max-unavailable", 0, "how many nodes may be down or not yet verified while others start")
+	fs.IntVar(&f.MaxUnavailable, "max-unavailable", 0, "how many nodes may be down or not yet proved while others start")
 	fs.IntVar(&f.FailureBudget, "failure-budget", 0, "how many nodes may fail before the rollout stops")
 	fs.StringArrayVar(&f.Windows, "window", nil, "maintenance window in which nodes start, UTC: 'Mon-Fri 01:00-05:00'")
 	fs.StringArrayVar(&f.Blackouts, "blackout", nil, "time in which no node starts: '2026-12-24T00:00:00Z/2026-12-27T00:00:00Z'")
@@ -119,16 +119,9 @@ func wavesText(p api.Plan) string {
 	for _, w := range p.Waves {
 		nodes += len(w.Nodes)
 	}
-	fmt.Fprintf(&b, "%s of %d nodes of %s in %d waves, %d at once; about %s, until %s if nothing holds it\n", p.Kind, nodes,
-		resource.Last(p.Cluster), len(p.Waves), p.Width,
-		ui.Span(time.Duration(p.Seconds*float64(time.Second))), p.EndTime.UTC().Format("2006-01-02 15:04 UTC"))
-	for i, w := range p.Waves {
-		fmt.Fprintf(&b, "wave %d  %s: %s\n", i+1, w.Title, w.Why)
-		for _, n := range w.Nodes {
-			fmt.Fprintf(&b, "  %-20s %-16s %s\n", cli.Short(n.Node), strings.Trim(n.Datacenter+"/"+n.Rack, "/"),
-				strings.Join(n.Stores, ", "))
-		}
-	}
+	fmt.Fprintf(&b, "%s of %d nodes of %s in %d waves, %d at once\n", p.Kind, nodes, resource.Last(p.Cluster), len(p.Waves), p.Width)
+	b.WriteString(cli.ImpactLines(p.Impact))
+
 	for _, l := range p.Left {
 		fmt.Fprintf(&b, "not:    %s: %s\n", cli.Short(l.Node), l.Why)
 		if l.Remedy != "" {
@@ -146,6 +139,14 @@ func wavesText(p api.Plan) string {
 		}
 	}
 	b.WriteString(cli.RiskLines(p.Risks))
+
+	for i, w := range p.Waves {
+		fmt.Fprintf(&b, "wave %d  %s: %s\n", i+1, w.Title, w.Why)
+		for _, n := range w.Nodes {
+			fmt.Fprintf(&b, "  %-20s %-16s %s\n", cli.Short(n.Node), strings.Trim(n.Datacenter+"/"+n.Rack, "/"),
+				strings.Join(n.Stores, ", "))
+		}
+	}
 	return b.String()
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/readiness"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -33,6 +34,8 @@ func rotationOf(r rotation.Rotation) Rotation {
 type RotationPlan struct {
 	rotation.RotationPlan
 	Risks []readiness.Risk `json:"risks,omitempty" doc:"what the new certificates would break; the rotation fails on a node with a blocker"`
+
+	Impact rollout.PlanImpact `json:"impact,omitzero"`
 }
 
 // RotationPath is the path of a rotation.
@@ -138,7 +141,7 @@ func (s *api) rotations() {
 			for _, m := range p.Members {
 				change.Nodes = append(change.Nodes, m.Node)
 			}
-			return &rest.Body[RotationPlan]{Body: RotationPlan{p, s.Readiness.Risks(ctx, change, s.Clock.Now())}}, nil
+			return &rest.Body[RotationPlan]{Body: RotationPlan{p, s.Readiness.Risks(ctx, change, s.Clock.Now()), p.Impact()}}, nil
 		})
 	rest.Handle(s.API, huma.Operation{OperationID: "startRotation", Method: http.MethodPost, Path: base, Tags: tags,
 		DefaultStatus: http.StatusCreated,

@@ -221,8 +221,13 @@ func describePlan(p api.RotationPlan) string {
 		from, to = "its peer CA", "a new one"
 	}
 	fmt.Fprintf(&b, "%s of %s: from %s to %s; %d members\n", p.Kind, resource.Last(p.Cluster), from, to, len(p.Members))
-	for _, x := range p.Phases {
-		fmt.Fprintf(&b, "  %s\n", x)
+	b.WriteString(cli.ImpactLines(p.Impact))
+
+	b.WriteString(reasonLines("refused", p.Blockers))
+	b.WriteString(reasonLines("holds", p.Holds))
+	b.WriteString(cli.RiskLines(p.Risks))
+	for _, x := range p.Clients {
+		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
 	}
 	for _, x := range p.Relaxed {
 		fmt.Fprintf(&b, "gives up: %s  [%s]\n  risk:    %s\n", x.GivesUp, x.Code, x.Risk)
@@ -230,16 +235,15 @@ func describePlan(p api.RotationPlan) string {
 			fmt.Fprintf(&b, "  who:     %s\n", w)
 		}
 	}
+
+	b.WriteString("phases:\n")
+	for _, x := range p.Phases {
+		fmt.Fprintf(&b, "  %s\n", x)
+	}
 	b.WriteString(unprovableLines(p.Members))
 	for _, n := range p.Notes {
 		fmt.Fprintf(&b, "note:    %s\n", n)
 	}
-	for _, x := range p.Clients {
-		fmt.Fprintf(&b, "client:  %s: %s\n", x.Name, x.Detail)
-	}
-	b.WriteString(cli.RiskLines(p.Risks))
-	b.WriteString(reasonLines("holds", p.Holds))
-	b.WriteString(reasonLines("refused", p.Blockers))
 	return b.String()
 }
 
@@ -379,7 +383,7 @@ func (r rotationView) text(now time.Time) string {
 var servedCertificates = map[string]string{"before": "previous certificate", "after": "new certificate", "neither": "certificate of a third CA"}
 
 func describeStore(st api.StoreState) string {
-	text := cmp.Or(servedCertificates[st.Leaf], "certificate not verified")
+	text := cmp.Or(servedCertificates[st.Leaf], "certificate not proved")
 	if ports := len(st.Trusts) + len(st.Unproved); ports > 0 {
 		text += fmt.Sprintf(", trusts new CA on %d of %d ports", len(st.Trusts), ports)
 	}

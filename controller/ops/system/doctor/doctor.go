@@ -39,9 +39,10 @@ type DoctorFinding struct {
 	Next     string `json:"next,omitempty" example:"csm node renew prod-eu/n7 --wait" doc:"what to do next"`
 	Runbook  string `json:"runbook,omitempty" format:"uri"`
 
+	Headline string                `json:"headline,omitempty" doc:"the start of a long message, without its list of keys or raw error"`
 	Type     string                `json:"type,omitempty" example:"leaf-expires" doc:"type of the condition; it differs from code only for controllers"`
 	Command  *health.RemedyCommand `json:"command,omitempty" doc:"the command of next, if it has one"`
-	CausedBy string                `json:"causedBy,omitempty" example:"held" doc:"type of its root cause, on the same node or on the cluster's nodes"`
+	CausedBy string                `json:"causedBy,omitempty" example:"held" doc:"type of its root cause, on the same node, on the cluster or on its nodes"`
 	WaitsFor string                `json:"waitsFor,omitempty" example:"restore:resume" doc:"work waits for a person with this permission"`
 	Advice   bool                  `json:"advice,omitempty" doc:"it does not make the system degraded"`
 }
@@ -87,7 +88,12 @@ func Diagnose(f Facts, l Limits) Diagnosis {
 	for _, rule := range rules {
 		d.Findings = append(d.Findings, rule(f, l)...)
 	}
+	foldOpenNodes(d.Findings)
+	for i, x := range d.Findings {
+		d.Findings[i].Headline = headlineOf(x)
+	}
 	Sort(d.Findings)
+
 	for _, n := range f.Nodes {
 		if n.Agent.Connected {
 			d.ConnectedNodes++

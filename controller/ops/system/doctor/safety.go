@@ -9,11 +9,15 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// protectionLost is the type that package protection declares. csm cannot link that package.
-const protectionLost = "protection-lost"
+// ProtectionLost is the type that package protection declares. csm cannot link that package.
+const ProtectionLost = "protection-lost"
+
+// Reopenings are the types of that package which say that a secured cluster runs without a protection.
+var Reopenings = []string{ProtectionLost, "default-password-accepted", "port-opened"}
 
 var (
-	unsafeCluster = health.Define(health.Kind{Type: "cluster-unsafe", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
+	// UnsafeCluster carries a verdict of "at risk" or "not safe".
+	UnsafeCluster = health.Define(health.Kind{Type: "cluster-unsafe", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
 		Advice: true, Check: health.CheckSafety, Alerting: health.Never,
 		Doc: "The cluster is at risk. It is an error if the cluster is not safe."})
 	// SafetyUnknown keeps `csm check safety` from passing.
@@ -32,8 +36,8 @@ func JudgeSafety(cluster string, v safety.Verdict, worst *safety.Rule, ofNodes [
 		return []health.Condition{explainUnknown(SafetyUnknown.On(cluster, "%s. Unknown: %s", text, strings.Join(v.Unknown, ", ")), v)}
 	}
 
-	c := unsafeCluster.On(cluster, "%s", text).WorstIf(v.Level == safety.NotSafe)
-	if i := slices.IndexFunc(ofNodes, func(x health.Condition) bool { return x.Type == protectionLost }); i >= 0 {
+	c := UnsafeCluster.On(cluster, "%s", text).WorstIf(v.Level == safety.NotSafe)
+	if i := slices.IndexFunc(ofNodes, func(x health.Condition) bool { return x.Type == ProtectionLost }); i >= 0 {
 		c.CausedBy, c.Remedy, c.Command = ofNodes[i].Type, ofNodes[i].Remedy, ofNodes[i].Command
 		return []health.Condition{c}
 	}

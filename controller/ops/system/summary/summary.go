@@ -27,10 +27,13 @@ type ClusterSummary struct {
 	Status   string `json:"status" enum:"critical,released,frozen,warning,waiting,changing,empty,unknown,ok" doc:"the first that applies"`
 	Nodes    int    `json:"nodes" doc:"without removed nodes"`
 	Running  int    `json:"running" doc:"nodes whose Cassandra is known to run"`
-	Verified int    `json:"verified" doc:"running nodes whose certificates from CSM were all verified by a handshake"`
+	Verified int    `json:"verified" doc:"running nodes whose certificates from CSM were all proved by a handshake"`
+
+	Verdict ClusterVerdict `json:"verdict,omitzero"`
+	Unpaged bool           `json:"unpaged,omitempty" doc:"no working channel would tell a person of a lost protection; only if the request names the cluster"`
 
 	Safety      *safety.Verdict `json:"safety,omitempty" doc:"absent if the cluster has no nodes, or was released"`
-	Authorities []string        `json:"authorities,omitempty" doc:"the CAs of the verified certificates; only if the request names the cluster"`
+	Authorities []string        `json:"authorities,omitempty" doc:"the CAs of the proved certificates; only if the request names the cluster"`
 
 	NotRunning map[string]int `json:"notRunning,omitempty" doc:"the other nodes, by their liveness"`
 
@@ -121,6 +124,7 @@ func Of(f Facts) ClusterSummary {
 	s.Problems = len(causes)
 	s.Safety, _ = f.Safety()
 	s.Status = s.judge(f)
+	s.Verdict = s.verdict(f)
 	return s
 }
 
@@ -129,6 +133,9 @@ func (s *ClusterSummary) AddProtections(all []protection.Protection) {
 	for _, p := range all {
 		if p.State == "on" && s.NotRunning[unenrolled] > 0 {
 			p.State, p.TestTime, p.Untested = "unknown", time.Time{}, "a ring member has no agent"
+		}
+		if p.State == "on" && s.Running < s.Nodes { // a stopped node keeps its last results
+			p.State, p.Nodes, p.TestTime = "unknown", s.Running, time.Time{}
 		}
 		s.Protections = append(s.Protections, p)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	"github.com/cassandra-security-manager/csm/controller/ops/notify"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
 	"github.com/cassandra-security-manager/csm/controller/ops/system/summary"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -38,7 +39,7 @@ func (s *api) summarise(ctx context.Context, in *diagnosisRequest, clusters []su
 		f.Work, f.Findings = work[f.Cluster.Name], d.Findings
 		sum := summary.Of(f)
 		if resource.Last(f.Cluster.Name) != in.Cluster {
-			sum.Findings = nil
+			sum.Findings, sum.Verdict.Cause = nil, nil
 		} else if err := s.addDetails(ctx, f, &sum); err != nil {
 			return err
 		}
@@ -59,7 +60,10 @@ func (s *api) addDetails(ctx context.Context, f summary.Facts, sum *summary.Clus
 		return fmt.Errorf("read the CAs that %s serves: %w", f.Cluster.Name, err)
 	}
 	sum.AddAuthorities(f.Nodes, authorities)
-	return nil
+
+	paged, err := notify.WouldPage(ctx, s.Env.Store, doctor.ProtectionLost, f.Cluster.Name)
+	sum.Unpaged = !paged
+	return err
 }
 
 // protections lists the settings, and the further protections that agents try. They are unknown unless the state is current.

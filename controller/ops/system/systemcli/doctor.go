@@ -62,7 +62,7 @@ func printFindings(s *cli.Session, findings []doctor.Finding) error {
 	var shown []api.DoctorFinding
 	for _, f := range findings {
 		shown = append(shown, api.DoctorFinding{Severity: f.Severity, Code: f.Code, Type: f.Type, CausedBy: f.CausedBy,
-			Resource: f.Resource, Subject: f.Subject, Message: f.Message, Next: f.Next, Runbook: f.Runbook})
+			Resource: f.Resource, Subject: f.Subject, Message: f.Message, Headline: f.Headline, Next: f.Next, Runbook: f.Runbook})
 	}
 
 	if !ui.Terminal(s.Out) || s.Format() != "table" {

@@ -26,7 +26,7 @@ import (
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
 	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
-		Long: "Shows one line for each cluster of the tenant, or for the one that you name.\n" +
+		Long: "Shows the verdict on each cluster of the tenant, or on the one that you name. `csm doctor` lists what to do.\n" +
 			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
 			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
@@ -71,13 +71,6 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
-	p.Add("answered by", "%s", st.Controller)
-	p.Add("applied", "%d in term %d", st.Applied, st.Term)
-	if st.AgeMs >= 0 {
-		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
-	}
-	p.Add("system CA pin", "%s", st.CAPin)
-	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
@@ -100,6 +93,14 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	for _, w := range warnings {
 		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
 	}
+
+	p.Add("answered by", "%s", st.Controller)
+	p.Add("applied", "%d in term %d", st.Applied, st.Term)
+	if st.AgeMs >= 0 {
+		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+	}
+	p.Add("system CA pin", "%s", st.CAPin)
+	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
 	if err := s.Print(ui.View{Pairs: p}); err != nil {
 		return err
 	}
@@ -144,8 +145,11 @@ func printClusters(s *cli.Session, st api.Status) error {
 		return nil
 	}
 
-	err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)})
-	fmt.Fprint(s.Out, fleetcli.SafetyWarnings(clusters))
+	if err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)}); err != nil {
+		return err
+	}
+
+	err := s.Print(ui.View{Prose: true, Text: fleetcli.VerdictLines(clusters)})
 	fmt.Fprintln(s.Out)
 	return err
 }

@@ -958,6 +958,11 @@ func GetApplication(name string) Request[api.Application] {
 	return request[api.Application]("GET", named(name, "", "tenants/{tenant}/applications/{application}"), nil, nil)
 }
 
+// GetApplicationAccess: Get the grants of an application's database roles.
+func GetApplicationAccess(name string) Request[api.ApplicationAccess] {
+	return request[api.ApplicationAccess]("GET", named(name, "/access", "tenants/{tenant}/applications/{application}"), nil, nil)
+}
+
 // ListHolders: List the hosts that renew an application's certificates; - stands for all applications.
 func ListHolders(name string) Request[Page[api.ApplicationHolder]] {
 	return request[Page[api.ApplicationHolder]]("GET", named(name, "/holders", "tenants/{tenant}/applications/{application}"), nil, nil)
@@ -1465,6 +1470,11 @@ func GetDatabase(name string) Request[api.Database] {
 	return request[api.Database]("GET", named(name, "/database", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
+// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
+func GetKeyspaces(name string) Request[api.Keyspaces] {
+	return request[api.Keyspaces]("GET", named(name, "/database/keyspaces", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
 // ApplyDatabase: Declare the roles of a ring; the leader then changes it.
 func ApplyDatabase(name string, body api.RolesFile) Request[api.DatabasePlan] {
 	return request[api.DatabasePlan]("POST", named(name, "/database:apply", "tenants/{tenant}/clusters/{cluster}"), body, nil)
@@ -1680,7 +1690,7 @@ func ListMoves(name string) Request[Page[api.Move]] {
 	return request[Page[api.Move]]("GET", named(name, "/moves", "tenants/{tenant}/clusters/{cluster}/nodes/{node}"), nil, nil)
 }
 
-// ListProofs: List how neighbours verified the node's ports, newest change first; pageSize counts changes.
+// ListProofs: List how neighbours proved the node's ports, newest change first; pageSize counts changes.
 func ListProofs(name string) Request[Page[api.Proof]] {
 	return request[Page[api.Proof]]("GET", named(name, "/proofs", "tenants/{tenant}/clusters/{cluster}/nodes/{node}"), nil, nil)
 }

@@ -929,6 +929,11 @@ func (m Methods) GetApplication(ctx context.Context, tenant, application string,
 	return callJSON[Application](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s", tenant, application), nil, opts)
 }
 
+// GetApplicationAccess: Get the grants of an application's database roles.
+func (m Methods) GetApplicationAccess(ctx context.Context, tenant, application string, opts ...option.Option) (*ApplicationAccess, error) {
+	return callJSON[ApplicationAccess](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s/access", tenant, application), nil, opts)
+}
+
 // ListHolders: List the hosts that renew an application's certificates; - stands for all applications.
 func (m Methods) ListHolders(ctx context.Context, tenant, application string, opts ...option.Option) iter.Seq2[ApplicationHolder, error] {
 	return callPages[ApplicationHolder](ctx, m, "GET", fillPath("/v1/tenants/%s/applications/%s/holders", tenant, application), nil, opts)
@@ -1399,6 +1404,11 @@ func (m Methods) GetDatabase(ctx context.Context, tenant, cluster string, opts .
 	return callJSON[Database](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database", tenant, cluster), nil, opts)
 }
 
+// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
+func (m Methods) GetKeyspaces(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Keyspaces, error) {
+	return callJSON[Keyspaces](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database/keyspaces", tenant, cluster), nil, opts)
+}
+
 // ApplyDatabase: Declare the roles of a ring; the leader then changes it.
 func (m Methods) ApplyDatabase(ctx context.Context, tenant, cluster string, body RolesFile, opts ...option.Option) (*DatabasePlan, error) {
 	return callJSON[DatabasePlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:apply", tenant, cluster), body, opts)
@@ -1604,7 +1614,7 @@ func (m Methods) ListMoves(ctx context.Context, tenant, cluster, node string, op
 	return callPages[Move](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/nodes/%s/moves", tenant, cluster, node), nil, opts)
 }
 
-// ListProofs: List how neighbours verified the node's ports, newest change first; pageSize counts changes.
+// ListProofs: List how neighbours proved the node's ports, newest change first; pageSize counts changes.
 func (m Methods) ListProofs(ctx context.Context, tenant, cluster, node string, opts ...option.Option) iter.Seq2[Proof, error] {
 	return callPages[Proof](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/nodes/%s/proofs", tenant, cluster, node), nil, opts)
 }

@@ -1,8 +1,9 @@
-import { Group } from '@mantine/core'
+import { Group, Text } from '@mantine/core'
 import { useNavigate } from '@tanstack/react-router'
 import { FileBadge } from 'lucide-react'
 import { api, type Schemas, useList, useRead } from '@/api'
 import { useScreenName, useTenant } from '@/app/location'
+import { NextForOwner } from '@/features/bundles/BundleActions'
 import { BundleTable } from '@/features/bundles/BundleTable'
 import { CreateBundle } from '@/features/bundles/CreateBundle'
 import { belongsTo, namesOf, titleOf } from '@/features/certificates/describe'
@@ -19,8 +20,9 @@ import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Expiry, Time } from '@/ui/Time'
+import { ConnectApplication } from './ConnectApplication'
 import { EditApplication } from './EditApplication'
-import { GrantAccess } from './GrantAccess'
+import { GrantAccess, useGrantableClusters } from './GrantAccess'
 import { Holders } from './Holders'
 import { RequestCertificate } from './RequestCertificate'
 
@@ -28,11 +30,15 @@ type Application = Schemas['Application']
 
 export default function ApplicationScreen() {
   const name = useScreenName()
-  const collection = `${useTenant()}/applications`
+  const tenant = useTenant()
+  const collection = `${tenant}/applications`
   const navigate = useNavigate()
   const query = useRead(api.getApplication, name)
   const application = query.data
   const seesHolders = useCan(api.listHolders, name)
+  const access = useRead(api.getApplicationAccess, name, { follows: [`${tenant}/clusters`] })
+  const lacksAccess = access.data?.clusters?.length === 0
+  const mayGrant = useGrantableClusters(tenant).length > 0
   return (
     <Page
       title={lastId(name)}
@@ -52,8 +58,8 @@ export default function ApplicationScreen() {
             />
             <EditApplication application={application} />
             <RequestCertificate application={application} />
-            <GrantAccess application={application.name} />
-            <CreateBundle application={application.name} />
+            <CreateBundle application={name} primary={!(lacksAccess && mayGrant)} />
+            <ConnectApplication tenant={tenant} application={name} hidden={!lacksAccess} />
           </>
         )
       }
@@ -61,6 +67,10 @@ export default function ApplicationScreen() {
       <Loaded query={query}>
         {(application) => (
           <>
+            <DueBundles application={name} />
+            <Section title="What it may use" actions={<GrantAccess application={name} />}>
+              <Loaded query={access}>{({ clusters }) => <Grants clusters={clusters ?? []} />}</Loaded>
+            </Section>
             <Section title="Bundles" description="One file holds all that your driver needs to reach a cluster.">
               <BundleTable application={lastId(name)} />
             </Section>
@@ -82,6 +92,44 @@ export default function ApplicationScreen() {
       </Loaded>
     </Page>
   )
+}
+
+function Grants({ clusters }: { clusters: Schemas['ClusterAccess'][] }) {
+  if (clusters.length === 0)
+    return (
+      <Text c="dimmed">
+        CSM has granted it no keyspace. An operator can do that. A role that CSM does not own, such as one from
+        securing, is not listed here.
+      </Text>
+    )
+
+  const describe = ({ grants, memberOf, differs }: Schemas['ClusterAccess']) => (
+    <>
+      {grants?.map(({ keyspace, table, function: routine, mbean, permissions }) => {
+        const target =
+          mbean ?? [keyspace === '*' ? 'All keyspaces' : keyspace, table, routine].filter(Boolean).join('.')
+        return (
+          <div key={target}>
+            <b>{target}</b>: {permissions?.join(', ')}
+          </div>
+        )
+      })}
+      {memberOf && <div>All that these roles may use: {memberOf.join(', ')}</div>}
+      {!grants && !memberOf && 'Nothing'}
+      {differs && <Status tone="warn">The cluster differs from this</Status>}
+    </>
+  )
+  return <Facts facts={Object.fromEntries(clusters.map((access) => [lastId(access.cluster), describe(access)]))} />
+}
+
+function DueBundles({ application }: { application: string }) {
+  const tenant = useTenant()
+  const { data } = useList(api.listBundles, tenant, {
+    query: { application: lastId(application) },
+    follows: [`${tenant}/clusters`],
+    enabled: useHolds(tenant)(api.listBundles),
+  })
+  return data?.map((bundle) => <NextForOwner key={bundle.name} bundle={bundle} />)
 }
 
 function Certificates({ application }: { application: Application }) {

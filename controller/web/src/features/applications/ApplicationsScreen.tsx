@@ -7,6 +7,7 @@ import { ListTable } from '@/ui/DataTable'
 import { Empty } from '@/ui/Empty'
 import { NameLink } from '@/ui/NameLink'
 import { Note, Page, Section } from '@/ui/Page'
+import { ConnectApplication } from './ConnectApplication'
 import { RegisterApplication } from './EditApplication'
 
 export default function ApplicationsScreen() {
@@ -15,13 +16,18 @@ export default function ApplicationsScreen() {
   const enabled = useHolds(tenant)(api.listApplications)
   const applications = useList(api.listApplications, tenant, { enabled })
   const hint = useCan(api.createApplication, tenant)
-    ? 'Register one with its names and owners. The owners then get its bundles and certificates themselves.'
+    ? 'Connect one to a secured cluster. If it needs only certificates, register it.'
     : 'Ask an operator to register your application with you as its owner.'
   return (
     <Page
       title="Applications"
       description="Get bundles and certificates for the programs that connect to Cassandra."
-      actions={<RegisterApplication tenant={tenant} />}
+      actions={
+        <>
+          <RegisterApplication tenant={tenant} />
+          <ConnectApplication tenant={tenant} />
+        </>
+      }
     >
       <Section>
         <ListTable

@@ -80,7 +80,6 @@ export function RegisterApplication({ tenant }: { tenant: string }) {
       label="Register an application"
       confirmLabel="Register"
       icon={Plus}
-      primary
       fields={[{ key: 'id', label: 'Name', placeholder: 'orders', required: true }, ...fieldsOf({})]}
       body={(values) => ({ id: values.id ?? '', ...bodyOf(values) })}
       command={(values) => ['app', 'create', values.id ?? 'NAME', ...flagsOf(values)]}

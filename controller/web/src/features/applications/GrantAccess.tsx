@@ -19,30 +19,35 @@ async function rolesOf(cluster: string) {
 }
 
 /** Creates the role, or adds to its grants. The controller merges grants on one resource. */
-async function addGrant(cluster: string, role: string, grant: Schemas['DataGrant']) {
+export async function addGrants(cluster: string, role: string, grants: Schemas['DataGrant'][]) {
   const roles = await rolesOf(cluster)
   const existing = roles.find((other) => other.role === role)
   if (existing) {
     const { resource, etag } = await getForUpdate(api.getDatabaseRole, existing.name)
-    const body = { grants: [...(resource.grants ?? []), grant] }
+    const body = { grants: [...(resource.grants ?? []), ...grants] }
     return call(api.updateDatabaseRole, existing.name, { body, headers: { 'If-Match': etag } })
   }
 
-  const created = await call(api.createDatabaseRole, cluster, { body: { role, grants: [grant] } })
+  const created = await call(api.createDatabaseRole, cluster, { body: { role, grants } })
   if (roles.some(({ memberOf }) => memberOf?.includes(role))) {
     announce(`Members of the dropped role ${role} lack this access until you apply the cluster's roles`, 'warn')
   }
   return created
 }
 
+/** The full names of the clusters in which the user may create roles. */
+export function useGrantableClusters(tenant: string) {
+  const user = useUser()
+  const enabled = useHolds(tenant)(api.listClusters)
+  const listed = useList(api.listClusters, tenant, { query: { pageSize: 1000 }, enabled }).data ?? []
+  return listed.map(({ name }) => name).filter((name) => can(user, api.createDatabaseRole, name))
+}
+
 /** Gives the application with this full name access to a keyspace, as `csm db grant` does. */
 export function GrantAccess({ application }: { application: string }) {
   const id = lastId(application)
   const tenant = ancestor(application, 'tenants')
-  const user = useUser()
-  const enabled = useHolds(tenant)(api.listClusters)
-  const listed = useList(api.listClusters, tenant, { query: { pageSize: 1000 }, enabled }).data ?? []
-  const clusters = listed.map(({ name }) => name).filter((name) => can(user, api.createDatabaseRole, name))
+  const clusters = useGrantableClusters(tenant)
   if (!clusters[0]) return null
 
   return (
@@ -50,6 +55,7 @@ export function GrantAccess({ application }: { application: string }) {
       operation={api.createDatabaseRole}
       name={clusters[0]}
       label="Grant access"
+      small
       title={`Give ${id} access to a keyspace`}
       description={`Its bundles get the permissions of the database role ${id}. CSM creates that role if it is new.`}
       fields={[
@@ -61,7 +67,7 @@ export function GrantAccess({ application }: { application: string }) {
       doneText=""
       run={async ({ cluster, keyspace = '', table, permissions }) => {
         const grant = { keyspace, table: table || undefined, permissions: splitList(permissions) }
-        const role = await addGrant(`${tenant}/clusters/${cluster}`, id, grant)
+        const role = await addGrants(`${tenant}/clusters/${cluster}`, id, [grant])
         if (role.state === 'active') announce(`Granted ${id} access to ${keyspace}`)
         else announce(`The role ${id} is still ${role.state}: ${role.problem ?? 'the cluster is slow'}`, 'warn')
         return role

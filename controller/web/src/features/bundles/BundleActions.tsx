@@ -4,10 +4,13 @@ import { api } from '@/api'
 import { can, useCan } from '@/session/permissions'
 import { useUser } from '@/session/session'
 import { lastId } from '@/text/names'
+import { plainText } from '@/text/plain'
 import { Action, optionalReasonField } from '@/ui/Action'
 import { BulkAction } from '@/ui/BulkAction'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { saveFile } from '@/ui/download'
+import { NameLink } from '@/ui/NameLink'
+import { Notice } from '@/ui/Notice'
 import { Time } from '@/ui/Time'
 import type { Bundle } from './bundle'
 
@@ -70,6 +73,21 @@ export function DownloadBundle({ bundle }: { bundle: Bundle }) {
   )
 }
 
+/** What a change of the cluster's CA asks of the bundle's owner. */
+export function NextForOwner({ bundle: { name, next, renewalDue } }: { bundle: Bundle }) {
+  if (!next) return null
+  const title = (
+    <>
+      {renewalDue ? 'Renew' : 'Use the new file of'} <NameLink name={name} />
+    </>
+  )
+  return (
+    <Notice tone="warn" title={title}>
+      <Text>{plainText(next)}</Text>
+    </Notice>
+  )
+}
+
 const overlapField = {
   key: 'overlap',
   label: 'Overlap',
@@ -108,6 +126,7 @@ export function RenewBundle({ bundle }: { bundle: Bundle }) {
       name={bundle.name}
       label="Renew"
       icon={RefreshCw}
+      primary={bundle.renewalDue}
       hidden={!permitted || !isRenewable(bundle)}
       title={`Renew ${id}`}
       fields={[overlapField, optionalReasonField]}

@@ -11,7 +11,7 @@ import { Findings } from '@/ui/Notice'
 import { Note, Page, Section } from '@/ui/Page'
 import { Detail } from '@/ui/Prose'
 import { Time } from '@/ui/Time'
-import { DownloadBundle, RenewBundle, RevokeBundle } from './BundleActions'
+import { DownloadBundle, NextForOwner, RenewBundle, RevokeBundle } from './BundleActions'
 import { BundleStatus, LastUse } from './BundleTable'
 import type { Bundle } from './bundle'
 import { snippetsOf } from './snippets'
@@ -42,6 +42,7 @@ export default function BundleScreen() {
       <Loaded query={query}>
         {(bundle) => (
           <>
+            <NextForOwner bundle={bundle} />
             <Findings findings={bundle.warnings?.map((message) => ({ message }))} />
             <Versions bundle={bundle} />
             {bundle.state === 'active' && <Connect name={name} />}
@@ -53,7 +54,7 @@ export default function BundleScreen() {
                   Owner: actorName(bundle.owner),
                   'Database roles': bundle.roles?.join(', '),
                   Login: logins[bundle.login],
-                  'Renew from': bundle.renewTime && <Time value={bundle.renewTime} exact />,
+                  'Renew from': bundle.renewalDue ? 'Now' : bundle.renewTime && <Time value={bundle.renewTime} exact />,
                 }}
               />
             </Section>

@@ -10,7 +10,7 @@ import type { Values } from '@/ui/Fields'
 import { useDatabaseRoles, useKnownClusters } from '@/ui/pick'
 
 /** Creates a bundle for the application with this full name. */
-export function CreateBundle({ application }: { application: string }) {
+export function CreateBundle({ application, primary }: { application: string; primary: boolean }) {
   const navigate = useNavigate()
   const id = lastId(application)
   const tenant = ancestor(application, 'tenants')
@@ -33,7 +33,7 @@ export function CreateBundle({ application }: { application: string }) {
       label="Create a bundle"
       confirmLabel="Create"
       icon={Package}
-      primary
+      primary={primary}
       title={`Create a bundle for ${id}`}
       description="The certificate comes from the CA that the cluster trusts. CSM makes the private key. To make it on your own machine, use the csm command."
       fields={[

@@ -165,7 +165,11 @@ export function ClientsAtRisk({
             20,
           )}
         </Text>
-        {!excepted && <Note>Move them to the CA that stays, or tick them as clients that may lose access.</Note>}
+        {!excepted && (
+          <Note>
+            Their owners renew their bundles or certificates. When you start or retire, you can let some lose access.
+          </Note>
+        )}
       </Notice>
     )
   })

@@ -7,6 +7,7 @@ import { LateNames } from '@/features/onboarding/Adopt'
 import { ClusterGuide } from '@/features/onboarding/ClusterGuide'
 import { JoinRequests } from '@/features/onboarding/JoinRequests'
 import { needsSetup, servesForeign } from '@/features/onboarding/stage'
+import { causesOf, kindOf } from '@/features/overview/causes'
 import { useSummaries } from '@/features/overview/diagnosis'
 import { NextSteps } from '@/features/overview/NextSteps'
 import { useCan } from '@/session/permissions'
@@ -18,8 +19,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
 import { Page } from '@/ui/Page'
 import { Gateways } from '../gateways/Gateways'
-import { ClusterSummary } from './ClusterSummary'
-import { clusterBadge } from './ClusterTable'
+import { ClusterVerdict } from './ClusterVerdict'
 import { FreezeAction, FreezeNotice } from './Freeze'
 import { History } from './History'
 import { Nodes } from './Nodes'
@@ -54,16 +54,18 @@ export default function ClusterScreen() {
   const managed = !!members?.some((node) => !needsSetup(node))
   const idle = !migration && !rollout && !rotation && cluster?.state !== 'released'
   const guided = useCan(api.checkClusterReadiness, name) && idle && (!managed || members?.some(needsSetup))
-  const summary = useSummaries(tenant, name).summaryOf(name)
+  const { summaryOf, loading } = useSummaries(tenant, name)
+  const summary = summaryOf(name)
   const problems = (summary?.findings ?? []).filter(({ severity, check }) => severity !== 'info' && check !== 'freeze')
-  const nextSteps = problems.length > 0 && <NextSteps findings={problems} />
-  const problemsLead = idle && !guided // otherwise the guide or the running change says what comes next
+  const causes = causesOf(problems)
+  const decisive = summary?.verdict?.cause
+  const leading = causes.find(({ kind }) => decisive && kind === kindOf(decisive))
+  const alone = decisive && { kind: kindOf(decisive), findings: [decisive] as [typeof decisive], consequences: [] }
   const navigate = useNavigate()
   return (
     <Page
       title={lastId(name)}
       parent={{ label: 'Clusters', name: `${tenant}/clusters` }}
-      status={cluster && clusterBadge(summary)}
       description={
         cluster && (
           <>
@@ -97,6 +99,7 @@ export default function ClusterScreen() {
         )
       }
     >
+      {cluster && !loading && <ClusterVerdict summary={summary} cause={leading ?? alone} busy={!idle || !!guided} />}
       {!query.error && !cluster ? null : (
         <Loaded query={query}>
           {({ frozen, conditions }) => (
@@ -115,11 +118,9 @@ export default function ClusterScreen() {
       {migration && <MigrationProgress migration={migration} />}
       {rotation && <RotationProgress rotation={rotation} />}
       {rollout && <RolloutProgress rollout={rollout} controls={!rotation} />}
-      {!!summary?.nodes && <ClusterSummary summary={summary} />}
-      {problemsLead && nextSteps}
+      <NextSteps causes={causes.filter((cause) => cause !== leading)} />
+      {!!members?.length && <Protection cluster={name} summary={summary} idle={managed && idle} />}
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
-      {!problemsLead && nextSteps}
-      {!!members?.length && <Protection cluster={name} nodes={members} idle={managed && idle} />}
       {cluster && !!members?.length && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
     </Page>

@@ -9,14 +9,9 @@ import { NameLink } from '@/ui/NameLink'
 import { Note } from '@/ui/Page'
 import { Status } from '@/ui/Status'
 import { Time } from '@/ui/Time'
-import { clusterStatus, describeNodes, describeWork, type Summary } from './summary'
+import { describeNodes, describeWork, verdictOf } from './summary'
 
 type Cluster = Schemas['Cluster']
-
-export function clusterBadge(summary: Summary | undefined) {
-  const { tone, text } = clusterStatus(summary)
-  return <Status tone={tone}>{text}</Status>
-}
 
 export function ClusterTable({ clusters }: { clusters: List<Cluster> }) {
   const { summaryOf } = useSummaries(useTenant())
@@ -27,7 +22,15 @@ export function ClusterTable({ clusters }: { clusters: List<Cluster> }) {
         {!name.startsWith('tenants/default/') && <Note>Tenant {lastId(ancestor(name, 'tenants'))}</Note>}
       </>
     ),
-    State: ({ name }) => clusterBadge(summaryOf(name)),
+    Verdict: ({ name, frozen }) => {
+      const { state, title, tone } = verdictOf(summaryOf(name))
+      return (
+        <>
+          <Status tone={tone}>{title}</Status>
+          {frozen && state !== 'frozen' && <Note>Frozen</Note>}
+        </>
+      )
+    },
     Nodes: ({ name, nodes }) => {
       const summary = summaryOf(name)
       if (!summary) return nodes

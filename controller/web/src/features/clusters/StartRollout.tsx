@@ -1,10 +1,12 @@
 import { Stack, Text } from '@mantine/core'
 import { RefreshCw } from 'lucide-react'
 import { api, call, type Schemas } from '@/api'
-import { count, duration, splitList } from '@/text/format'
+import { count, splitList } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import type { Values } from '@/ui/Fields'
+import { Fold } from '@/ui/Fold'
+import { Impact } from '@/ui/Impact'
 import { Findings } from '@/ui/Notice'
 import { Detail } from '@/ui/Prose'
 import { useNodes } from '@/ui/pick'
@@ -22,7 +24,6 @@ export function StartRollout({ cluster, hidden }: { cluster: string; hidden: boo
       label="Plan a rollout"
       confirmLabel="Start the rollout"
       icon={RefreshCw}
-      primary
       hidden={hidden}
       title={`Renew the certificates of ${lastId(cluster)}`}
       description="Nodes renew wave by wave. The rollout checks the ring before each wave, and halts when a node fails."
@@ -56,9 +57,7 @@ function RolloutPlan({ plan }: { plan: Schemas['Plan'] }) {
   const nodes = waves.flatMap((wave) => wave.nodes ?? [])
   return (
     <Stack>
-      <Text>
-        {count(nodes.length, 'node')} in {count(waves.length, 'wave')}, about {duration(plan.seconds * 1000)}.
-      </Text>
+      <Impact impact={plan.impact} />
       <Findings findings={plan.risks} />
       <Findings findings={plan.now} />
       <Findings
@@ -67,7 +66,7 @@ function RolloutPlan({ plan }: { plan: Schemas['Plan'] }) {
           remedy,
         }))}
       />
-      <Stack mah={480} pl={4} tabIndex={0} style={{ overflowY: 'auto' }}>
+      <Fold title={`${count(nodes.length, 'node')} in ${count(waves.length, 'wave')}`}>
         <Timeline label="Waves">
           {waves.map((wave) => (
             <TimelineItem key={wave.title} tone="busy">
@@ -77,7 +76,7 @@ function RolloutPlan({ plan }: { plan: Schemas['Plan'] }) {
             </TimelineItem>
           ))}
         </Timeline>
-      </Stack>
+      </Fold>
     </Stack>
   )
 }

@@ -6,7 +6,11 @@ import { count, groupBy, someOf, splitList } from '@/text/format'
 import { ancestor, lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
 import type { Values } from '@/ui/Fields'
+import { Fold } from '@/ui/Fold'
+import { Impact } from '@/ui/Impact'
+import { NameLink } from '@/ui/NameLink'
 import { Findings } from '@/ui/Notice'
+import { Note } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { Timeline, TimelineItem } from '@/ui/Timeline'
 import { ClientsAtRisk, exceptField } from './ClientsAtRisk'
@@ -52,7 +56,21 @@ export function StartRotation({
         description: 'Each agent saves the keystore that it replaces, so that you can roll back.',
       })}
       fields={[
-        { key: 'authority', label: 'New authority', required: true, choices, half: true },
+        {
+          key: 'authority',
+          label: 'New authority',
+          required: true,
+          choices,
+          half: true,
+          below: () =>
+            !takeover &&
+            active?.length === 1 && (
+              <Note>
+                There is no other authority yet. <NameLink name={`${tenant}/authorities`}>Create one</NameLink> to
+                replace the root.
+              </Note>
+            ),
+        },
         { key: 'bake', label: 'Pause between waves', initial: '1m', required: true, half: true },
         { ...exceptField(cluster.authority, plan), when: ({ authority }) => !!authority },
         reasonField,
@@ -88,6 +106,7 @@ function RotationPlan({ plan, except }: { except?: string; plan: Schemas['Rotati
       <Text>
         From <b>{from}</b> to <b>{to}</b>, on {count(plan.members?.length ?? 0, 'node')}.
       </Text>
+      <Impact impact={plan.impact} />
       <Findings findings={plan.blockers} tone="bad" />
       <Findings findings={plan.risks} />
       <Findings findings={plan.holds} />
@@ -100,14 +119,16 @@ function RotationPlan({ plan, except }: { except?: string; plan: Schemas['Rotati
         }))}
       />
       <ClientsAtRisk clients={plan.clients} authority={plan.authorityBefore} except={except} />
-      <Timeline label="Phases">
-        {plan.phases?.map((phase) => (
-          <TimelineItem key={phase} tone="busy">
-            <Prose text={phase} />
-          </TimelineItem>
-        ))}
-      </Timeline>
-      <Findings findings={plan.notes?.map((message) => ({ message }))} tone="idle" />
+      <Fold title="Phases and notes">
+        <Timeline label="Phases">
+          {plan.phases?.map((phase) => (
+            <TimelineItem key={phase} tone="busy">
+              <Prose text={phase} />
+            </TimelineItem>
+          ))}
+        </Timeline>
+        <Findings findings={plan.notes?.map((message) => ({ message }))} tone="idle" />
+      </Fold>
     </Stack>
   )
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { clusterStatus, countProved, type Node, nodeStatus, type Summary } from './summary'
+import { countProved, type Node, nodeStatus, type Summary, verdictOf } from './summary'
 
 const now = Date.parse('2030-01-01T00:00:00Z')
 const proved = { name: 'main', state: 'proven', generation: 2, installed: 2, notAfter: '2030-02-01T00:00:00Z' }
@@ -28,6 +28,6 @@ test('a node with a warning counts as proved', () => {
   expect(countProved(nodes as unknown as Node[], now)).toBe(2)
 })
 
-test.each([undefined, { status: 'a-status-of-a-later-release' }])('a cluster is unknown with %j', (summary) => {
-  expect(clusterStatus(summary as Summary | undefined).text).toBe('Unknown')
+test.each([undefined, { status: 'ok' }])('a cluster is unknown with %j', (summary) => {
+  expect(verdictOf(summary as Summary | undefined).title).toBe('Unknown')
 })

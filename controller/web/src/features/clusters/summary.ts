@@ -46,21 +46,17 @@ export function countProved(nodes: Node[], now: number): number {
 
 export type Summary = Schemas['ClusterSummary']
 
-const clusterStatuses: Record<Summary['status'], { tone: Tone; text: string }> = {
-  critical: { tone: 'bad', text: 'Needs action' },
-  released: { tone: 'idle', text: 'Released' },
-  frozen: { tone: 'warn', text: 'Frozen' },
-  warning: { tone: 'warn', text: 'Needs a look' },
-  waiting: { tone: 'warn', text: 'Waits for a person' },
-  changing: { tone: 'busy', text: 'Changing' },
-  empty: { tone: 'idle', text: 'No nodes' },
-  unknown: { tone: 'idle', text: 'Unknown' },
-  ok: { tone: 'ok', text: 'OK' },
+export type Verdict = Schemas['ClusterVerdict']
+
+const noVerdict: Verdict = {
+  state: 'unknown',
+  title: 'Unknown',
+  text: 'This page has no current verdict.',
+  tone: 'idle',
 }
 
-/** Words the controller's judgement of a cluster. */
-export const clusterStatus = (summary?: Summary) =>
-  (summary && clusterStatuses[summary.status]) ?? clusterStatuses.unknown
+/** The controller decides and words the verdict. */
+export const verdictOf = (summary?: Summary) => summary?.verdict ?? noVerdict
 
 export function describeNodes({ running, nodes, notRunning }: Summary): string {
   const others = Object.entries(notRunning ?? {}).map(([liveness, n]) => `${n} ${liveness}`)

@@ -1,14 +1,13 @@
-import { Text } from '@mantine/core'
+import { Text, Title } from '@mantine/core'
 import type { Schemas } from '@/api'
-import { capitalize, count, groupBy, someOf } from '@/text/format'
+import { count, groupBy, someOf } from '@/text/format'
 import { lastId } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
-import { DataTable } from '@/ui/DataTable'
 import { FirstFew } from '@/ui/FirstFew'
+import { Fold } from '@/ui/Fold'
+import { Impact } from '@/ui/Impact'
 import { Findings, Notice } from '@/ui/Notice'
-import { Note } from '@/ui/Page'
-import { Prose } from '@/ui/Prose'
-import { Status } from '@/ui/Status'
+import { Detail, Prose } from '@/ui/Prose'
 import { Timeline, TimelineItem } from '@/ui/Timeline'
 
 const describeChange = ({ section, key, to, password }: Schemas['KeyChange']) =>
@@ -37,7 +36,11 @@ export function YamlChanges({ nodes }: { nodes: Pick<Schemas['PlannedNode'], 'no
   )
 }
 
-export function MigrationPlan({ plan: { blockers, outages, passes, secure } }: { plan: Schemas['MigrationPlan'] }) {
+export function MigrationPlan({
+  plan: { blockers, impact, outages, passes, secure },
+}: {
+  plan: Schemas['MigrationPlan']
+}) {
   if (secure?.securedBy)
     return (
       <>
@@ -53,66 +56,60 @@ export function MigrationPlan({ plan: { blockers, outages, passes, secure } }: {
         .map(({ node }) => lastId(node)),
     ),
   ]
+  const decisions = [
+    ...nodes
+      .filter(({ loses }) => loses?.length)
+      .map(({ node, loses }) => ({
+        severity: 'error',
+        message: `The restart of ${lastId(node)} turns off ${loses?.join(', ')}`,
+      })),
+    ...(secure?.clients ?? [])
+      .filter(({ needs }) => needs?.length)
+      .map(({ address, driver, needs }) => ({
+        message: `The client ${address} ${driver} must ${needs?.join(', and ')}`,
+      })),
+    ...(byHand.length > 0 ? [{ message: `You edit or restart ${someOf(byHand)} yourself`, remedy: prepareNodes }] : []),
+    ...(secure?.warnings ?? []).filter((message) => !outages?.includes(message)).map((message) => ({ message })),
+  ]
+  if (blockers?.length) return <Findings findings={blockers} tone="bad" />
   return (
     <>
-      <Findings findings={blockers} tone="bad" />
-      <Findings
-        tone="bad"
-        findings={nodes
-          .filter(({ loses }) => loses?.length)
-          .map(({ node, loses }) => ({ message: `The restart of ${lastId(node)} turns off ${loses?.join(', ')}` }))}
-      />
-      <Findings findings={(secure?.warnings ?? outages)?.map((message) => ({ message }))} />
-      {byHand.length > 0 && (
-        <Notice tone="warn" title={`You edit or restart ${someOf(byHand)} yourself`}>
-          <Text>
-            <Prose text="To leave that to the agents, see docs/guides/migration.md#prepare-the-nodes" />
-          </Text>
-        </Notice>
-      )}
-      <Findings
-        findings={secure?.clients
-          ?.filter(({ needs }) => needs?.length)
-          .map(({ address, driver, needs }) => ({
-            message: `The client ${address} ${driver} needs ${needs?.join(', ')}`,
-          }))}
-      />
-      {secure && (
-        <DataTable
-          label="Stages"
-          fixedOrder
-          rows={secure.stages ?? []}
-          columns={{
-            Stage: ({ title, back }) => (
-              <>
-                <Prose text={title} />
-                <Note>
-                  <Prose text={`Way back: ${back}`} />
-                </Note>
-              </>
-            ),
-            State: ({ state }) => <Status state={state} tone="idle" />,
-          }}
-        />
-      )}
-      {nodes.length > 0 && (
-        <Text>
-          Each pass restarts its nodes one at a time.{' '}
-          {secure && secure.quiet !== '0s' && (
-            <Prose text={`Before a stage, CSM watches the clients for ${secure.quiet}.`} />
-          )}
-        </Text>
-      )}
+      <Impact impact={impact} />
+      {decisions.length > 0 && <Title order={3}>Decide before you start</Title>}
+      <Findings findings={decisions} />
       <Timeline label="Passes">
-        {passes?.map(({ number, title, nodes }) => (
+        {passes?.map(({ number, title, nodes }, i) => (
           <TimelineItem key={number} tone="busy">
             <Text fw={550}>
-              {capitalize(title)} · {count(nodes?.length ?? 0, 'node')}
+              Pass {i + 1}: {title} · {count(nodes?.length ?? 0, 'node')}
             </Text>
             <YamlChanges nodes={nodes ?? []} />
           </TimelineItem>
         ))}
       </Timeline>
+      {secure && <Stages plan={secure} />}
     </>
+  )
+}
+
+const prepareNodes = 'To leave that to the agents, see docs/guides/migration.md#prepare-the-nodes'
+
+/** Leaves out the stages that are done. In a repair, some nodes lack them until its pass has ended. */
+function Stages({ plan: { stages, notes } }: { plan: Schemas['SecurePlan'] }) {
+  const [pending, skipped] = ['pending', 'skipped'].map(
+    (wanted) => stages?.filter(({ state }) => state === wanted) ?? [],
+  )
+  if (!pending?.length && !notes?.length) return null
+  return (
+    <Fold title="Stages, ways back and side effects">
+      {pending?.map(({ name, title, back }) => (
+        <div key={name}>
+          <Prose text={title} />
+          <Detail text={`Stage ${name}. Way back: ${back}`} />
+        </div>
+      ))}
+      {!!skipped?.length && <Text>Left out: {skipped.map(({ name }) => name).join(', ')}</Text>}
+      <Findings findings={notes?.map((message) => ({ message }))} tone="idle" />
+    </Fold>
   )
 }

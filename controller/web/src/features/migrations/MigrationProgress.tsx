@@ -224,5 +224,6 @@ function stepOf({ number, title, state }: Schemas['MigrationPass'], migration: M
     },
     done: { detail: 'Done', tone: 'ok', progress: 1 },
   }
-  return { title: `${migration.back ? 'Undo ' : ''}${number}: ${title}`, ...look[state] }
+  const position = migration.passes?.filter((pass) => pass.number <= number).length
+  return { title: `${migration.back ? 'Undo ' : ''}${position}: ${title}`, ...look[state] }
 }

@@ -1,74 +1,115 @@
-import { Stack, Text } from '@mantine/core'
-import type { Schemas } from '@/api'
-import { api, useRead } from '@/api'
+import { Group, Stack, Text } from '@mantine/core'
+import { CircleCheck, CircleHelp, CircleMinus, CircleX } from 'lucide-react'
+import { api, type Schemas, useRead } from '@/api'
+import classes from '@/features/clusters/Cluster.module.css'
+import { Ports } from '@/features/clusters/Ports'
+import type { Summary } from '@/features/clusters/summary'
 import { useCan } from '@/session/permissions'
-import { capitalize, groupBy, splitList } from '@/text/format'
+import { capitalize, splitList } from '@/text/format'
 import { lastId } from '@/text/names'
 import { Action, reasonField } from '@/ui/Action'
-import { DataTable } from '@/ui/DataTable'
-import { Findings } from '@/ui/Notice'
-import { Section } from '@/ui/Page'
+import { Section, SideBySide } from '@/ui/Page'
 import { Time } from '@/ui/Time'
 import { Secure, StartMigration } from './StartMigration'
 
-/** The protections that a cluster must keep, what is still open, and the changes that restart nodes. */
-export function Protection({ cluster, nodes, idle }: { cluster: string; nodes: Schemas['Node'][]; idle: boolean }) {
+const worstFirst = ['bad', 'warn', 'idle', 'ok'] as const
+const icons = { bad: CircleX, warn: CircleMinus, idle: CircleHelp, ok: CircleCheck }
+
+// A cluster can be safe without these, unless it requires them.
+const optional = ['client-certificates', 'audit-log']
+
+function judge({ name, state, nodes, required, testTime }: Schemas['Protection'], total: number) {
+  const some = `on for ${nodes} of ${total} nodes`
+  const failed = required || !optional.includes(name) ? 'bad' : 'warn'
+  if (state === 'off') return { tone: failed, text: required ? 'Lost' : 'Off' } as const
+  if (state === 'partly') return { tone: failed, text: `${required ? 'Lost' : 'Partly'}: ${some}` } as const
+  if (state !== 'on') return { tone: 'idle', text: nodes > 0 ? `Unknown; ${some}` : 'Unknown' } as const
+  return { tone: 'ok', text: testTime ? 'On, tested' : 'On, not tested' } as const
+}
+
+/** One list of a cluster's protections, failures first, beside the picture of its ports. */
+export function Protection({ cluster, summary, idle }: { cluster: string; summary?: Summary; idle: boolean }) {
   const { data } = useRead(api.getProtections, cluster, {
     follows: [cluster],
     enabled: useCan(api.getProtections, cluster),
   })
-  const required = data?.protections?.filter(({ required }) => required) ?? []
-  const doors = data?.openDoors ?? []
-  const findings = nodes
-    .flatMap(({ instance }) => instance.findings ?? [])
-    .filter(({ severity }) => severity !== 'info')
-    .filter(({ code }) => code !== 'internode-accepts-applications' || !doors.some(({ name }) => name === 'nodes-only'))
-  const stillOpen = [...doors, ...groupBy(findings, ({ code }) => code).map(([, [first]]) => first)].map(
-    ({ message, remedy }) => ({
-      message: `Still open: ${message}`,
-      remedy,
-    }),
-  )
+  const mayChange = [
+    useCan(api.startMigration, cluster),
+    useCan(api.keepProtections, cluster),
+    useCan(api.lowerProtections, cluster),
+  ]
+  const rows = (summary?.protections ?? [])
+    .map((protection) => ({ ...protection, ...judge(protection, summary?.nodes ?? 0) }))
+    .sort((a, b) => worstFirst.indexOf(a.tone) - worstFirst.indexOf(b.tone))
 
-  if (!idle && required.length === 0) return null
-  return (
-    <Section
-      title="Encryption and logins"
-      actions={
-        <>
-          {data && <ProtectionActions status={data} />}
-          {data && <PortActions status={data} />}
-          {idle && <StartMigration cluster={cluster} small />}
-          {idle && <Secure cluster={cluster} />}
-        </>
-      }
-    >
-      {required.length === 0 ? (
-        <Text c="dimmed">CSM does not test what this cluster refuses. “Secure” shows which protections it lacks.</Text>
-      ) : (
-        <Stack>
-          <DataTable
-            label="Required protections"
-            fixedOrder
-            rows={required}
-            columns={{
-              Protection: ({ title }) => capitalize(title),
-              Result: (protection) => describeResult(protection, data?.nodes ?? 0),
-              'Last tried': ({ testTime }) => testTime && <Time value={testTime} />,
-            }}
-          />
-          <Findings findings={stillOpen} />
-        </Stack>
-      )}
+  const list = (
+    <Section title="Protections" actions={data && <TryNow status={data} />}>
+      <Stack gap="sm">
+        {rows.length === 0 && <Text c="dimmed">Their state is unknown.</Text>}
+        <ul className={classes.protections} aria-label="Protections">
+          {rows.map(({ name, title, tone, text, testTime, untested }) => {
+            const Icon = icons[tone]
+            return (
+              <li key={name} data-tone={tone}>
+                <Icon size={18} />
+                <span>{capitalize(title)}</span>
+                <span title={untested}>
+                  {text} {testTime && <Time value={testTime} />}
+                </span>
+              </li>
+            )
+          })}
+        </ul>
+        {/* The actions stay mounted, because the button of a problem opens their dialogs. */}
+        <details
+          hidden={
+            !mayChange.includes(true) || !(idle || rows.some(({ required, state }) => required || state === 'on'))
+          }
+        >
+          <summary>Change the protections</summary>
+          <Group gap="xs" mt="xs">
+            {idle && <Secure cluster={cluster} />}
+            {idle && <StartMigration cluster={cluster} small />}
+            {data && <ProtectionActions status={data} />}
+            {summary && <DismissReopening summary={summary} />}
+          </Group>
+        </details>
+      </Stack>
     </Section>
+  )
+  return data ? <SideBySide main={list} side={<Ports status={data} />} /> : list
+}
+
+function TryNow({ status: { cluster, protections } }: { status: Schemas['ClusterProtections'] }) {
+  return (
+    <Action
+      operation={api.proveProtections}
+      name={cluster}
+      label="Try now"
+      description="Each agent tries the required protections on its own node."
+      small
+      hidden={!protections?.some(({ required }) => required)}
+      command={() => ['protection', 'prove', lastId(cluster)]}
+      doneText="The agents were asked"
+    />
   )
 }
 
-function describeResult({ state, nodes, proof, testTime, untested }: Schemas['Protection'], total: number) {
-  if (!proof) return 'Checked on the Database page'
-  if (state === 'off' || state === 'partly') return `Lost: in force on ${nodes} of ${total} nodes`
-  if (testTime) return `Every node ${proof}`
-  return untested ? `Not tried on ${untested}` : 'Unknown'
+function DismissReopening({ summary: { cluster, findings } }: { summary: Summary }) {
+  return (
+    <Action
+      operation={api.dismissReopenings}
+      name={cluster}
+      label="Dismiss the notice"
+      description="First do what the notice asks for. The audit log keeps the reopening, and records your reason."
+      small
+      hidden={!findings?.some(({ type }) => type === 'was-reopened')}
+      fields={[reasonField]}
+      body={({ reason = '' }) => ({ reason })}
+      command={({ reason }) => ['protection', 'dismiss', lastId(cluster), ['--reason', reason]]}
+      doneText="Dismissed"
+    />
+  )
 }
 
 function ProtectionActions({
@@ -91,16 +132,6 @@ function ProtectionActions({
         small
         hidden={!weakerFiles?.length}
         command={() => ['protection', 'repair', id]}
-        doneText="The agents were asked"
-      />
-      <Action
-        operation={api.proveProtections}
-        name={cluster}
-        label="Try now"
-        description="Each agent tries the required protections on its own node."
-        small
-        hidden={required.length === 0}
-        command={() => ['protection', 'prove', id]}
         doneText="The agents were asked"
       />
       <Action
@@ -132,42 +163,6 @@ function ProtectionActions({
           ['--reason', reason],
         ]}
         doneText="Lowered"
-      />
-    </>
-  )
-}
-
-function PortActions({ status: { cluster, ports, acceptedPorts } }: { status: Schemas['ClusterProtections'] }) {
-  const reported = ports?.filter(({ port, access, accepted }) => port && !accepted && /^(open|unknown)$/.test(access))
-  const open = [...new Set(reported?.map(({ port }) => String(port)))]
-  const accepted = acceptedPorts?.map(({ port }) => String(port)) ?? []
-  const id = lastId(cluster)
-  return (
-    <>
-      <Action
-        operation={api.acceptPort}
-        name={cluster}
-        label="Accept a port"
-        title={`Accept a port of ${id}`}
-        small
-        danger
-        hidden={open.length === 0}
-        fields={[{ key: 'port', label: 'Port', choices: open, required: true }, reasonField]}
-        body={({ port, reason = '' }) => ({ port: Number(port), reason })}
-        command={({ port, reason }) => ['protection', 'accept', id, ['--port', port], ['--reason', reason]]}
-        doneText="Accepted"
-      />
-      <Action
-        operation={api.withdrawPort}
-        name={cluster}
-        label="Withdraw a port"
-        description="CSM reports the port again while it is open or unexamined."
-        small
-        hidden={accepted.length === 0}
-        fields={[{ key: 'port', label: 'Port', choices: accepted, required: true }]}
-        body={({ port }) => ({ port: Number(port) })}
-        command={({ port }) => ['protection', 'accept', id, ['--port', port], '--withdraw']}
-        doneText="Withdrawn"
       />
     </>
   )

@@ -1,3 +1,5 @@
+import { TextInput } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { ShieldCheck } from 'lucide-react'
 import type { Schemas } from '@/api'
 import { api, call } from '@/api'
@@ -8,22 +10,45 @@ import { Action, reasonField } from '@/ui/Action'
 import type { Field, Values } from '@/ui/Fields'
 import { MigrationPlan } from './MigrationPlan'
 
-const timing: Field[] = [
-  {
-    key: 'quiet',
-    label: 'Watch the clients for',
-    description: 'Long enough to see each one that a pass would cut off',
-    placeholder: '24h',
-    when: ({ goal }) => goal !== 'restart',
-  },
-  {
-    key: 'windows',
-    label: 'Restart only in these windows (UTC)',
-    type: 'list',
-    commas: true,
-    placeholder: 'Any time, or such as Mon-Fri 01:00-05:00',
-  },
-]
+const watching = {
+  label: 'Watch the clients for',
+  description: 'Long enough to see each one that a pass would cut off',
+}
+
+const windowsField: Field = {
+  key: 'windows',
+  label: 'Restart only in these windows (UTC)',
+  type: 'list',
+  commas: true,
+  placeholder: 'Any time, or such as Mon-Fri 01:00-05:00',
+}
+
+/** While it is empty, it shows the time that the controller chooses for this cluster. */
+function WatchInput({
+  cluster,
+  value,
+  onChange,
+}: {
+  cluster: string
+  value: string
+  onChange: (text: string) => void
+}) {
+  const { data } = useQuery({
+    queryKey: ['quiet', cluster],
+    queryFn: () => call(api.planSecureMigration, cluster, { body: {} }),
+    gcTime: 0,
+  })
+  return (
+    <TextInput
+      {...watching}
+      data-autofocus
+      placeholder={data?.secure?.quiet.replace('h0m0s', 'h')}
+      value={value}
+      onChange={({ target }) => onChange(target.value)}
+    />
+  )
+}
+
 const timingOf = ({ quiet, windows }: Values) => ({ quiet: quiet || undefined, windows: splitLines(windows) })
 const timingFlags = ({ quiet, windows }: Values): Word[] => [
   ['--quiet-period', quiet],
@@ -62,7 +87,12 @@ export function StartMigration({
       label={label}
       small={small}
       title={`Migrate ${lastId(cluster)}`}
-      fields={[{ key: 'goal', label: 'Goal', choices: goals }, ...timing, reasonField]}
+      fields={[
+        { key: 'goal', label: 'Goal', choices: goals },
+        { key: 'quiet', ...watching, initial: '24h', when: ({ goal }) => goal !== 'restart' },
+        windowsField,
+        reasonField,
+      ]}
       plan={(values) => call(api.planMigration, cluster, { body: request(values) })}
       body={(values, { planHash }) => ({ ...request(values), planHash, reason: values.reason ?? '' })}
       command={(values, plan) => [
@@ -98,7 +128,8 @@ export function Secure({ cluster, primary }: { cluster: string; primary?: boolea
       title={`Secure ${lastId(cluster)}`}
       description="CSM waits for each client that a stage would cut off, and twice for you, to set and confirm the passwords. See docs/guides/secure.md"
       fields={[
-        ...timing,
+        { key: 'quiet', ...watching, input: (value, onChange) => <WatchInput {...{ cluster, value, onChange }} /> },
+        windowsField,
         { key: 'skip', label: 'Leave out these stages', type: 'list', pick: optionalStages, placeholder: 'None' },
         { key: 'add', label: 'Add these, even if they cost restarts', type: 'list', pick: doors, placeholder: 'None' },
         reasonField,

@@ -1,51 +1,39 @@
-import { Box, Button, Group, Stack, Text } from '@mantine/core'
+import { Button, Group, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
-import type { Schemas } from '@/api'
 import { useTenant } from '@/app/location'
 import { groupBy } from '@/text/format'
 import { CodeBlock } from '@/ui/CodeBlock'
+import { Fold } from '@/ui/Fold'
 import { Loaded } from '@/ui/Loaded'
 import { NameLink } from '@/ui/NameLink'
 import { Section } from '@/ui/Page'
 import { Prose } from '@/ui/Prose'
 import { RemedyButton } from '@/ui/remedy/RemedyButton'
+import { remedyOf } from '@/ui/remedy/remedies'
 import { Status } from '@/ui/Status'
-import { type Diagnosis, diagnosisOptions, kindOf } from './diagnosis'
+import { type Cause, type Finding, kindOf } from './causes'
+import { type Diagnosis, diagnosisOptions } from './diagnosis'
 
-type Finding = Schemas['DoctorFinding']
-
-/** The findings of `csm doctor`, worst first. */
-export function NextSteps({ findings, omitted }: Pick<Diagnosis, 'findings' | 'omitted'>) {
-  const all = findings ?? []
-  const byIdentity = new Map(all.map((finding) => [`${finding.resource} ${finding.type}`, finding]))
-  // A critical finding keeps its own place. So does each one of a brief diagnosis, which stands for others too.
-  const causeOf = ({ resource, causedBy, severity }: Finding) =>
-    causedBy && severity !== 'critical' && !omitted ? byIdentity.get(`${resource} ${causedBy}`) : undefined
+/** The findings of `csm doctor`, one card for each cause, worst first. */
+export function NextSteps({ causes, omitted }: { causes: Cause[]; omitted?: Diagnosis['omitted'] }) {
+  if (causes.length === 0) return null
   return (
-    <Section title="What to do next" description="The most urgent comes first.">
-      <Some
-        items={groupBy(
-          all.filter((finding) => !causeOf(finding)),
-          kindOf,
-        )}
-      >
-        {([kind, [first, ...others]]) => {
+    <Section title="What to do next">
+      <Some items={causes}>
+        {({ kind, findings: [first, ...others], consequences }) => {
           const unread = omitted?.find((entry) => kindOf(entry) === kind)?.count
           return (
-            <Step key={kind} finding={first}>
-              {all
-                .filter((finding) => causeOf(finding) === first)
-                .map(({ message }) => (
-                  <Text key={message} c="dimmed">
-                    <Prose text={`As a result, ${message}`} />
-                  </Text>
-                ))}
-              <Folded count={unread ?? others.length}>
-                {unread ? <Omitted kind={kind} /> : <Steps findings={others} />}
-              </Folded>
-            </Step>
+            <Card key={kind} finding={first} consequences={consequences}>
+              {unread ? (
+                <More count={unread}>
+                  <Omitted kind={kind} />
+                </More>
+              ) : (
+                <Others findings={others} />
+              )}
+            </Card>
           )
         }}
       </Some>
@@ -67,17 +55,15 @@ function Some<Item>({ items, children }: { items: Item[]; children: (item: Item)
   )
 }
 
-/** Renders its children only while it is open. */
-function Folded({ count, children }: { count: number; children: ReactNode }) {
-  const [open, setOpen] = useState(false)
-  if (count === 0) return null
+function More({ count, children }: { count: number; children: ReactNode }) {
+  return count > 0 && <Fold title={`${count.toLocaleString('en')} more of this kind`}>{children}</Fold>
+}
+
+export function Others({ findings }: { findings: Finding[] }) {
   return (
-    <details open={open} onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-      <summary>{count.toLocaleString('en')} more of this kind</summary>
-      <Box mt="xs" mah={480} tabIndex={0} style={{ overflowY: 'auto' }}>
-        {open && children}
-      </Box>
-    </details>
+    <More count={findings.length}>
+      <Cards findings={findings} />
+    </More>
   )
 }
 
@@ -85,44 +71,97 @@ function Omitted({ kind }: { kind: string }) {
   const whole = useQuery(diagnosisOptions(useTenant(), {}))
   return (
     <Loaded query={whole}>
-      {({ findings }) => <Steps findings={findings?.filter((finding) => kindOf(finding) === kind).slice(1) ?? []} />}
+      {({ findings }) => <Cards findings={findings?.filter((finding) => kindOf(finding) === kind).slice(1) ?? []} />}
     </Loaded>
   )
 }
 
-function Steps({ findings }: { findings: Finding[] }) {
+function Cards({ findings }: { findings: Finding[] }) {
   return (
-    <Some items={findings}>{(finding) => <Step key={finding.resource + finding.message} finding={finding} />}</Some>
+    <Some items={findings}>{(finding) => <Card key={finding.resource + finding.message} finding={finding} />}</Some>
   )
 }
 
-function Step({ finding, children }: { finding: Finding; children?: ReactNode }) {
-  const { severity, resource, subject, message, next, command, runbook } = finding
-  const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
+function Card({
+  finding,
+  consequences,
+  children,
+}: {
+  finding: Finding
+  consequences?: Finding[]
+  children?: ReactNode
+}) {
+  const { severity, resource, subject, headline, message, next, command } = finding
   return (
     <Stack gap={6}>
       <Group gap="xs">
         <Status state={severity} />
         <b>{resource ? <NameLink name={resource}>{subject}</NameLink> : subject}</b>
-        {page && (
-          <Link to={`/manual/${page}`} style={{ marginLeft: 'auto' }}>
-            Runbook
-          </Link>
-        )}
       </Group>
       <Text>
-        <Prose text={message} />
+        <Prose text={headline ?? message} />
       </Text>
       <RemedyButton command={command} text={next} resource={resource} />
-      {next &&
-        (next.startsWith('csm') ? (
-          <CodeBlock code={next} />
-        ) : (
-          <Text c="dimmed">
-            <Prose text={next} />
-          </Text>
-        ))}
+      <Advice finding={finding} consequences={consequences} said={headline ?? message} />
       {children}
     </Stack>
+  )
+}
+
+interface AdviceProps {
+  finding: Finding
+  consequences?: Finding[]
+  /** The text that the reader has already seen. */
+  said: string
+}
+
+/** What a person must do by hand, and in a fold all that a button makes unnecessary. */
+export function Advice({ finding, consequences = [], said }: AdviceProps) {
+  const { resource = '', subject, message, next, command, runbook, waitsFor } = finding
+  const remedy = remedyOf(command ?? next ?? '', resource, useTenant())
+  const byHand = !!waitsFor || !remedy || remedy.operation.method === 'GET'
+  const page = runbook && /\/docs\/(.*)\.md/.exec(runbook)?.[1]
+
+  const advice =
+    next &&
+    (next.startsWith('csm') ? (
+      <CodeBlock code={next} />
+    ) : (
+      <Text c="dimmed">
+        <Prose text={next} />
+      </Text>
+    ))
+  const shown = byHand && !(remedy && next?.startsWith('csm'))
+  const details = [
+    !said.includes(message) && <Line key="message" subject={subject} text={message} />,
+    ...groupBy(consequences, kindOf).map(([kind, [first, ...others]]) => (
+      <Line
+        key={kind}
+        subject={`As a result, ${first.subject}${others.length > 0 ? ` and ${others.length} more` : ''}`}
+        text={first.message}
+      />
+    )),
+    !shown && advice && <div key="advice">{advice}</div>,
+    page && (
+      <Link key="runbook" to={`/manual/${page}`}>
+        Runbook
+      </Link>
+    ),
+  ].filter(Boolean)
+
+  return (
+    <>
+      {shown && advice}
+      {details.length > 0 && <Fold title="Details">{details}</Fold>}
+    </>
+  )
+}
+
+function Line({ subject, text }: { subject?: string; text: string }) {
+  return (
+    <Text c="dimmed">
+      {subject && <b>{subject}: </b>}
+      <Prose text={text} />
+    </Text>
   )
 }

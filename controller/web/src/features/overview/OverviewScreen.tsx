@@ -9,6 +9,7 @@ import { NameLink } from '@/ui/NameLink'
 import { Notice } from '@/ui/Notice'
 import { Page, Section, SideBySide } from '@/ui/Page'
 import { Controllers } from './Controllers'
+import { causesOf } from './causes'
 import { diagnosisOptions } from './diagnosis'
 import { Expiries } from './Expiries'
 import { Ledger } from './Ledger'
@@ -21,7 +22,7 @@ export default function OverviewScreen() {
   const holds = useHolds(tenant)
   const diagnosis = useQuery(diagnosisOptions(tenant))
   const clusters = useList(api.listClusters, tenant, { query: { pageSize: 10 }, enabled: holds(api.listClusters) })
-  const findings = diagnosis.data?.findings ?? []
+  const causes = causesOf(diagnosis.data?.findings ?? [])
   return (
     <Page title="Overview">
       <Waiting />
@@ -34,17 +35,17 @@ export default function OverviewScreen() {
         </Notice>
       )}
       <Section>
-        <Loaded query={diagnosis}>{(data) => <Verdict diagnosis={data} />}</Loaded>
+        <Loaded query={diagnosis}>{(data) => <Verdict diagnosis={data} causes={causes} />}</Loaded>
       </Section>
       <SideBySide
         main={
           <>
-            {findings.length > 0 && <NextSteps findings={findings} omitted={diagnosis.data?.omitted} />}
             {holds(api.listClusters) && (
               <Section title="Clusters">
                 <ClusterTable clusters={clusters} />
               </Section>
             )}
+            <NextSteps causes={causes} omitted={diagnosis.data?.omitted} />
             {holds(api.getSystem) && <Controllers />}
             {holds(api.getLedger) && <Ledger />}
           </>

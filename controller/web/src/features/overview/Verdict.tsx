@@ -2,13 +2,15 @@ import { Text } from '@mantine/core'
 import { ShieldAlert, ShieldCheck } from 'lucide-react'
 import { count } from '@/text/format'
 import { Time } from '@/ui/Time'
-import { countFindings, type Diagnosis } from './diagnosis'
+import type { Cause } from './causes'
+import type { Diagnosis } from './diagnosis'
 import classes from './Verdict.module.css'
 
 /** The answer to "is everything all right?", with the figures behind it. */
-export function Verdict({ diagnosis }: { diagnosis: Diagnosis }) {
+export function Verdict({ diagnosis, causes }: { diagnosis: Diagnosis; causes: Cause[] }) {
   const { nodes, connectedNodes, firstExpiry } = diagnosis
-  const [critical, warnings] = [countFindings(diagnosis, 'critical'), countFindings(diagnosis, 'warning')]
+  const countOf = (severity: string) => causes.filter(({ findings }) => findings[0].severity === severity).length
+  const [critical, warnings] = [countOf('critical'), countOf('warning')]
   const undecided = diagnosis.clusters?.find(({ safety }) => safety?.level === 'unknown')?.safety
   const tone = critical ? 'bad' : warnings ? 'warn' : nodes === 0 || undecided ? 'idle' : 'ok'
   const Icon = tone === 'ok' ? ShieldCheck : ShieldAlert

@@ -12,17 +12,9 @@ export function diagnosisOptions(tenant: string, query: QueryOf<'getDiagnosis'> 
   return readOptions(api.getDiagnosis, tenant, { query, follows: [tenant, 'system'] })
 }
 
-export const kindOf = ({ code, severity }: { code: string; severity: string }) => `${code} ${severity}`
-
-export function countFindings({ findings, omitted }: Diagnosis, wanted: string): number {
-  return [...(findings ?? []), ...(omitted ?? [])]
-    .filter(({ severity }) => severity === wanted)
-    .reduce((sum, item) => sum + ('count' in item ? item.count : 1), 0)
-}
-
 /** The status of a tenant's clusters, or the details of one. After a failed read it is unknown, not as it was. */
 export function useSummaries(tenant: string, cluster?: string) {
-  const { data, error } = useQuery({
+  const { data, error, isLoading } = useQuery({
     ...diagnosisOptions(tenant, cluster ? { brief: true, summary: true, cluster: lastId(cluster) } : undefined),
     enabled: useHolds(tenant)(api.getDiagnosis),
   })
@@ -30,6 +22,7 @@ export function useSummaries(tenant: string, cluster?: string) {
   return {
     summaryOf: (name: string) => current?.clusters?.find((summary) => summary.cluster === name),
     waits: current?.waits ?? [],
+    loading: isLoading,
     error,
   }
 }

@@ -13,10 +13,12 @@ export function RemedyButton({
   command,
   text = '',
   resource = '',
+  primary,
 }: {
   command?: Advice
   text?: string
   resource?: string
+  primary?: boolean
 }) {
   const user = useUser()
   const navigate = useNavigate()
@@ -32,7 +34,11 @@ export function RemedyButton({
     scrollTo(0, 0)
   }
   return (
-    <Button variant="default" size="xs" mt={4} w="fit-content" rightSection={<ArrowRight size={14} />} onClick={follow}>
+    <Button
+      {...(!primary && { variant: 'default', size: 'xs', mt: 4, w: 'fit-content' })}
+      rightSection={<ArrowRight size={14} />}
+      onClick={follow}
+    >
       {label}
     </Button>
   )

@@ -1,0 +1,47 @@
+package bundle
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+)
+
+// From SchemaReplaced on, a rotation does not wait for a version that the application has replaced. It changes no table.
+const SchemaReplaced = 10005
+
+// UseMargin is a little more than the five minutes to which a last use is recorded.
+const UseMargin = 7 * time.Minute
+
+// Uses holds when each version of a bundle last had a session, by its number.
+type Uses map[uint32]time.Time
+
+// ReadUses returns nil before SchemaReplaced. Apply reads it.
+func ReadUses(ctx context.Context, q state.Querier, b Bundle) (Uses, error) {
+	if in, err := state.InForce(ctx, q, SchemaReplaced); !in {
+		return nil, err
+	}
+
+	uses := Uses{}
+	if len(b.Versions) < 2 { // nothing can have replaced it
+		return uses, nil
+	}
+	for _, v := range b.Versions {
+		var ms int64
+		row := q.QueryRowContext(ctx, `SELECT coalesce(max(last_ms), 0) FROM database_uses WHERE cluster = ? AND role = ?`, b.Cluster, v.Role)
+		if err := row.Scan(&ms); err != nil {
+			return nil, fmt.Errorf("read the last use of %s: %w", v.Role, err)
+		}
+		uses[v.Number] = state.Time(ms)
+	}
+	return uses, nil
+}
+
+// Replaced reports whether one of the newer versions had a session at a time when the old one had none.
+func (u Uses) Replaced(old Version, newer []Version) bool {
+	return slices.ContainsFunc(newer, func(v Version) bool {
+		return !u[v.Number].IsZero() && u[v.Number].After(u[old.Number].Add(UseMargin))
+	})
+}

@@ -1,0 +1,29 @@
+package rollout
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/shared/cli"
+)
+
+// PlanImpact opens the plan of a rollout, a rotation or a migration, in the browser and the terminal alike. No hash covers it.
+type PlanImpact struct {
+	Restarts string `json:"restarts" example:"9, one node at a time"`
+	Time     string `json:"time" example:"about 18m"`
+	Outage   string `json:"outage" example:"none"`
+	Clients  string `json:"clients" example:"2 must change"`
+	// Disrupts and AffectsClients let a view mark the lines that need attention.
+	Disrupts       bool `json:"disrupts,omitempty" doc:"some queries can fail"`
+	AffectsClients bool `json:"affectsClients,omitempty" doc:"some clients must change, or may lose access"`
+}
+
+// NoRestart is the impact of a change that Cassandra reloads while it runs.
+func NoRestart(duration string) PlanImpact {
+	return PlanImpact{Restarts: "none", Time: duration, Outage: "none", Clients: "no known client must change"}
+}
+
+// Impact says what the rollout does to a running cluster.
+func (p Plan) Impact() PlanImpact {
+	return NoRestart(fmt.Sprintf("about %s, if nothing holds it", cli.Span(time.Duration(p.Seconds*float64(time.Second)))))
+}

@@ -1,0 +1,25 @@
+package rotation
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
+)
+
+// Impact says what the rotation does to a running cluster.
+func (p RotationPlan) Impact() rollout.PlanImpact {
+	out := rollout.NoRestart("a round through all nodes for each phase; it waits for you before the old CA is retired")
+	if p.Emergency {
+		out.Outage, out.Disrupts = "some queries can time out, because an emergency closes all internode connections", true
+	}
+
+	isUncounted := func(c PlanClient) bool { return c.Name == exceptUnseen || c.Name == exceptMore }
+	switch out.AffectsClients = len(p.Clients) > 0; {
+	case slices.ContainsFunc(p.Clients, isUncounted):
+		out.Clients = "an unknown number must move to the new CA"
+	case out.AffectsClients:
+		out.Clients = fmt.Sprintf("%d must move to the new CA", len(p.Clients))
+	}
+	return out
+}

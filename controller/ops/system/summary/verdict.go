@@ -1,0 +1,99 @@
+package summary
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/internal/safety"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+// ClusterVerdict is the first thing that every view says about a cluster.
+type ClusterVerdict struct {
+	State string `json:"state" enum:"released,empty,stopped,reopened,open,critical,at-risk,frozen,attention,unknown,secured,sound" doc:"the first that applies"`
+	Title string `json:"title" example:"Open to anyone"`
+	Text  string `json:"text" example:"prod is not safe: anyone who can reach it can read and change all its data."`
+	Tone  string `json:"tone" enum:"bad,warn,idle,ok"`
+
+	Cause *doctor.Finding `json:"cause,omitempty" doc:"the finding whose remedy comes first; only if the request names the cluster"`
+}
+
+// verdict needs the status. It says "secured" only while all nodes are observed, and CSM keeps their protections.
+func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
+	id := resource.Last(s.Cluster)
+	say := func(state, title, tone, text string, cause *doctor.Finding) ClusterVerdict {
+		if s.Status == "critical" {
+			tone = "bad"
+		}
+		return ClusterVerdict{State: state, Title: title, Text: text, Tone: tone, Cause: cause}
+	}
+
+	if f.Cluster.Released != nil {
+		return say("released", "Released", "idle", "CSM no longer manages "+id+".", nil)
+	}
+	if s.Safety == nil {
+		return say("empty", "No nodes", "idle", "No node has joined "+id+" yet.", nil)
+	}
+
+	unsafe, stopped := s.findType(doctor.UnsafeCluster.Type), s.findType(nodehealth.CassandraStopped.Type)
+	reopening, critical := s.findType(doctor.Reopenings...), s.findCause(doctor.Critical)
+	problem := s.findCause(doctor.Warning)
+
+	switch {
+	case f.Current && s.NotRunning[nodehealth.Stopped] == s.Nodes:
+		return say("stopped", "Stopped", "warn", "Cassandra is not running on any node of "+id+".", stopped)
+	case reopening != nil:
+		return say("reopened", "Reopened", "bad", s.describeReopening(*reopening), reopening)
+	case s.Safety.Level == safety.NotSafe:
+		return say("open", "Open to anyone", "bad", s.Safety.Text, unsafe)
+	case critical != nil:
+		return say("critical", "Needs action", "bad", describe(*critical), critical)
+	case s.Safety.Level == safety.AtRisk:
+		return say("at-risk", "At risk", "warn", s.Safety.Text, unsafe)
+	case f.Cluster.Frozen != nil:
+		return say("frozen", "Frozen", "warn", "No certificate of "+id+" changes until the freeze ends.", nil)
+	case stopped != nil:
+		text := fmt.Sprintf("Cassandra is stopped on %d of %d nodes of %s.", s.NotRunning[nodehealth.Stopped], s.Nodes, id)
+		return say("attention", "Partly stopped", "warn", text, stopped)
+	case problem != nil:
+		return say("attention", "Needs a look", "warn", describe(*problem), problem)
+	case s.Safety.Level != safety.NoSeriousProblem:
+		text := s.Safety.Text + " Unknown: " + strings.Join(s.Safety.Unknown, ", ") + "."
+		return say("unknown", "Unknown", "idle", text, s.findType(doctor.SafetyUnknown.Type))
+	case len(f.Declared.Required) > 0:
+		return say("secured", "Secured", "ok", s.Safety.Text, nil)
+	}
+	return say("sound", "No serious problem", "ok", s.Safety.Text, nil)
+}
+
+func describe(x doctor.Finding) string {
+	return strings.TrimPrefix(x.Subject+": "+cmp.Or(x.Headline, x.Message)+".", ": ")
+}
+
+// describeReopening prefers the consequence to the list of what is lost.
+func (s ClusterSummary) describeReopening(x doctor.Finding) string {
+	if len(s.Safety.Failed) > 0 {
+		return s.Safety.Text
+	}
+	return resource.Last(s.Cluster) + " has lost a protection: " + x.Message + "."
+}
+
+func (s ClusterSummary) findType(types ...string) *doctor.Finding {
+	return s.find(func(x doctor.Finding) bool { return slices.Contains(types, x.Type) })
+}
+
+// findCause prefers a root cause, because the doctor sorts those first.
+func (s ClusterSummary) findCause(severity string) *doctor.Finding {
+	return s.find(func(x doctor.Finding) bool { return x.Severity == severity })
+}
+
+func (s ClusterSummary) find(matches func(doctor.Finding) bool) *doctor.Finding {
+	if i := slices.IndexFunc(s.Findings, matches); i >= 0 {
+		return &s.Findings[i]
+	}
+	return nil
+}

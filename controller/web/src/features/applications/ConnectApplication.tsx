@@ -1,0 +1,100 @@
+import { useNavigate } from '@tanstack/react-router'
+import { Plug } from 'lucide-react'
+import { api, call, Problem, useRead } from '@/api'
+import { useTenant } from '@/app/location'
+import { useCan } from '@/session/permissions'
+import { splitLines, splitList } from '@/text/format'
+import { lastId, subjectOf } from '@/text/names'
+import { Action } from '@/ui/Action'
+import { announce } from '@/ui/Announcements'
+import type { Values } from '@/ui/Fields'
+import { useSubjects } from '@/ui/pick'
+import { addGrants, useGrantableClusters } from './GrantAccess'
+
+const rights = { 'SELECT,MODIFY': 'Read and write', SELECT: 'Only read' }
+
+function useKeyspaces({ cluster }: Values) {
+  const name = `${useTenant()}/clusters/${cluster}`
+  const enabled = useCan(api.getKeyspaces, name) && !!cluster
+  return useRead(api.getKeyspaces, name, { enabled }).data?.names ?? []
+}
+
+/** Registers the application unless it exists, so that a failed attempt can be repeated. */
+async function register(tenant: string, id: string, owners: string[]) {
+  try {
+    await call(api.getApplication, `${tenant}/applications/${id}`)
+    if (owners.length > 0) announce(`${id} was registered already, so its owners stay as they are`, 'warn')
+  } catch (error) {
+    if (!(error instanceof Problem && error.status === 404)) throw error
+    await call(api.createApplication, tenant, { body: { id, owners } })
+  }
+}
+
+interface Props {
+  tenant: string
+  /** The full names of what the screen has already chosen. */
+  cluster?: string
+  application?: string
+  hidden?: boolean
+}
+
+/** From a name and keyspaces to the page with the file and the code: `csm db grant` and `csm bundle create` in one. */
+export function ConnectApplication({ tenant, cluster, application, hidden }: Props) {
+  const navigate = useNavigate()
+  const clusters = useGrantableClusters(tenant).filter((name) => !cluster || name === cluster)
+  const mayRegister = useCan(api.createApplication, tenant)
+  const mayBundle = useCan(api.createBundle, tenant)
+  if (!clusters[0] || !mayBundle || !(application || mayRegister)) return null
+
+  const idOf = ({ id = '' }: Values) => (application ? lastId(application) : id)
+  async function connect(values: Values) {
+    const [id, permissions] = [idOf(values), splitList(values.rights)]
+    await register(tenant, id, splitLines(values.owners).map(subjectOf))
+
+    const grants = splitList(values.keyspaces).map((keyspace) => ({ keyspace, permissions }))
+    await addGrants(`${tenant}/clusters/${values.cluster}`, id, grants)
+
+    const bundle = await call(api.createBundle, tenant, { body: { application: id, cluster: values.cluster ?? '' } })
+    for (const warning of bundle.warnings ?? []) announce(warning, 'warn')
+    await navigate({ to: `/${bundle.name}` })
+  }
+
+  return (
+    <Action
+      operation={api.createDatabaseRole}
+      name={clusters[0]}
+      label={application ? 'Connect' : 'Connect an application'}
+      title={application && `Connect ${lastId(application)}`}
+      confirmLabel="Get the file and the code"
+      icon={Plug}
+      primary
+      hidden={hidden}
+      description="The application gets one file with its certificate and its login, and may use only these keyspaces."
+      fields={[
+        { key: 'id', label: 'Name', placeholder: 'orders', required: true, half: true, when: () => !application },
+        { key: 'cluster', label: 'Cluster', choices: clusters.map(lastId), required: true, half: !application },
+        { key: 'keyspaces', label: 'Keyspaces', type: 'list', pick: useKeyspaces, required: true, half: true },
+        { key: 'rights', label: 'Access', choices: rights, half: true },
+        {
+          key: 'owners',
+          label: 'Owners',
+          description: 'Developers who may download and renew the file',
+          type: 'list',
+          pick: useSubjects,
+          commas: true,
+          when: () => !application,
+        },
+      ]}
+      run={connect}
+      doneText="Now download the file"
+      command={(values) => [
+        'db',
+        'grant',
+        ['-c', values.cluster],
+        ['--app', idOf(values)],
+        ['--keyspace', splitList(values.keyspaces)[0]],
+        ['--permission', values.rights],
+      ]}
+    />
+  )
+}
