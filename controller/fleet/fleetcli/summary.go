@@ -73,6 +73,10 @@ func VerdictLines(all []api.ClusterSummary) (text string) {
 			text += ui.OneLine(c.Safety.Text) + "\n"
 		}
 	}
+
+	if slices.ContainsFunc(all, func(c api.ClusterSummary) bool { return c.Problems > 0 }) {
+		text += "`csm doctor` says what to do.\n"
+	}
 	return text
 }
 

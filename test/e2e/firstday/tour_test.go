@@ -147,7 +147,7 @@ func (r *tour) enter(command string) string {
 		term.await(agentReported)
 	case strings.Contains(command, "csm-agent join"):
 		term.await("next: start Cassandra")
-	case command == "csm status": // the page explains its warnings
+	case command == "csm status" && r.typed.Words["HASH"] == "": // before any plan; the page explains its warnings
 		return term.exits(10)
 	default:
 		return term.exits(0)

@@ -77,6 +77,6 @@ func overview(root *cobra.Command) string {
 			others = append(others, c.Name())
 		}
 	}
-	fmt.Fprintf(&b, "\nOther commands: %s\n\n", strings.Join(others, ", "))
+	fmt.Fprintf(&b, "\nOther commands:\n  %s\n\n", strings.Join(ui.Wrap(strings.Join(others, ", "), helpWidth-2), "\n  "))
 	return b.String() + "Use \"csm COMMAND --help\" for more. Add -v to see the global flags,\nsuch as -c CLUSTER, -o json and --dry-run.\n"
 }

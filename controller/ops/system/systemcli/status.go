@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -64,12 +65,16 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
-	if err := printClusters(s, st); err != nil {
+	judged, err := printClusters(s, st)
+	if err != nil {
 		return err
 	}
 
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
+	if ui.Terminal(s.Out) && s.Format() == "table" {
+		st = withoutJudged(st, judged)
+	}
 	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
@@ -132,7 +137,20 @@ func systemStateText(st api.Status) string {
 // outageTimeout keeps the status quick while a controller is unreachable.
 const outageTimeout = 2 * time.Second
 
-func printClusters(s *cli.Session, st api.Status) error {
+// withoutJudged leaves to `csm doctor` the problems of the clusters whose verdict has just asked for attention.
+func withoutJudged(st api.Status, judged []api.ClusterSummary) api.Status {
+	isJudged := func(name string) bool {
+		return slices.ContainsFunc(judged, func(c api.ClusterSummary) bool {
+			return c.Verdict != nil && c.Problems > 0 && strings.HasPrefix(name+"/", c.Cluster+"/")
+		})
+	}
+
+	st.Nodes = slices.DeleteFunc(slices.Clone(st.Nodes), func(t api.Trouble) bool { return isJudged(t.Cluster) })
+	st.Conditions = slices.DeleteFunc(slices.Clone(st.Conditions), func(c api.Condition) bool { return isJudged(c.Resource) })
+	return st
+}
+
+func printClusters(s *cli.Session, st api.Status) ([]api.ClusterSummary, error) {
 	limit := s.Timeout
 	if !allReachable(st) {
 		limit = outageTimeout
@@ -142,16 +160,16 @@ func printClusters(s *cli.Session, st api.Status) error {
 
 	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", cli.Pick(s.Cluster, "-")))
 	if len(clusters) == 0 {
-		return nil
+		return nil, nil
 	}
 
 	if err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)}); err != nil {
-		return err
+		return nil, err
 	}
 
 	err := s.Print(ui.View{Prose: true, Text: fleetcli.VerdictLines(clusters)})
 	fmt.Fprintln(s.Out)
-	return err
+	return clusters, err
 }
 
 func regionTable(s *cli.Session, rs []api.Region) *ui.Table {

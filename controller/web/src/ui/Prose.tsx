@@ -9,9 +9,9 @@ import classes from './ui.module.css'
 const markup = /(`[^`]+`|\bdocs\/[\w/-]+\.md(?:#[\w-]+)?)/
 
 /** A message from the controller. Commands in backquotes become code, and paths of the manual become links. */
-export function Prose({ text }: { text: string }) {
-  // A first word with a digit or punctuation is a name, whose case matters. So is csm.
-  const sentence = /^(?!csm )[a-z]+(,|:? )/.test(text) ? capitalize(text) : text
+export function Prose({ text, about }: { text: string; about?: string }) {
+  // A first word with a digit or punctuation is a name, whose case matters. So are csm, and the name that the text is about.
+  const sentence = /^(?!csm )[a-z]+(,|:? )/.test(text) && !text.startsWith(`${about} `) ? capitalize(text) : text
   return createElement(
     Fragment,
     null,

@@ -1,5 +1,6 @@
 import { useNavigate } from '@tanstack/react-router'
 import { Plug } from 'lucide-react'
+import { useState } from 'react'
 import { api, call, Problem, useRead } from '@/api'
 import { useTenant } from '@/app/location'
 import { useCan } from '@/session/permissions'
@@ -8,6 +9,7 @@ import { lastId, subjectOf } from '@/text/names'
 import { Action } from '@/ui/Action'
 import { announce } from '@/ui/Announcements'
 import type { Values } from '@/ui/Fields'
+import { Note } from '@/ui/Page'
 import { useSubjects } from '@/ui/pick'
 import { addGrants, useGrantableClusters } from './GrantAccess'
 
@@ -22,8 +24,9 @@ function useKeyspaces({ cluster }: Values) {
 /** Registers the application unless it exists, so that a failed attempt can be repeated. */
 async function register(tenant: string, id: string, owners: string[]) {
   try {
-    await call(api.getApplication, `${tenant}/applications/${id}`)
-    if (owners.length > 0) announce(`${id} was registered already, so its owners stay as they are`, 'warn')
+    const existing = await call(api.getApplication, `${tenant}/applications/${id}`)
+    if (owners.some((owner) => !existing.owners?.includes(owner)))
+      announce(`${id} was registered already, so its owners stay as they are`, 'warn')
   } catch (error) {
     if (!(error instanceof Problem && error.status === 404)) throw error
     await call(api.createApplication, tenant, { body: { id, owners } })
@@ -40,6 +43,7 @@ interface Props {
 
 /** From a name and keyspaces to the page with the file and the code: `csm db grant` and `csm bundle create` in one. */
 export function ConnectApplication({ tenant, cluster, application, hidden }: Props) {
+  const [needsSuperuser, setNeedsSuperuser] = useState(false)
   const navigate = useNavigate()
   const clusters = useGrantableClusters(tenant).filter((name) => !cluster || name === cluster)
   const mayRegister = useCan(api.createApplication, tenant)
@@ -47,12 +51,25 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
   if (!clusters[0] || !mayBundle || !(application || mayRegister)) return null
 
   const idOf = ({ id = '' }: Values) => (application ? lastId(application) : id)
+  function askForSuperuser(error: unknown) {
+    if (!(error instanceof Problem && error.remedy?.includes('csm db connect'))) throw error
+    setNeedsSuperuser(true)
+    throw new Error('CSM may not grant these keyspaces yet. To allow that, enter a superuser’s password below.')
+  }
+
   async function connect(values: Values) {
     const [id, permissions] = [idOf(values), splitList(values.rights)]
+    const { superuser, password } = values
+    const [name, keyspaces] = [`${tenant}/clusters/${values.cluster}`, splitList(values.keyspaces)]
     await register(tenant, id, splitLines(values.owners).map(subjectOf))
 
-    const grants = splitList(values.keyspaces).map((keyspace) => ({ keyspace, permissions }))
-    await addGrants(`${tenant}/clusters/${values.cluster}`, id, grants)
+    if (password) await call(api.setUpDatabase, name, { body: { superuser, password, keyspaces } })
+    if (keyspaces.length > 0)
+      await addGrants(
+        name,
+        id,
+        keyspaces.map((keyspace) => ({ keyspace, permissions })),
+      ).catch(askForSuperuser)
 
     const bundle = await call(api.createBundle, tenant, { body: { application: id, cluster: values.cluster ?? '' } })
     for (const warning of bundle.warnings ?? []) announce(warning, 'warn')
@@ -69,11 +86,18 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
       icon={Plug}
       primary
       hidden={hidden}
-      description="The application gets one file with its certificate and its login, and may use only these keyspaces."
+      description="The application gets one file with its certificate and its login, and may use these keyspaces."
       fields={[
         { key: 'id', label: 'Name', placeholder: 'orders', required: true, half: true, when: () => !application },
         { key: 'cluster', label: 'Cluster', choices: clusters.map(lastId), required: true, half: !application },
-        { key: 'keyspaces', label: 'Keyspaces', type: 'list', pick: useKeyspaces, required: true, half: true },
+        {
+          key: 'keyspaces',
+          label: 'Keyspaces',
+          type: 'list',
+          pick: useKeyspaces,
+          half: true,
+          below: () => <Note>Leave it empty to keep what a role of this name has.</Note>,
+        },
         { key: 'rights', label: 'Access', choices: rights, half: true },
         {
           key: 'owners',
@@ -83,6 +107,23 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
           pick: useSubjects,
           commas: true,
           when: () => !application,
+        },
+        {
+          key: 'superuser',
+          label: 'Superuser',
+          initial: 'admin',
+          required: true,
+          half: true,
+          when: () => needsSuperuser,
+        },
+        {
+          key: 'password',
+          label: 'Password',
+          type: 'password',
+          required: true,
+          half: true,
+          when: () => needsSuperuser,
+          below: () => <Note>CSM uses it once, and does not store it.</Note>,
         },
       ]}
       run={connect}

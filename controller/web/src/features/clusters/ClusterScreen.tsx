@@ -61,6 +61,8 @@ export default function ClusterScreen() {
   const decisive = summary?.verdict?.cause
   const leading = causes.find(({ kind }) => decisive && kind === kindOf(decisive))
   const alone = decisive && { kind: kindOf(decisive), findings: [decisive] as [typeof decisive], consequences: [] }
+  const protections = !!members?.length && <Protection cluster={name} summary={summary} idle={managed && idle} />
+  const protectionsLead = !rollout && !rotation && !members?.some(({ state }) => state === 'pending') // otherwise the nodes change
   const navigate = useNavigate()
   return (
     <Page
@@ -119,8 +121,9 @@ export default function ClusterScreen() {
       {rotation && <RotationProgress rotation={rotation} />}
       {rollout && <RolloutProgress rollout={rollout} controls={!rotation} />}
       <NextSteps causes={causes.filter((cause) => cause !== leading)} />
-      {!!members?.length && <Protection cluster={name} summary={summary} idle={managed && idle} />}
+      {protectionsLead && protections}
       {(cluster || !query.error) && <Nodes cluster={name} nodes={nodes} />}
+      {!protectionsLead && protections}
       {cluster && !!members?.length && <Gateways cluster={name} />}
       <History changes={[...rollouts, ...rotations].filter(({ state }) => ended.includes(state))} />
     </Page>

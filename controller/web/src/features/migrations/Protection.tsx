@@ -1,4 +1,4 @@
-import { Group, Stack, Text } from '@mantine/core'
+import { Box, Group, Stack, Text } from '@mantine/core'
 import { CircleCheck, CircleHelp, CircleMinus, CircleX } from 'lucide-react'
 import { api, type Schemas, useRead } from '@/api'
 import classes from '@/features/clusters/Cluster.module.css'
@@ -16,7 +16,7 @@ const worstFirst = ['bad', 'warn', 'idle', 'ok'] as const
 const icons = { bad: CircleX, warn: CircleMinus, idle: CircleHelp, ok: CircleCheck }
 
 // A cluster can be safe without these, unless it requires them.
-const optional = ['client-certificates', 'audit-log']
+const optional = ['client-certificates', 'audit-log', 'nodes-only', 'post-quantum']
 
 function judge({ name, state, nodes, required, testTime }: Schemas['Protection'], total: number) {
   const some = `on for ${nodes} of ${total} nodes`
@@ -54,7 +54,12 @@ export function Protection({ cluster, summary, idle }: { cluster: string; summar
                 <Icon size={18} />
                 <span>{capitalize(title)}</span>
                 <span title={untested}>
-                  {text} {testTime && <Time value={testTime} />}
+                  {text}{' '}
+                  {testTime && (
+                    <Box component="span" visibleFrom="xs">
+                      <Time value={testTime} />
+                    </Box>
+                  )}
                 </span>
               </li>
             )

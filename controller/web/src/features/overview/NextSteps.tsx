@@ -4,6 +4,7 @@ import { Link } from '@tanstack/react-router'
 import { type ReactNode, useState } from 'react'
 import { useTenant } from '@/app/location'
 import { groupBy } from '@/text/format'
+import { lastId } from '@/text/names'
 import { CodeBlock } from '@/ui/CodeBlock'
 import { Fold } from '@/ui/Fold'
 import { Loaded } from '@/ui/Loaded'
@@ -99,7 +100,7 @@ function Card({
         <b>{resource ? <NameLink name={resource}>{subject}</NameLink> : subject}</b>
       </Group>
       <Text>
-        <Prose text={headline ?? message} />
+        <Prose text={headline ?? message} about={lastId(resource ?? '')} />
       </Text>
       <RemedyButton command={command} text={next} resource={resource} />
       <Advice finding={finding} consequences={consequences} said={headline ?? message} />
@@ -161,7 +162,7 @@ function Line({ subject, text }: { subject?: string; text: string }) {
   return (
     <Text c="dimmed">
       {subject && <b>{subject}: </b>}
-      <Prose text={text} />
+      <Prose text={text} about={subject?.split(/[ /]/).at(-1)} />
     </Text>
   )
 }
