@@ -298,6 +298,9 @@ web-check: $(NODE_MODULES) ## types, linter and unit tests of the web interface,
 screenshots: ## write the pictures of the README into docs/images
 	@test/setup.sh e2e
 	CSM_SCREENSHOTS=$(CURDIR)/docs/images $(TEST) -count=1 -run Screenshots ./test/e2e/web
+	mkdir -p build/screenshots
+	CSM_SCREENSHOTS=$(CURDIR)/build/screenshots CSM_TEST_FULL=1 $(TEST) -count=1 -run JourneysOnCassandra/shop ./test/e2e/web
+	cp build/screenshots/secure-done.png docs/images/cluster.png
 
 diagrams: ## draw docs/images/*.svg from their .dot files (needs Graphviz; a test says when they are outdated)
 	for source in docs/images/*.dot; do \

@@ -39,17 +39,24 @@ func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.Cl
 	return d.Clusters
 }
 
-// SummaryTable has one line for each cluster.
+// SummaryTable has one line for each cluster. People get its verdict. Scripts read the status in that column.
 func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
-	styles := map[string]ui.Style{}
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }},
-		{Name: "STATUS", Style: statusStyle, Wide: true}, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
-		{Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
+	styles, forPeople := map[string]ui.Style{}, ui.Terminal(s.Out) && s.Format() == "table"
+	answer := ui.Column{Name: "STATUS", Style: statusStyle}
+	if forPeople {
+		answer = ui.Column{Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }}
+	}
 
+	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, answer, {Name: "RUNNING", Right: true}, {Name: "PROBLEMS", Right: true},
+		{Name: "NEXT EXPIRY", Style: cli.Expiry}, {Name: "IN PROGRESS"}}}
 	for _, c := range all {
-		styles[verdictOf(c).Title] = verdictStyle(c)
-		t.Add(resource.Last(c.Cluster), verdictOf(c).Title, c.Status, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems),
-			s.Ago(c.NextExpiry), describeWork(s, c.Work))
+		word := c.Status
+		if forPeople {
+			word = verdictOf(c).Title
+			styles[word] = verdictStyle(c)
+		}
+		t.Add(resource.Last(c.Cluster), word, fmt.Sprintf("%d/%d", c.Running, c.Nodes), strconv.Itoa(c.Problems), s.Ago(c.NextExpiry),
+			describeWork(s, c.Work))
 	}
 	return t
 }

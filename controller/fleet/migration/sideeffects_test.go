@@ -13,13 +13,17 @@ func TestThePlanNamesGuardrailsOnlyWhenClientsStopBeingSuperusers(t *testing.T) 
 
 	const want = "on n2 and 1 more, group_by_enabled: false"
 	for _, had := range [][]string{nil, {StageLogins}} {
-		if got := (&securing{Had: had}).sideEffects(nodes); !slices.Contains(got, want) {
+		if got, _ := (&securing{Had: had}).sideEffects(nodes, true); !slices.Contains(got, want) {
 			t.Errorf("with %q done: got %q, want %q", had, got, want)
 		}
 	}
 
 	secured := &securing{Had: []string{StageLogins, StagePermissions, StageAudit, StageRetire}}
-	if got := secured.sideEffects(nodes); got != nil {
-		t.Errorf("got %q for a secured cluster, want nothing", got)
+	if warnings, notes := secured.sideEffects(nodes, true); warnings != nil || notes != nil {
+		t.Errorf("got %q and %q for a secured cluster, want nothing", warnings, notes)
+	}
+
+	if warnings, notes := (&securing{Had: []string{StageAudit}}).sideEffects(nodes[:1], false); warnings != nil || notes != nil {
+		t.Errorf("got %q and %q without guardrails and clients, want nothing", warnings, notes)
 	}
 }

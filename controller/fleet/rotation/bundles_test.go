@@ -2,6 +2,7 @@ package rotation
 
 import (
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/bundle"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -26,6 +27,35 @@ func TestABundleBreaksByWhatItTrustsAndByWhoSignedIt(t *testing.T) {
 		r := row{kind: Root, phase: c.phase, before: "old", after: "new", sumsAfter: [][]byte{{2}}}
 		if x, breaks := r.judgeBundle(bundle.Bundle{}, c.version); breaks != c.breaks || x.Distrusts != c.distrusts {
 			t.Errorf("%s: breaks %t, distrusts %t", c.name, breaks, x.Distrusts)
+		}
+	}
+}
+
+func TestARenewedBundleStopsHoldingARotationOnceOnlyItsNewFileIsInUse(t *testing.T) {
+	t.Parallel()
+	old := bundle.Version{Number: 1, State: bundle.Active, Authority: "old", Anchors: []string{"01"}}
+	renewed := bundle.Version{Number: 2, State: bundle.Active, Authority: "new", Anchors: []string{"01", "02"}}
+	early, revoked := renewed, renewed
+	early.Authority, revoked.State = "old", bundle.Ending
+	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+
+	for name, tt := range map[string]struct {
+		second bundle.Version
+		uses   bundle.Uses
+		want   int
+	}{
+		"before the upgrade is finalized": {renewed, nil, 1},
+		"neither is seen":                 {renewed, bundle.Uses{}, 1},
+		"only the old one is seen":        {renewed, bundle.Uses{1: noon}, 1},
+		"both are in use":                 {renewed, bundle.Uses{1: noon, 2: noon.Add(6 * time.Minute)}, 1},
+		"only the new one is seen":        {renewed, bundle.Uses{2: noon}, 0},
+		"the old one has stopped":         {renewed, bundle.Uses{1: noon, 2: noon.Add(10 * time.Minute)}, 0},
+		"the new one would break too":     {early, bundle.Uses{2: noon}, 2},
+		"the new one was revoked":         {revoked, bundle.Uses{2: noon}, 1},
+	} {
+		r := row{kind: Root, phase: phases.Reissue, before: "old", after: "new", sumsAfter: [][]byte{{2}}}
+		if got := r.breakingVersions(bundle.Bundle{Versions: []bundle.Version{old, tt.second}}, tt.uses); len(got) != tt.want {
+			t.Errorf("%s: got %d versions that hold it, want %d", name, len(got), tt.want)
 		}
 	}
 }

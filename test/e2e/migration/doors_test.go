@@ -56,7 +56,7 @@ func TestDoorsCloseUnderLoadAndReopen(t *testing.T) {
 	s.must(err)
 	defer load.Stop()
 
-	s.prints(withoutRoles+" --dry-run", "restarts: 0")
+	s.prints(withoutRoles+" --dry-run", "restarts: none")
 	s.allAnswer("an application", &client.Certificates[0], accepted)
 	s.prints(withoutRoles+" --add nodes-only,endpoints,jmx,post-quantum", "every node chose X25519MLKEM768")
 	s.allAnswer("the CQL port", s.certificateOf("node"), refused)

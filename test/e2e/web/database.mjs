@@ -125,3 +125,14 @@ scenario('an administrator grants an application access, and adds to it', async 
   assert.equal(role.state, 'active')
   assert.equal(role.grants.length, 2)
 })
+
+scenario('an administrator connects an application in one form, and its owner sees what it may use', async () => {
+  await visit(page, `/${tenant}/applications`)
+  await submit(page, 'Connect an application', { Name: 'reports', Keyspaces: 'shop', Access: 'SELECT', Owners: 'dev' })
+  await button(page, 'Download').waitFor()
+  await see(page, /Cluster\(\["[\d.]+"\], port=\d+/)
+
+  await visit(developer, `/${tenant}/applications/reports`)
+  await see(developer.getByRole('region', { name: 'What it may use' }), 'shop: SELECT')
+  await checkAccessible(developer)
+})

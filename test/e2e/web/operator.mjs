@@ -19,6 +19,10 @@ after(() => {
 const page = await logIn(await createUser('otto', 'operator', tenant))
 const Reason = 'change 4711'
 const restarts = { timeout: 300_000 }
+const verdict = page.getByRole('region', { name: 'Verdict' })
+const item = (list, hasText) => page.getByRole('list', { name: list }).getByRole('listitem').filter({ hasText })
+const protection = (title) => item('Protections', title)
+const port = (who) => item('Ports', who)
 
 /** Runs the page's command as it is. The environment stands for the node's own /etc. */
 function paste(command, cluster) {
@@ -79,8 +83,10 @@ let passwords
 scenario('shop: the operator secures a cluster', async () => {
   await addCluster('shop', `n1 ${nodes.shop.Address}`, 'restart')
   await eventually(async () => !(await admin(`${tenant}/clusters/shop/migrations:planSecure`, {})).blockers?.length)
+  await see(verdict, 'Open to anyone')
+  await see(port('Anyone on the network'), '9042')
   await look(page, 'cluster-plain')
-  await see(await act(page, 'Secure', { Watch: '0s', Reason }, 'Show the plan'), 'Way back')
+  await see(await act(page, 'Secure', { Watch: '0s', Reason }, 'Show the plan'), 'each restart is an outage')
   await look(page, 'secure-plan')
   await confirm(page)
   await submit(page, 'Add the names') // its own connections come from 127.0.0.1
@@ -99,23 +105,25 @@ scenario('shop: the operator secures a cluster', async () => {
   await button(page, 'Add an application').waitFor()
   await button(page, 'Confirm the passwords').waitFor(restarts)
   await submit(page, 'Confirm the passwords', { File: passwords })
-  await page.getByText('Every node refused the default password').waitFor(restarts)
-  await see(page, /Required, tested/)
+  await protection('No default password').getByText('On, tested').waitFor(restarts)
+  await button(verdict, 'Connect an application').waitFor(restarts)
+  await see(port('Clients with a certificate'), '9042')
   await look(page, 'secure-done')
 })
 
 scenario('shop: the protections are lowered, kept, tried and repaired', async () => {
+  await page.getByText('Change the protections').click()
   await submit(page, 'Lower', { 'Stop requiring': 'audit-log', Reason: 'test' })
   await submit(page, 'Keep the protections')
   await submit(page, 'Try now')
-  await page.getByText('Every node has its audit log on').waitFor(restarts)
+  await protection('Audit log').getByText('On, tested').waitFor(restarts)
 
   const file = nodes.shop.Config
   writeFileSync(file, readFileSync(file, 'utf8').replace('CassandraAuthorizer', 'AllowAllAuthorizer'))
-  await see(page, /authorizer must be CassandraAuthorizer/)
+  await see(verdict, /cassandra.yaml would weaken n1/)
   await look(page, 'settings-weakened')
   await submit(page, 'Repair the files')
-  await page.getByText(/authorizer must be/).waitFor({ state: 'detached' })
+  await page.getByText(/would weaken/).waitFor({ state: 'detached' })
 })
 
 scenario('shop: a port is accepted and withdrawn', async () => {
@@ -124,6 +132,8 @@ scenario('shop: a port is accepted and withdrawn', async () => {
   writeFileSync(file, `JVM_OPTS="$JVM_OPTS -agentlib:jdwp=transport=dt_socket,server=y,address=*:5005"\n${script}`)
   await see(page, /port 5005 \(a Java debugger\) gives control/)
   await submit(page, 'Accept a port', { Port: '5005', Reason: 'behind a firewall' })
+  await see(port('Anyone on the network'), 'accepted')
+  await page.getByText(/^Still open/).click()
   await see(page, /accepted it: behind a firewall/)
   await submit(page, 'Withdraw a port', { Port: '5005' })
   writeFileSync(file, script)
@@ -173,6 +183,7 @@ scenario('shop: the operator aborts a restart, and disconnects the database', as
   await submit(page, 'Revoke')
   await see(page, /^Revoked$/)
   await visit(page, `/${tenant}/clusters/shop`)
+  await page.getByText('Change the protections').click()
   await submit(page, 'Migrate or restart', {
     Goal: 'restart',
     'Restart only': `${new Date(Date.now() + 2 * 86_400_000).toUTCString().slice(0, 3)} 01:00-05:00`,

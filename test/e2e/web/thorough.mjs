@@ -16,6 +16,7 @@ for (const path of screens) {
   scenario(`${path} and its dialogs pass axe, and csm accepts their commands`, async () => {
     await visit(page, path)
     await checkAccessible(page)
+    for (const fold of await page.getByText('Change the protections').filter({ visible: true }).all()) await fold.click()
     const actions = page.locator('main button[aria-haspopup=dialog]:not([data-tone])') // a control's cell only shows evidence
     // A bulk action has no single command.
     for (const label of new Set(await actions.filter({ hasNotText: / all$/ }).allTextContents())) {

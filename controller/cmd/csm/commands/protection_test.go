@@ -45,7 +45,7 @@ func TestProtectionsAreKeptUntilTheyAreLowered(t *testing.T) {
 	u.prints(0, "protection keep prod", protection.Names()...)
 	u.prints(0, "protection prove prod")
 	u.prints(0, "protection repair prod", "No agent reports")
-	u.prints(0, "cluster get prod", "required, tested")
+	u.prints(0, "cluster get prod", "on, tested")
 
 	file := agent.Instance.Migration.File
 	agent.Instance.Migration.File = nil

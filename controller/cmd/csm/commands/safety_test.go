@@ -3,6 +3,8 @@ package commands_test
 import (
 	"crypto/rand"
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -79,6 +81,21 @@ func TestAnAcceptedPortIsNamedButDecidesNoVerdict(t *testing.T) {
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes")
 	u.prints(0, "cluster get prod", "prod shows no serious problem in", "port 8778")
 	u.prints(0, "check safety", "all is well")
+}
+
+func TestAClusterSaysWhenNoChannelWouldPage(t *testing.T) {
+	t.Parallel()
+	u := newUserWithNode(t, func(*agentv1.InstanceFacts) {})
+	const create = "notify create system/pager --type webhook --url https://pager.invalid/ --secret-file "
+	secret := filepath.Join(t.TempDir(), "secret")
+	u.must(os.WriteFile(secret, []byte(rand.Text()+rand.Text()), 0o600))
+	u.prints(0, "cluster get prod", "no channel would page anyone")
+
+	u.prints(0, create+secret+" --event certificate")
+	u.prints(0, "cluster get prod", "no channel would page anyone")
+
+	u.prints(0, "notify rule add system/pager -c prod")
+	u.omits("cluster get prod", "no channel would page anyone")
 }
 
 func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {

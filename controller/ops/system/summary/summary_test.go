@@ -50,6 +50,45 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+func TestVerdict(t *testing.T) {
+	report := func(kind, severity string) func(*Facts) {
+		return func(f *Facts) {
+			f.Findings = []doctor.Finding{{Resource: prod + "/nodes/n1", Type: kind, Severity: severity}}
+		}
+	}
+	stop := func(f *Facts) { f.Nodes[0].Liveness = nodehealth.Stopped }
+
+	for name, tt := range map[string]struct {
+		change      func(*Facts)
+		state, tone string
+	}{
+		"all is well":                {func(*Facts) {}, "secured", "ok"},
+		"no protection is required":  {func(f *Facts) { f.Declared.Required = nil }, "sound", "ok"},
+		"no nodes":                   {func(f *Facts) { f.Nodes = nil }, "empty", "idle"},
+		"no quorum":                  {func(f *Facts) { f.Current = false }, "unknown", "idle"},
+		"a member without an agent":  {func(f *Facts) { f.Members = 2 }, "unknown", "idle"},
+		"stopped":                    {stop, "stopped", "warn"},
+		"stopped, by an old report":  {func(f *Facts) { stop(f); f.Current = false }, "unknown", "idle"},
+		"stopped, and about to fail": {func(f *Facts) { stop(f); report("leaf-expires", doctor.Critical)(f) }, "stopped", "bad"},
+		"a lost protection":          {report(doctor.ProtectionLost, doctor.Critical), "reopened", "bad"},
+		"an expiry":                  {report("leaf-expires", doctor.Critical), "critical", "bad"},
+		"a rotation that waits": {func(f *Facts) {
+			f.Work = []ClusterWork{{Name: "tenants/a/trustDomains/prod/rotations/r1"}}
+			f.Findings = []doctor.Finding{{Resource: prod, Severity: doctor.Warning, WaitsFor: "rotation:resume"}}
+		}, "waiting", "warn"},
+		"a warning":            {report("held", doctor.Warning), "attention", "warn"},
+		"the default password": {func(f *Facts) { f.HasDefaultPassword, f.Nodes[0].Safety = true, safety.Node{} }, "open", "bad"},
+	} {
+		f := healthyFacts()
+		f.Declared.Required = []string{"logins"}
+		tt.change(&f)
+
+		if got := Of(f).Verdict; got.State != tt.state || got.Tone != tt.tone {
+			t.Errorf("%s: got %+v, want %s and %s", name, got, tt.state, tt.tone)
+		}
+	}
+}
+
 func TestOneCauseIsOneProblem(t *testing.T) {
 	f := healthyFacts()
 	for _, node := range []string{prod + "/nodes/n1", prod + "/nodes/n2"} {

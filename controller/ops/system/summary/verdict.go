@@ -14,7 +14,7 @@ import (
 
 // ClusterVerdict is the first thing that every view says about a cluster.
 type ClusterVerdict struct {
-	State string `json:"state" enum:"released,empty,stopped,reopened,open,critical,at-risk,frozen,attention,unknown,secured,sound" doc:"the first that applies"`
+	State string `json:"state" enum:"released,empty,stopped,reopened,open,critical,at-risk,frozen,waiting,attention,unknown,secured,sound" doc:"the first that applies"`
 	Title string `json:"title" example:"Open to anyone"`
 	Text  string `json:"text" example:"prod is not safe: anyone who can reach it can read and change all its data."`
 	Tone  string `json:"tone" enum:"bad,warn,idle,ok"`
@@ -59,6 +59,8 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 	case stopped != nil:
 		text := fmt.Sprintf("Cassandra is stopped on %d of %d nodes of %s.", s.NotRunning[nodehealth.Stopped], s.Nodes, id)
 		return say("attention", "Partly stopped", "warn", text, stopped)
+	case problem != nil && s.isWaitOfWork(*problem):
+		return say("waiting", "Waits for a person", "warn", "The "+s.Work[0].Title+" of "+id+" cannot go on by itself.", problem)
 	case problem != nil:
 		return say("attention", "Needs a look", "warn", describe(*problem), problem)
 	case s.Safety.Level != safety.NoSeriousProblem:
@@ -68,6 +70,12 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 		return say("secured", "Secured", "ok", s.Safety.Text, nil)
 	}
 	return say("sound", "No serious problem", "ok", s.Safety.Text, nil)
+}
+
+// isWaitOfWork reports whether the work in progress, which explains its own waits, is what a finding is about.
+func (s ClusterSummary) isWaitOfWork(x doctor.Finding) bool {
+	kind, _, _ := strings.Cut(x.WaitsFor, ":")
+	return len(s.Work) > 0 && kind != "" && resource.Segment(s.Work[0].Name, kind+"s") != ""
 }
 
 func describe(x doctor.Finding) string {

@@ -1,6 +1,7 @@
 import { Group, Stack, Text, Title } from '@mantine/core'
 import {
   BellOff,
+  Hourglass,
   LockOpen,
   type LucideIcon,
   PowerOff,
@@ -30,6 +31,7 @@ const icons: Partial<Record<Verdict['state'], LucideIcon>> = {
   reopened: Siren,
   stopped: PowerOff,
   frozen: Snowflake,
+  waiting: Hourglass,
   critical: ShieldAlert,
   'at-risk': ShieldAlert,
   attention: ShieldAlert,
@@ -58,7 +60,7 @@ export function ClusterVerdict({ summary, cause, busy }: Props) {
             <Title order={2}>{title}</Title>
             <Text size="md">{text}</Text>
           </div>
-          {finding && <Advice finding={finding} consequences={cause?.consequences} said={text} />}
+          {finding && state !== 'waiting' && <Advice finding={finding} consequences={cause?.consequences} said={text} />}
           <Others findings={others} />
         </Stack>
         {finding && !busy && (
