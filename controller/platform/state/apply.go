@@ -112,8 +112,11 @@ func (s *Store) transact(logs []*raft.Log, answers []any, careful bool) (*batch,
 	if err != nil {
 		b.w.Plain.ExecContext(context.Background(), "ROLLBACK")
 		s.memory.forget()
+		return b, n, err
 	}
-	return b, n, err
+
+	s.current.lists.NoteCommit()
+	return b, n, nil
 }
 
 // batch is a transaction in progress.

@@ -14,16 +14,20 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
-// shelves runs the SQL of a StringValue and answers with the derived list of shelf "s". SQL that mentions "refuse" is refused after that.
-func shelves(reads *[]string) state.Module {
-	books := derived.List[string]{Name: "books", From: map[string]string{"books": "name", "shelves": "name"},
+func booksOf(noteRead func(first string)) derived.List[string] {
+	return derived.List[string]{Name: "books", From: map[string]string{"books": "name", "shelves": "name"},
 		Child: func(s *string) string { return strings.Split(*s, "=")[0] },
 		Read: func(ctx context.Context, q state.Querier, first, last string) ([]string, error) {
-			*reads = append(*reads, first)
+			noteRead(first)
 			return state.Collect(ctx, q, state.Text,
 				`SELECT b.name || '=' || b.title || s.mark FROM books b, shelves s WHERE s.name = 's' AND b.name BETWEEN ? AND ? ORDER BY b.name, b.id`,
 				first, last)
 		}}
+}
+
+// shelves runs the SQL of a StringValue and answers with the derived list of shelf "s". SQL that mentions "refuse" is refused after that.
+func shelves(reads *[]string) state.Module {
+	books := booksOf(func(first string) { *reads = append(*reads, first) })
 	return state.Module{
 		Name: "shelves",
 		Migrations: []state.Migration{{Number: 9003, SQL: `CREATE TABLE shelves (name TEXT PRIMARY KEY, mark TEXT NOT NULL) STRICT;

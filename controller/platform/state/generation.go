@@ -42,6 +42,8 @@ type generation struct {
 	// is opened only if none is idle, because it parses the whole schema and has its own caches.
 	free chan struct{}
 	idle chan *session
+	// lists is what the readers hand on to each other.
+	lists derived.Shared
 	// pinned counts long-lived read transactions. The WAL cannot restart while there are any.
 	pinned atomic.Int32
 
@@ -72,7 +74,7 @@ func (s *Store) openGeneration(ctx context.Context, number uint64) (*generation,
 			return h, broken(err)
 		}
 		g.writer.Track = true
-		if err := g.writer.keepLists(s.opts.VerifyDerived); err != nil {
+		if err := g.writer.keepLists(&g.lists, s.opts.VerifyDerived); err != nil {
 			return h, err
 		}
 		if err := sqlconn.CheckVersion(ctx, g.writer); err != nil {
@@ -187,9 +189,10 @@ func (s *Store) View(ctx context.Context, fn func(ctx context.Context, q Querier
 	if _, err := r.ExecContext(context.Background(), "BEGIN"); err != nil {
 		return err
 	}
-	r.lists = derived.ForReader()
+	r.reads, _ = ctx.Value(readsKey{}).(*derived.Reads)
+	r.lists = derived.ForReader(&g.lists, r.reads, s.opts.VerifyDerived)
 	err = fn(bounded, r)
-	r.lists = nil
+	r.lists, r.reads = nil, nil
 	cancel() // closes rows that fn left open; they would keep the transaction alive
 	_, rollback := r.ExecContext(context.Background(), "ROLLBACK")
 	spoiled = rollback != nil

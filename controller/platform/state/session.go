@@ -17,6 +17,8 @@ type session struct {
 	*sqlconn.Conn
 	// lists is set in the writer, and in a reader during a View.
 	lists *derived.Cache
+	// reads is set in a reader while it builds a Memo.
+	reads *derived.Reads
 	// written collects the rows that a command changes. indexed collects the terms of the newest audit events.
 	written rowLog
 	indexed openBlock
@@ -32,12 +34,24 @@ func openSession(ctx context.Context, db *sql.DB, pragmas ...string) (*session, 
 	return &session{Conn: conn}, nil
 }
 
+// QueryContext implements Querier.
+func (s *session) QueryContext(ctx context.Context, query string, args ...any) (*sql.Rows, error) {
+	s.reads.Note(query)
+	return s.Conn.QueryContext(ctx, query, args...)
+}
+
+// QueryRowContext implements Querier.
+func (s *session) QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row {
+	s.reads.Note(query)
+	return s.Conn.QueryRowContext(ctx, query, args...)
+}
+
 // DerivedLists implements derived.Holder.
 func (s *session) DerivedLists() *derived.Cache { return s.lists }
 
 // keepLists makes s the writer: it installs the hooks that keep its caches current.
-func (s *session) keepLists(verify bool) error {
-	s.lists = derived.ForWriter(verify)
+func (s *session) keepLists(shared *derived.Shared, verify bool) error {
+	s.lists = derived.ForWriter(shared, verify)
 	s.OnWrite = s.lists.NoteStatement
 	return s.Hook(func(change sqlite.SQLitePreUpdateData) {
 		s.lists.NoteChange(change)

@@ -36,7 +36,7 @@ type Options struct {
 	Fatal func(error)
 	// Checked means that the file has just passed Inspect, so Open need not check it again after an unclean stop.
 	Checked bool
-	// VerifyDerived compares each Derived list with its rows whenever Apply uses it, and panics at a difference. For tests.
+	// VerifyDerived compares each Derived list with its rows whenever a cached one is used, and panics at a difference. For tests.
 	VerifyDerived bool
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
 )
 
-// List describes a list built from the rows of a resource's children, such as the nodes of a cluster. Apply caches
-// the list and rereads a child only after one of its rows was written. Readers read all children once per transaction.
+// List describes a list built from the rows of a resource's children, such as the nodes of a cluster. Apply and
+// the readers each cache the list, and reread a child only after one of its rows was written.
 type List[T any] struct {
 	// Name distinguishes the lists of one parent.
 	Name string
@@ -49,10 +49,9 @@ func (d List[T]) version(ctx context.Context, q sqlconn.Querier, parent string) 
 
 // current returns the cached list itself, and a number that changes whenever one of its values does.
 func (d List[T]) current(ctx context.Context, q sqlconn.Querier, parent string) (values []T, version uint64, err error) {
-	all := func() ([]T, error) { return d.Read(ctx, q, parent+"/", parent+"0") } // '0' follows '/'
 	c := cacheOf(q)
 	if c == nil {
-		values, err = all()
+		values, err = d.readAll(ctx, q, parent)
 		return values, 0, err
 	}
 	l, err := c.find(ctx, q, parent, d.Name, d.From)
@@ -62,10 +61,13 @@ func (d List[T]) current(ctx context.Context, q sqlconn.Querier, parent string) 
 	values, held := l.values.([]T)
 	l.values = nil // do not keep a half-updated list after an error
 	changed := true
-	if held {
+	switch {
+	case held:
 		values, changed, err = d.refresh(ctx, q, values, l.written)
-	} else {
-		values, err = all()
+	case c.reader:
+		values, err = d.readShared(ctx, q, c, parent)
+	default:
+		values, err = d.readAll(ctx, q, parent)
 	}
 	if err != nil {
 		return nil, 0, err
@@ -76,13 +78,21 @@ func (d List[T]) current(ctx context.Context, q sqlconn.Querier, parent string) 
 	}
 	l.values, l.size = values, len(values)
 	clear(l.written)
-	if held && c.verify {
-		fresh, err := all()
-		if err != nil || len(fresh)+len(values) > 0 {
-			l.mustEqual(values, fresh, err)
-		}
+	if held && c.verifiesDecisions() {
+		d.mustMatchRows(ctx, q, l.identity, values)
 	}
 	return values, l.version, nil
+}
+
+func (d List[T]) readAll(ctx context.Context, q sqlconn.Querier, parent string) ([]T, error) {
+	return d.Read(ctx, q, parent+"/", parent+"0") // '0' follows '/'
+}
+
+func (d List[T]) mustMatchRows(ctx context.Context, q sqlconn.Querier, id identity, values []T) {
+	fresh, err := d.readAll(ctx, q, id.parent)
+	if ctx.Err() == nil && (err != nil || len(fresh)+len(values) > 0) { // a reader may be cancelled at any time
+		id.mustEqual(values, fresh, err)
+	}
 }
 
 // find returns the bounds of a child's values.

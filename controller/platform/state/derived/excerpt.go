@@ -41,7 +41,7 @@ func Whole(q sqlconn.Querier) sqlconn.Querier {
 // the decision from all children.
 func Verifies(q sqlconn.Querier) bool {
 	c := cacheOf(q)
-	return c != nil && c.verify
+	return c != nil && c.verifiesDecisions()
 }
 
 // Mark puts a label on a child.
@@ -127,7 +127,7 @@ func (x Index) Of(ctx context.Context, q sqlconn.Querier, parent string) (Marks,
 	}
 	l.values, l.key, l.size = m, x.Key, maxIndexed
 	clear(l.written)
-	if held && c.verify {
+	if held && c.verifiesDecisions() {
 		fresh, err := x.build(ctx, q)
 		l.mustEqual(append(Marks{}, m.sorted...), append(Marks{}, fresh.sorted...), err)
 	}
@@ -179,7 +179,7 @@ func (s Summary[V]) Of(ctx context.Context, q sqlconn.Querier, parent string) (v
 		return v, err
 	}
 	v, held := l.values.(V)
-	if held = held && l.key == key; held && c.verify {
+	if held = held && l.key == key; held && c.verifiesDecisions() {
 		fresh, err := s.Build(ctx, q)
 		l.mustEqual(v, fresh, err)
 	}
