@@ -34,20 +34,12 @@ var expiryWindows = []struct {
 // Count reads the current counts.
 func (f *Fleet) Count(ctx context.Context) (Counts, error) {
 	now := f.clock.Now()
-	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (t Counts, err error) {
-		pushed, err := record.IsPushedSQL(ctx, q)
-		if err != nil {
-			return t, err
-		}
-		if t.Agents, err = queryCounts(ctx, q,
-			`SELECT n.cluster, CASE WHEN g.state IS NULL THEN 'pending' WHEN g.state <> 'active' THEN g.state
-			WHEN g.connected = 1 THEN 'connected' WHEN `+pushed+` THEN 'pushed' ELSE 'disconnected' END AS what, count(*)
-			FROM nodes n LEFT JOIN agents g ON g.uid = n.uid AND g.incarnation = n.incarnation GROUP BY 1, 2`); err != nil {
-			return t, err
-		}
-		if t.Expiring, err = countExpiring(ctx, q, now); err != nil {
-			return t, err
-		}
+	t := Counts{Agents: map[Subject]int{}, Expiring: map[Subject]int{}}
+	if err := f.eachVerdict(ctx, func(_ string, v *verdict) { t.add(v, now) }); err != nil {
+		return t, err
+	}
+
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (Counts, error) {
 		alarms, err := queryCounts(ctx, q, `SELECT '', kind, sum(count) FROM
 			(SELECT kind, 1 AS count FROM fleet_alarms UNION ALL SELECT kind, count FROM pruned_alarms) GROUP BY 2`)
 		if err != nil {
@@ -76,23 +68,30 @@ func queryCounts(ctx context.Context, q state.Querier, query string) (map[Subjec
 	return out, err
 }
 
-func countExpiring(ctx context.Context, q state.Querier, now time.Time) (map[Subject]int, error) {
-	out := map[Subject]int{}
-	last := expiryWindows[len(expiryWindows)-1]
-	_, err := state.Collect(ctx, q, func(r state.Scanner) (struct{}, error) {
-		var cluster string
-		var end int64
-		err := r.Scan(&cluster, &end)
+func (t Counts) add(v *verdict, now time.Time) {
+	t.Agents[Subject{v.cluster, v.agentState}]++
+
+	for _, end := range v.expiries {
 		for _, w := range expiryWindows {
-			if end <= now.Add(w.d).UnixMilli() {
-				out[Subject{cluster, w.name}]++
+			if end.Sub(now) <= w.d {
+				t.Expiring[Subject{v.cluster, w.name}]++
 				break
 			}
 		}
-		return struct{}{}, err
-	}, `SELECT n.cluster, s.not_after_ms FROM stores s JOIN nodes n ON n.name = s.node WHERE s.not_after_ms > 0 AND s.not_after_ms <= ?`,
-		now.Add(last.d).UnixMilli())
-	return out, err
+	}
+}
+
+// agentState returns the key of a node in Counts.Agents.
+func (n Node) agentState() string {
+	switch {
+	case n.State != record.Active:
+		return n.State
+	case n.Agent.Connected || n.Agent.orphaned:
+		return "connected"
+	case n.Agent.Pushed:
+		return "pushed"
+	}
+	return "disconnected"
 }
 
 // Failure is a failed proof, or a rolled-back move if Port and Verdict are empty.
@@ -108,17 +107,14 @@ type Mark struct {
 // controllers counted what happened before this one started. Every possible failure of a cluster with nodes has an
 // entry, even if 0: monitoring sees no increase in a counter that first appears with a non-zero value.
 func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, next Mark, err error) {
+	if next, err = f.newestMark.Get(ctx, f.read, f.clock.Now(), f.readNewestMark); err != nil {
+		return nil, after, err
+	}
+	next.recorded, next.closedMs = max(next.recorded, after.recorded, 1), max(next.closedMs, after.closedMs, 1)
+
 	err = f.read.View(ctx, func(ctx context.Context, q state.Querier) error {
-		if out, err = zeroFailureCounts(ctx, q); err != nil {
+		if out, err = zeroFailureCounts(ctx, q); err != nil || after == (Mark{}) || after == next {
 			return err
-		}
-		if err := q.QueryRowContext(ctx,
-			`SELECT (SELECT coalesce(max(recorded), 0) FROM proof_tasks), (SELECT coalesce(max(closed_ms), 0) FROM moves)`).
-			Scan(&next.recorded, &next.closedMs); err != nil {
-			return err
-		}
-		if next.recorded, next.closedMs = max(next.recorded, after.recorded, 1), max(next.closedMs, after.closedMs, 1); after == (Mark{}) {
-			return nil
 		}
 		proofs, err := state.Collect(ctx, q, func(r state.Scanner) (Failure, error) {
 			var cluster string
@@ -126,13 +122,14 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 			var verdict agentv1.Verdict
 			err := r.Scan(&cluster, &kind, &verdict)
 			return Failure{cluster, record.PortName(kind), record.VerdictName(verdict)}, err
-		}, `SELECT n.cluster, p.kind, p.verdict FROM proof_tasks p JOIN nodes n ON n.name = p.node WHERE p.recorded > ? AND p.verdict <> ?`,
-			after.recorded, agentv1.Verdict_VERDICT_ACCEPTED)
+		}, `SELECT n.cluster, p.kind, p.verdict FROM proof_tasks p JOIN nodes n ON n.name = p.node
+			WHERE p.recorded > ? AND p.recorded <= ? AND p.verdict <> ?`, after.recorded, next.recorded, agentv1.Verdict_VERDICT_ACCEPTED)
 		if err != nil {
 			return err
 		}
 		moves, err := state.Collect(ctx, q, func(r state.Scanner) (f Failure, err error) { return f, r.Scan(&f.Cluster) },
-			`SELECT cluster FROM moves WHERE closed_ms > ? AND outcome = ?`, after.closedMs, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK)
+			`SELECT cluster FROM moves WHERE closed_ms > ? AND closed_ms <= ? AND outcome = ?`,
+			after.closedMs, next.closedMs, agentv1.MoveOutcome_MOVE_OUTCOME_ROLLED_BACK)
 		for _, f := range append(proofs, moves...) {
 			out[f]++
 		}
@@ -141,10 +138,19 @@ func (f *Fleet) Failures(ctx context.Context, after Mark) (out map[Failure]int, 
 	return out, next, err
 }
 
+func (f *Fleet) readNewestMark(ctx context.Context) (Mark, error) {
+	return state.Read(ctx, f.read, func(ctx context.Context, q state.Querier) (m Mark, err error) {
+		err = q.QueryRowContext(ctx,
+			`SELECT (SELECT coalesce(max(recorded), 0) FROM proof_tasks), (SELECT coalesce(max(closed_ms), 0) FROM moves)`).
+			Scan(&m.recorded, &m.closedMs)
+		return m, err
+	})
+}
+
 // zeroFailureCounts returns a zero count for each failure that a cluster with nodes can have.
 func zeroFailureCounts(ctx context.Context, q state.Querier) (map[Failure]int, error) {
 	clusters, err := state.Collect(ctx, q, func(r state.Scanner) (c string, err error) { return c, r.Scan(&c) },
-		`SELECT DISTINCT cluster FROM nodes`)
+		`SELECT name FROM clusters c WHERE EXISTS (SELECT 1 FROM nodes WHERE cluster = c.name)`)
 	out := map[Failure]int{}
 	for _, c := range clusters {
 		out[Failure{Cluster: c}] = 0

@@ -56,6 +56,8 @@ type Fleet struct {
 	lastProber map[string]string
 
 	verdicts verdicts
+	// newestMark spares each scrape a scan of all proofs and moves.
+	newestMark state.Memo[Mark]
 }
 
 type cachedAnchors struct {

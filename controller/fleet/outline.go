@@ -14,7 +14,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/internal/safety"
-	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Outline is the part of a Node that a diagnosis needs. It comes from a cache, so callers must not modify what it points to.
@@ -69,10 +68,9 @@ func (f *Fleet) Outlines(ctx context.Context, wanted func(node string) bool) (ou
 // Protections returns the clusters that have or had protections, sorted by name. Like Outlines, it reads only the nodes that have changed.
 func (f *Fleet) Protections(ctx context.Context) ([]protection.Cluster, error) {
 	nodes := map[string][]*protection.Node{}
-	err := f.eachVerdict(ctx, func(node string, v *verdict) {
+	err := f.eachVerdict(ctx, func(_ string, v *verdict) {
 		if v.protections != nil {
-			cluster := resource.Parent(node)
-			nodes[cluster] = append(nodes[cluster], v.protections)
+			nodes[v.cluster] = append(nodes[v.cluster], v.protections)
 		}
 	})
 	if err != nil {

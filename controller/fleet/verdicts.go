@@ -46,7 +46,8 @@ func AfterFreeze(ctx context.Context) context.Context {
 // A verdict holds the outline of one node. It also holds the inputs that can change without a change to the node's rows.
 type verdict struct {
 	Outline
-	version string
+	cluster, version, agentState string
+	expiries                     []time.Time
 	// protections is nil unless the node has an agent that is expected to report.
 	protections *protection.Node
 	// controller holds the agent's stream according to the state. orphaned is true if it was unreachable.
@@ -58,13 +59,14 @@ type verdict struct {
 }
 
 func verdictOf(n Node, now time.Time) *verdict {
-	v := &verdict{Outline: outlineOf(n, now), orphaned: n.Agent.orphaned, made: now}
+	v := &verdict{Outline: outlineOf(n, now), cluster: n.Cluster, agentState: n.agentState(), orphaned: n.Agent.orphaned, made: now}
 	if n.expectsAgent() {
 		v.version = n.Agent.Version
 	}
 	if n.expectsAgent() && n.Incarnation > 0 {
 		v.protections = &protection.Node{Name: n.Name, Connected: n.Agent.Connected, Running: n.Instance.Running,
 			Facts: n.reported.GetMigration(), Version: n.Instance.Version, Datacenter: n.Instance.Datacenter}
+		v.protections.Prejudge()
 	}
 	if n.Agent.Connected || n.Agent.orphaned {
 		v.controller = n.Agent.Controller
@@ -75,6 +77,9 @@ func verdictOf(n Node, now time.Time) *verdict {
 	}
 	for _, s := range n.Stores {
 		v.leaves = append(v.leaves, s.Leaf)
+		if !s.NotAfter.IsZero() {
+			v.expiries = append(v.expiries, s.NotAfter)
+		}
 		deadlines = append(deadlines, s.NotAfter.Add(-health.LeafWarning), s.NotAfter.Add(-health.LeafError),
 			s.NotAfter.Add(-24*time.Hour), s.NotAfter, s.times().OverdueAt())
 	}
@@ -213,7 +218,7 @@ func (f *Fleet) outdatedNodes(ctx context.Context, c changedNames) ([]string, er
 		}
 		switch {
 		case lost[v.controller] != v.orphaned, !v.deadline.IsZero() && !now.Before(v.deadline), now.Before(v.made),
-			slices.ContainsFunc(v.leaves, func(leaf string) bool { return c.leaves[leaf] }):
+			len(c.leaves) > 0 && slices.ContainsFunc(v.leaves, func(leaf string) bool { return c.leaves[leaf] }):
 			c.nodes[node] = true
 		case old < maxOldVerdicts && now.Sub(v.made) > verdictMaxAge:
 			c.nodes[node], old = true, old+1

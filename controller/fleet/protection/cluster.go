@@ -38,6 +38,9 @@ type Node struct {
 	Version        string
 	Datacenter     string
 	DatacenterSize int
+
+	// judged has a finding for each of rules, once Prejudge was called.
+	judged []finding
 }
 
 // ReadCluster reads the declaration and the reports of a cluster.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -74,28 +75,59 @@ func (c Cluster) Status() ClusterProtections {
 // Protections returns the state of each protection.
 func (c Cluster) Protections() (out []Protection) {
 	required := c.Required()
-	for _, r := range rules {
-		out = append(out, c.judge(r, slices.Contains(required, r.name)))
+	for i, r := range rules {
+		out = append(out, c.judge(i, slices.Contains(required, r.name)))
 	}
 	return out
 }
 
-func (c Cluster) judge(r rule, required bool) Protection {
+// A finding is what one node's report says about one protection.
+type finding struct {
+	has, known bool
+	// attempt is the time of the last attempt. It is zero unless that has a result and the node is running and connected.
+	attempt time.Time
+}
+
+// Prejudge makes later judgements of the node's cluster cheap. The node must not change afterwards.
+func (n *Node) Prejudge() {
+	judged := make([]finding, len(rules))
+	for i := range rules {
+		judged[i] = n.findingOn(i)
+	}
+	n.judged = judged
+}
+
+func (n *Node) findingOn(ruleIndex int) (f finding) {
+	if n.judged != nil {
+		return n.judged[ruleIndex]
+	}
+
+	name := rules[ruleIndex].name
+	f.has, f.known = n.has(name)
+	if p := n.proof(name); n.Connected && p.GetResult() != agentv1.ProtectionResult_PROTECTION_RESULT_UNSPECIFIED {
+		f.attempt = p.Time.AsTime()
+	}
+	return f
+}
+
+func (c Cluster) judge(ruleIndex int, required bool) Protection {
+	r := rules[ruleIndex]
 	p, lacking := Protection{Name: r.name, Title: r.title, Required: required, Proof: r.proof}, 0
-	for _, n := range c.Nodes {
-		has, known := n.has(r.name)
+	for i := range c.Nodes {
+		n := &c.Nodes[i]
+		f := n.findingOn(ruleIndex)
 		if r.name == tlschange.JMXClosed { // Jolokia is JMX too
 			switch accepted, others := n.openJMXPorts(c.Declared); {
 			case len(others) > 0:
-				has, known = false, true
+				f.has, f.known = false, true
 			case len(accepted) > 0:
 				p.Proof = fmt.Sprintf("%s, except on the accepted port %d", r.proof, accepted[0])
 			}
 		}
 
-		if has && n.Connected {
+		if f.has && n.Connected {
 			p.Nodes++
-		} else if known && !has {
+		} else if f.known && !f.has {
 			lacking++
 		}
 	}
@@ -112,17 +144,20 @@ func (c Cluster) judge(r rule, required bool) Protection {
 	}
 
 	if required && r.proof != "" && lacking == 0 {
-		p.TestTime, p.Untested = c.oldestAttempt(r.name)
+		p.TestTime, p.Untested = c.oldestAttempt(ruleIndex)
 	}
 	return p
 }
 
-func (c Cluster) oldestAttempt(name string) (oldest time.Time, untested string) {
-	for _, n := range c.Nodes {
-		if why := n.whyUntested(name, c.Now); why != "" {
-			return time.Time{}, n.id() + ": " + why
+func (c Cluster) oldestAttempt(ruleIndex int) (oldest time.Time, untested string) {
+	tooOld := c.Now.Add(-proofValidFor)
+	for i := range c.Nodes {
+		n := &c.Nodes[i]
+		t := n.findingOn(ruleIndex).attempt
+		if t.IsZero() || t.Before(tooOld) {
+			return time.Time{}, n.id() + ": " + n.whyUntested(rules[ruleIndex].name, c.Now)
 		}
-		if t := n.proof(name).Time.AsTime(); oldest.IsZero() || t.Before(oldest) {
+		if oldest.IsZero() || t.Before(oldest) {
 			oldest = t
 		}
 	}

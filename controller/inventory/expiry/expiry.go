@@ -19,7 +19,6 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority/uses"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -64,7 +63,7 @@ type Kind struct {
 	// Alert is the severity of the condition before an item expires. It is empty if another package warns, or none needs to.
 	Alert string
 
-	// cached is set if reading the kind costs much more than its items. They may depend only on what cacheFor watches.
+	// cached is set if reading the kind costs much more than its items.
 	cached bool
 	// read replaces selectItems.
 	read func(*Catalog, context.Context, Kind) ([]ExpiringItem, error)
@@ -86,7 +85,7 @@ type Catalog struct {
 	// owners remembers whom Conditions has warned, by resource. The end of an alert is sent after its resource is deleted.
 	owners map[string][]string
 	// caches holds the items of the cached kinds, by kind.
-	caches map[string]*watched.Cache[ExpiringItem]
+	caches map[string]*state.Memo[[]ExpiringItem]
 }
 
 // Items returns the items of the kinds that include accepts. If a kind fails, it still returns the others.
@@ -107,9 +106,6 @@ func (c *Catalog) Items(ctx context.Context, include func(Kind) bool) (all []Exp
 	return all, failed
 }
 
-// cachedFor limits how long items outlast a change that no watch reports: the time, or a tenant's key that comes within reach.
-const cachedFor = time.Minute
-
 func (c *Catalog) itemsOf(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 	if k.read == nil {
 		k.read = (*Catalog).selectItems
@@ -118,22 +114,19 @@ func (c *Catalog) itemsOf(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 		return k.read(c, ctx, k)
 	}
 
-	now := c.Env.Clock.Now()
-	return c.cacheFor(k).Collect([]string{"tenants"}, now, func(string) ([]ExpiringItem, time.Time, error) {
-		items, err := k.read(c, ctx, k)
-		return items, now.Add(cachedFor), err
+	return c.cacheFor(k).Get(ctx, c.Env.Store, c.Env.Clock.Now(), func(ctx context.Context) ([]ExpiringItem, error) {
+		return k.read(c, ctx, k)
 	})
 }
 
-// cacheFor returns a cache that any change in a tenant, or of the system's CA and certificates, makes stale.
-func (c *Catalog) cacheFor(k Kind) *watched.Cache[ExpiringItem] {
+func (c *Catalog) cacheFor(k Kind) *state.Memo[[]ExpiringItem] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.caches == nil {
-		c.caches = map[string]*watched.Cache[ExpiringItem]{}
+		c.caches = map[string]*state.Memo[[]ExpiringItem]{}
 	}
 	if c.caches[k.Name] == nil {
-		c.caches[k.Name] = &watched.Cache[ExpiringItem]{Store: c.Env.Store, Also: []string{"system/authorities/", "system/certificates/"}}
+		c.caches[k.Name] = &state.Memo[[]ExpiringItem]{}
 	}
 	return c.caches[k.Name]
 }
