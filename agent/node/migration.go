@@ -39,6 +39,7 @@ func (m *migration) startOf(p cassandra.Process) int64 {
 
 func (n *Node) openMigration() {
 	site := n.o.Instance.RestartSite(n.o.Watched)
+	site.Read.Proc = n.o.Proc
 	if n.o.Restarter == nil {
 		site.ManageYAML, site.Hook = false, ""
 	}

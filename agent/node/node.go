@@ -86,6 +86,8 @@ type Options struct {
 	Mode func() agentv1.Mode
 	// Watched is the path of agent.yaml, which is watched for changes. It may be empty.
 	Watched string
+	// Proc is the process table that restarts read; empty is the host's.
+	Proc string
 	// Read reads cassandra.yaml; nil reads it as Instance says. Probe proves ports of neighbours; nil is probe.Probe.
 	Read  func() (*cassandra.Instance, []cassandra.Finding, error)
 	Probe func(context.Context, probe.Request) probe.Result

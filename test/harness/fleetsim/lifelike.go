@@ -32,6 +32,7 @@ type lifelike struct{ *host }
 func (l lifelike) equip(o *node.Options) (err error) {
 	o.Reloader, o.Links, o.Restarter, o.Try = l, table(l), l, l.try
 	o.Watched, o.Instance.Hooks.Restart = filepath.Join(l.spec.Dir, "agent.yaml"), hookName
+	o.Proc = filepath.Join(l.spec.Dir, "hooks") // a folder without processes
 	o.Cutter, err = table(l).cutter(o.Instance.Config)
 	return err
 }
