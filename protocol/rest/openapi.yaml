@@ -4514,6 +4514,7 @@ components:
             - critical
             - at-risk
             - frozen
+            - waiting
             - attention
             - unknown
             - secured

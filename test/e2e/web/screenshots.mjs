@@ -39,7 +39,7 @@ try {
   await pages.dark.getByText('Started the rollout').waitFor({ state: 'detached' })
   await see(pages.dark, 'Changing')
   await pages.dark.mouse.move(0, 0)
-  if (process.env.CSM_SCREENSHOTS_ALL) await save(pages.dark, 'ring')
+  await save(pages.dark, 'ring')
 
   if (process.env.CSM_SCREENSHOTS_ALL) {
     for (let i = 0; i < 270; i++) await issue(`worker-${i}`, { validity: `${8 + (i % 75)}d` })

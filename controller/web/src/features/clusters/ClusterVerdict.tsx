@@ -60,7 +60,9 @@ export function ClusterVerdict({ summary, cause, busy }: Props) {
             <Title order={2}>{title}</Title>
             <Text size="md">{text}</Text>
           </div>
-          {finding && state !== 'waiting' && <Advice finding={finding} consequences={cause?.consequences} said={text} />}
+          {finding && state !== 'waiting' && (
+            <Advice finding={finding} consequences={cause?.consequences} said={text} />
+          )}
           <Others findings={others} />
         </Stack>
         {finding && !busy && (
