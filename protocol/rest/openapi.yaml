@@ -6138,7 +6138,7 @@ components:
           $ref: '#/components/schemas/RemedyCommand'
           description: the command of next, if it has one
         headline:
-          description: the start of a long message, without its list of keys or raw error
+          description: a short form of a message that holds a list of keys or a raw error
           type: string
         message:
           examples:

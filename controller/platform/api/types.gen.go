@@ -1406,7 +1406,7 @@ type DoctorFinding struct {
 	Check    string         `json:"check"`             // the part of csm check that it belongs to
 	Code     string         `json:"code"`              // stable word for the kind of finding
 	Command  *RemedyCommand `json:"command,omitzero"`  // the command of next, if it has one
-	Headline string         `json:"headline,omitzero"` // the start of a long message, without its list of keys or raw error
+	Headline string         `json:"headline,omitzero"` // a short form of a message that holds a list of keys or a raw error
 	Message  string         `json:"message"`
 	Next     string         `json:"next,omitzero"`     // what to do next
 	Resource string         `json:"resource,omitzero"` // full name

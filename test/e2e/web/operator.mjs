@@ -120,7 +120,7 @@ scenario('shop: the protections are lowered, kept, tried and repaired', async ()
 
   const file = nodes.shop.Config
   writeFileSync(file, readFileSync(file, 'utf8').replace('CassandraAuthorizer', 'AllowAllAuthorizer'))
-  await see(verdict, /cassandra.yaml would weaken n1/)
+  await see(verdict, /would weaken the node/)
   await look(page, 'settings-weakened')
   await submit(page, 'Repair the files')
   await page.getByText(/would weaken/).waitFor({ state: 'detached' })

@@ -7,8 +7,11 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 )
 
-// maxHeadline is about one line of a card in the browser.
-const maxHeadline = 110
+// headlines stand for the messages that hold a list of keys or a driver's error, by their type.
+var headlines = map[string]string{
+	"settings-weakened":    "its configuration files would weaken the node at its next start",
+	"database-unreachable": "CSM cannot read the roles in Cassandra",
+}
 
 const plaintextCQL = "cql-plaintext"
 
@@ -41,14 +44,4 @@ func foldOpenNodes(findings []Finding) {
 			findings[i].CausedBy = ProtectionLost
 		}
 	}
-}
-
-// headlineOf returns the part of a long message before its list of keys or its raw error, or "". A finding that waits for a person
-// has none, because that person must read all of it.
-func headlineOf(x Finding) string {
-	head, _, found := strings.Cut(x.Message, ": ")
-	if len(x.Message) <= maxHeadline || !found || x.WaitsFor != "" || strings.Count(head, " ") < 4 {
-		return ""
-	}
-	return head
 }

@@ -39,7 +39,7 @@ type DoctorFinding struct {
 	Next     string `json:"next,omitempty" example:"csm node renew prod-eu/n7 --wait" doc:"what to do next"`
 	Runbook  string `json:"runbook,omitempty" format:"uri"`
 
-	Headline string                `json:"headline,omitempty" doc:"the start of a long message, without its list of keys or raw error"`
+	Headline string                `json:"headline,omitempty" doc:"a short form of a message that holds a list of keys or a raw error"`
 	Type     string                `json:"type,omitempty" example:"leaf-expires" doc:"type of the condition; it differs from code only for controllers"`
 	Command  *health.RemedyCommand `json:"command,omitempty" doc:"the command of next, if it has one"`
 	CausedBy string                `json:"causedBy,omitempty" example:"held" doc:"type of its root cause, on the same node, on the cluster or on its nodes"`
@@ -90,7 +90,7 @@ func Diagnose(f Facts, l Limits) Diagnosis {
 	}
 	foldOpenNodes(d.Findings)
 	for i, x := range d.Findings {
-		d.Findings[i].Headline = headlineOf(x)
+		d.Findings[i].Headline = headlines[x.Type]
 	}
 	Sort(d.Findings)
 
