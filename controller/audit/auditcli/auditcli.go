@@ -28,7 +28,7 @@ func entriesOf(s *cli.Session, tenant string) op.Request[op.Page[api.AuditEntry]
 
 // Command returns csm audit.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("audit", "Search, export and verify the audit log; retention and legal holds",
+	return cli.Group("audit", "Search, export and verify the audit log; retention, legal holds",
 		searchCommand(a), actionsCommand(a),
 		custodyCommand(a),
 		checkpointCommand(a), keysCommand(a), proveCommand(a), exportCommand(a), verifyCommand())

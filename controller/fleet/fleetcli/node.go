@@ -20,7 +20,7 @@ import (
 
 // Node is the noun node.
 func Node(a *cli.App) *cobra.Command {
-	c := cli.Group("node", "Cassandra nodes: renew, replace, remove; join requests; push over SSH",
+	c := cli.Group("node", "Nodes: renew, replace, remove; join requests; push over SSH",
 		nodeList(a), nodeGet(a), nodeApprove(a), nodeRenew(a), nodeCycleLinks(a),
 		nodeSetNames(a), nodeMoves(a),
 		nodeVerb(a, op.SuspendNode, "suspend", "Suspend a node's agent until `resume`; files on the node stay", "--yes"),

@@ -18,7 +18,7 @@ import (
 
 // Command returns csm tenant.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("tenant", "Manage tenants, which own CAs, keys, templates, policies and clusters",
+	return cli.Group("tenant", "Tenants, which own CAs, keys, templates, policies and clusters",
 		create(a), list(a), get(a), update(a), setQuota(a), suspend(a), resume(a), export(a), remove(a),
 		residency(a), bind(a), unbind(a),
 		fleetcli.FreezeCommand(a, "tenant", "freeze"), fleetcli.FreezeCommand(a, "tenant", "unfreeze"))

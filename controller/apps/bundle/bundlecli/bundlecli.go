@@ -19,7 +19,7 @@ import (
 
 // Command returns the `csm bundle` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("bundle", "Secure Connect Bundles: one file with which an application reaches a cluster",
+	return cli.Group("bundle", "Secure Connect Bundles: one file that connects an application",
 		create(a), list(a), get(a), download(a), link(a), renew(a), revoke(a))
 }
 

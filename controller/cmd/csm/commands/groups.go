@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
-	ui "github.com/cassandra-security-manager/csm/shared/cli"
 )
 
 // groups sorts the top-level commands for `csm --help`.
@@ -32,9 +31,6 @@ const firstDay = `  csm-controller dev              # start a trial; it prints t
   csm db grant -c prod --app web --keyspace shop  # connect an application
   csm status                      # is it fine?
   csm doctor                      # if not: each problem, and what to do`
-
-// helpWidth is that of the narrowest common terminal.
-const helpWidth = 80
 
 // under adds further commands below a noun.
 func under(noun func(*cli.App) *cobra.Command, more ...func(*cli.App) *cobra.Command) func(*cli.App) *cobra.Command {
@@ -68,7 +64,7 @@ func overview(root *cobra.Command) string {
 		fmt.Fprintf(&b, "\n%s:\n", g.title)
 		for name := range strings.FieldsSeq(g.commands) {
 			c, _, _ := root.Find([]string{name})
-			fmt.Fprintf(&b, "  %-12s %s\n", name, strings.Join(ui.Wrap(c.Short, helpWidth-15), "\n"+strings.Repeat(" ", 15)))
+			fmt.Fprintf(&b, "  %-12s %s\n", name, c.Short)
 			shown = append(shown, name)
 		}
 	}
@@ -77,6 +73,6 @@ func overview(root *cobra.Command) string {
 			others = append(others, c.Name())
 		}
 	}
-	fmt.Fprintf(&b, "\nOther commands:\n  %s\n\n", strings.Join(ui.Wrap(strings.Join(others, ", "), helpWidth-2), "\n  "))
+	fmt.Fprintf(&b, "\nOthers: %s\n\n", strings.Join(others, ", "))
 	return b.String() + "Use \"csm COMMAND --help\" for more. Add -v to see the global flags,\nsuch as -c CLUSTER, -o json and --dry-run.\n"
 }

@@ -21,6 +21,15 @@ func eachCommand(c *cobra.Command, do func(*cobra.Command)) {
 	}
 }
 
+func TestTheHelpFits80Columns(t *testing.T) {
+	t.Parallel()
+	for line := range strings.Lines(newUser(t).run("--help").out) {
+		if len(line) > 80+len("\n") {
+			t.Errorf("got %d columns in %q, want at most 80", len(line)-1, line)
+		}
+	}
+}
+
 func TestTheHelpFitsOnAScreenAndNamesEveryNoun(t *testing.T) {
 	t.Parallel()
 	help := newOfflineUser(t).prints(0, "--help")

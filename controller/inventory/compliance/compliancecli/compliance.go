@@ -22,7 +22,7 @@ import (
 
 // Command returns the `csm compliance` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("compliance", "Assessments against PCI DSS, SOC 2, NIST and others, and their findings",
+	return cli.Group("compliance", "Assessments against PCI DSS, SOC 2, NIST and others; findings",
 		assess(a), status(a), attest(a), configure(a), resume(a), profile(a))
 }
 

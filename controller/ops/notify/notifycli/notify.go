@@ -20,7 +20,7 @@ import (
 
 // Command returns the `csm notify` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("notify", "Channels for alerts and audit events: mail, webhooks, chats, PagerDuty and SIEMs",
+	return cli.Group("notify", "Channels for alerts and events: mail, chats, PagerDuty, SIEMs",
 		create(a), list(a), get(a), update(a), test(a), skip(a), replay(a), resolve(a), remove(a),
 		rules(a), alerts(a), silences(a), settings(a))
 }

@@ -21,7 +21,7 @@ import (
 
 // System returns the `csm system` command.
 func System(a *cli.App) *cobra.Command {
-	return cli.Group("system", "Controllers: join, remove, upgrade; drills, ledger and service level",
+	return cli.Group("system", "Controllers: join, remove, upgrade; drills, ledger, service level",
 		systemControllers(a), systemToken(a), systemApprove(a),
 		systemRemove(a), systemUnseal(a), fleetcli.FreezeCommand(a, "system", "freeze"),
 		fleetcli.FreezeCommand(a, "system", "unfreeze"), systemGrace(a), systemFinalize(a))
