@@ -23,7 +23,7 @@ func eachCommand(c *cobra.Command, do func(*cobra.Command)) {
 
 func TestTheHelpFits80Columns(t *testing.T) {
 	t.Parallel()
-	for line := range strings.Lines(newUser(t).run("--help").out) {
+	for line := range strings.Lines(newOfflineUser(t).prints(0, "--help")) {
 		if len(line) > 80+len("\n") {
 			t.Errorf("got %d columns in %q, want at most 80", len(line)-1, line)
 		}
