@@ -18,7 +18,7 @@ import (
 // clientHosts is how many client hosts are connected to each node of a simulated ring.
 const clientHosts = 200
 
-// A largeRing is one lifelike simulated ring with its own controllers.
+// A largeRing is one lifelike simulated ring with its own controller.
 type largeRing struct {
 	*crowd
 	ring    fleetsim.Ring
@@ -36,7 +36,7 @@ func (r *largeRing) post(ctx context.Context, path string, in, out any) error {
 }
 
 // openRing starts a secured ring in three data centres with three racks each. The caller calls release, also after an error.
-func (b *bench) openRing(ctx context.Context, nodes, clients, voters int) (r *largeRing, err error) {
+func (b *bench) openRing(ctx context.Context, nodes, clients int) (r *largeRing, err error) {
 	r = &largeRing{crowd: &crowd{b: b, agents: nodes}, release: func() {},
 		ring: fleetsim.Ring{Cluster: "large", First: 1, Nodes: nodes, Datacenters: 3, Racks: 3}}
 
@@ -46,7 +46,7 @@ func (b *bench) openRing(ctx context.Context, nodes, clients, voters int) (r *la
 	}
 
 	var stopPlane func()
-	if r.p, stopPlane, err = b.plane(ctx, filepath.Base(dir), voters); err != nil {
+	if r.p, stopPlane, err = b.plane(ctx, filepath.Base(dir), 1); err != nil {
 		return r, errors.Join(err, os.RemoveAll(dir))
 	}
 	r.release = func() {
@@ -98,7 +98,7 @@ func (r *largeRing) protect(ctx context.Context) error {
 		return fmt.Errorf("keep the protections: %w", err)
 	}
 
-	return every(ctx, 5*time.Second, 3*time.Minute, func() error {
+	return every(ctx, 5*time.Second, 3*time.Minute+time.Duration(r.agents)*time.Second, func() error {
 		var status struct {
 			Protections []struct{ Name, Untested string }
 		}

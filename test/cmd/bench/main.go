@@ -68,7 +68,7 @@ func main() {
 		"; when empty, all but "+strings.Join(onRequest, ", "))
 	flag.IntVar(&b.agents, "agents", 0,
 		fmt.Sprintf("agents of the simulated fleet, in rings of %d (default %d), or of the ring whose root is replaced (%d)",
-			ringNodes, fleetAgents, rootNodes))
+			ringNodes, fleetAgents, largeRingNodes))
 	bare := flag.String("bare", "", "be the server of bare streams that another of these measures, on this host:port")
 	flag.Parse()
 	if *bare != "" {

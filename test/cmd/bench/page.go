@@ -6,17 +6,10 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 )
-
-// notMeasured is the value of a row that has no figure from the page's build.
-const notMeasured = "not measured"
-
-// pageBuild finds the commit that the page describes.
-var pageBuild = regexp.MustCompile("All figures are from build `([^`]+)`")
 
 // updatePage writes the figures of a build into their rows of the file at path.
 func updatePage(path, build string, rows []row, figures []figure) error {
@@ -25,54 +18,30 @@ func updatePage(path, build string, rows []row, figures []figure) error {
 		return fmt.Errorf("read the page: %w", err)
 	}
 
-	page, err := moveToBuild(string(old), build)
+	page, err := fillPage(string(old), build, rows, figures)
 	if err != nil {
-		return err
-	}
-	if page, err = fillPage(page, rows, figures); err != nil {
 		return err
 	}
 
 	return os.WriteFile(path, []byte(page), 0o644)
 }
 
-// moveToBuild empties every row of a page that describes another build, so that a page never mixes builds.
-func moveToBuild(page, build string) (_ string, err error) {
-	at := pageBuild.FindStringSubmatchIndex(page)
-	if at == nil {
-		return "", fmt.Errorf("the page names no build: it needs a sentence that matches %s", pageBuild)
-	}
-	if page[at[2]:at[3]] == build {
-		return page, nil
-	}
-
-	page = page[:at[2]] + build + page[at[3]:]
-	for _, rows := range published {
-		for _, r := range rows {
-			if page, err = setRow(page, r.label, notMeasured); err != nil {
-				return "", err
-			}
-		}
-	}
-	return page, nil
-}
-
-// fillPage replaces the value of each row, and no other text.
+// fillPage replaces the value and the build of each row, and no other text.
 // A missing figure is an error, so that renaming one does not leave an old value on the page.
-func fillPage(page string, rows []row, figures []figure) (_ string, err error) {
+func fillPage(page, build string, rows []row, figures []figure) (_ string, err error) {
 	for _, r := range rows {
 		i := slices.IndexFunc(figures, func(f figure) bool { return f.Name == r.figure })
 		if i < 0 {
 			return "", fmt.Errorf("the run has no figure %q, which published.go lists", r.figure)
 		}
-		if page, err = setRow(page, r.label, valueCell(figures[i])); err != nil {
+		if page, err = setRow(page, r.label, valueCell(figures[i])+" | `"+build+"`"); err != nil {
 			return "", err
 		}
 	}
 	return page, nil
 }
 
-func setRow(page, label, value string) (string, error) {
+func setRow(page, label, cells string) (string, error) {
 	start := "\n| " + label + " | "
 	if strings.Count(page, start) != 1 {
 		return "", fmt.Errorf("the page needs exactly one row %q", label)
@@ -80,7 +49,7 @@ func setRow(page, label, value string) (string, error) {
 
 	before, rest, _ := strings.Cut(page, start)
 	_, after, _ := strings.Cut(rest, "\n")
-	return before + start + value + " |\n" + after, nil
+	return before + start + cells + " |\n" + after, nil
 }
 
 func valueCell(f figure) string {

@@ -21,9 +21,9 @@ func readPage(t *testing.T) string {
 	return string(text)
 }
 
-func TestThePageIsShortAndAnotherBuildKeepsNoneOfItsFigures(t *testing.T) {
+func TestThePageIsShortAndEachRowHasAPartAndABuild(t *testing.T) {
 	page := readPage(t)
-	if words := len(strings.Fields(page)); words >= 2500 {
+	if words := len(strings.Fields(page)); words >= 2700 {
 		t.Errorf("the page has %d words", words)
 	}
 	for part := range published {
@@ -32,37 +32,36 @@ func TestThePageIsShortAndAnotherBuildKeepsNoneOfItsFigures(t *testing.T) {
 		}
 	}
 
-	page, err := moveToBuild(page, "another")
-	if err != nil {
-		t.Fatal(err)
+	const unmeasured = "no figure"
+	for _, line := range regexp.MustCompile(`(?m)^\| .*\d.*$`).FindAllString(page, -1) {
+		if !regexp.MustCompile("\\| `[0-9a-f]{8}` \\|$").MatchString(line) {
+			t.Errorf("this row names no build: %s", line)
+		}
 	}
-	if got := pageBuild.FindStringSubmatch(page)[1]; got != "another" {
-		t.Errorf("build: got %q, want another", got)
+
+	for _, rows := range published {
+		for _, r := range rows {
+			var err error
+			if page, err = setRow(page, r.label, unmeasured); err != nil {
+				t.Fatal(err)
+			}
+		}
 	}
 	for _, line := range regexp.MustCompile(`(?m)^\| .*\d.*$`).FindAllString(page, -1) {
-		if !strings.HasSuffix(line, "| "+notMeasured+" |") {
+		if !strings.HasSuffix(line, "| "+unmeasured+" |") {
 			t.Errorf("no part measures %s", line)
 		}
 	}
 }
 
-func TestTheSameBuildKeepsItsFigures(t *testing.T) {
-	page := readPage(t)
-
-	got, err := moveToBuild(page, pageBuild.FindStringSubmatch(page)[1])
-	if err != nil || got != page {
-		t.Errorf("got %v and this page, want it unchanged:\n%s", err, got)
-	}
-}
-
 func TestARunReplacesOnlyItsOwnRows(t *testing.T) {
-	const kept = "Method.\n| Rate of others | 1/s |\n"
-	got, err := fillPage(kept+"| Rate | old |\n| Time | old |\n", []row{{"Rate", "a"}, {"Time", "b"}}, []figure{
+	const kept = "Method.\n| Rate of others | 1/s | `first` |\n"
+	got, err := fillPage(kept+"| Rate | old |\n| Time | old |\n", "next", []row{{"Rate", "a"}, {"Time", "b"}}, []figure{
 		{Name: "unpublished", Value: 1},
 		{Name: "a", Value: 12345.6, Unit: "1/s", Peer: "HAProxy", PeerValue: num(99)},
 		{Name: "b", Value: 0.12345, Unit: "s"},
 	})
-	want := kept + "| Rate | 12346/s (HAProxy: 99) |\n| Time | 0.123 s |\n"
+	want := kept + "| Rate | 12346/s (HAProxy: 99) | `next` |\n| Time | 0.123 s | `next` |\n"
 	if err != nil || got != want {
 		t.Errorf("got %v:\n%s", err, got)
 	}
@@ -70,7 +69,7 @@ func TestARunReplacesOnlyItsOwnRows(t *testing.T) {
 
 func TestARenamedFigureOrRowIsAnError(t *testing.T) {
 	for _, r := range []row{{"Rate", "renamed"}, {"Renamed", "a"}} {
-		if _, err := fillPage("\n| Rate | old |\n", []row{r}, []figure{{Name: "a"}}); err == nil {
+		if _, err := fillPage("\n| Rate | old |\n", "next", []row{r}, []figure{{Name: "a"}}); err == nil {
 			t.Errorf("%v was accepted", r)
 		}
 	}

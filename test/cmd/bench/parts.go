@@ -16,7 +16,7 @@ type part struct {
 }
 
 // onRequest are the parts that run only when -only names them.
-var onRequest = []string{"start", "root", "emergency", "ring-cost", "large-fleet", "storm", "upgrade", "ledger"}
+var onRequest = []string{"start", "large-ring", "large-fleet", "storm", "upgrade", "ledger"}
 
 func (b *bench) parts() []part {
 	return []part{
@@ -32,9 +32,7 @@ func (b *bench) parts() []part {
 		{"observe", b.observe},
 		{"rotation", b.rotation},
 		{"links", b.closingLinks},
-		{"root", b.root},
-		{"emergency", b.emergency},
-		{"ring-cost", b.ringCost},
+		{"large-ring", b.compareRings},
 		{"migration", b.migration},
 		{"handshake", b.handshakes},
 		{"key-exchange", b.keyExchange},

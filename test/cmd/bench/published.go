@@ -89,14 +89,10 @@ var published = map[string][]row{
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
 		{"Diagnosis of 10,000 nodes in the browser, median", "web: diagnosis of 10000 nodes shown"},
 	},
-	"root": {
+	"large-ring": {
 		{"Replace the root of 1,000 nodes", "root of 1000 simulated nodes replaced"},
 		{"Links closed in that rotation", "links closed in a routine rotation"},
-	},
-	"emergency": {
 		{"End every old connection in an emergency", "emergency: every old connection ended"},
-	},
-	"ring-cost": {
 		{"Status after one node has changed", "status after one report"},
 		{"Metrics after one node has changed", "metrics after one report"},
 		{"A freeze, until its answer", "a freeze, until its answer"},

@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,53 +31,6 @@ var ringCosts = []ringCost{
 	{"a freeze, until its answer", "ms", 2, (*largeRing).freezeCost},
 	{"allocations when one node goes down", "MB", 12, (*largeRing).nodeDownCost},
 	{"Raft entries for one restart", "entries", 2, (*largeRing).restartEntries},
-}
-
-// ringCost compares what one controller spends on a ring with what it spends on a tenth of it.
-func (b *bench) ringCost(ctx context.Context) error {
-	large := cmp.Or(b.agents, rootNodes)
-	load := fmt.Sprintf("one controller; %d simulated nodes with %d client hosts and required protections", large, clientHosts)
-
-	var values [2][]float64
-	var reports [3]float64
-	for i, size := range [][2]int{{large / 10, clientHosts}, {large, clientHosts}, {large / 10, 0}} {
-		err := b.withRing(ctx, size[0], size[1], 1, func(r *largeRing) (err error) {
-			if reports[i], err = r.reportCost(ctx); err != nil || size[1] == 0 {
-				return err
-			}
-			if values[i], err = r.measureCosts(ctx); err != nil || size[0] != large {
-				return err
-			}
-
-			written, err := r.entriesOutsideWindow(ctx)
-			b.add(figure{Name: "Raft entries in a minute outside a migration's window", Value: written, Unit: "entries", Load: load})
-			return err
-		})
-		if err != nil {
-			return fmt.Errorf("%d nodes: %w", size[0], err)
-		}
-	}
-
-	for i, c := range ringCosts {
-		b.addGrowth(c.name, c.unit, c.goal, values[0][i], values[1][i], load)
-	}
-	b.add(figure{Name: "a report with unchanged clients", Value: reports[0], Unit: "ms", Peer: "without clients", PeerValue: num(reports[2]),
-		Goal: "< 1.2 x", Holds: yes(reports[0] < 1.2*reports[2]), Load: fmt.Sprintf("one controller; %d nodes answer a health request", large/10)})
-	return nil
-}
-
-func (b *bench) addGrowth(name, unit string, goal, small, large float64, load string) {
-	b.add(figure{Name: name, Value: large, Unit: unit, Peer: "a tenth of the nodes", PeerValue: num(small),
-		Goal: fmt.Sprintf("<= %g x", goal), Holds: yes(large <= goal*small), Load: load})
-}
-
-func (b *bench) withRing(ctx context.Context, nodes, clients, voters int, use func(*largeRing) error) error {
-	r, err := b.openRing(ctx, nodes, clients, voters)
-	defer r.release()
-	if err != nil {
-		return err
-	}
-	return use(r)
 }
 
 func (r *largeRing) measureCosts(ctx context.Context) (values []float64, _ error) {

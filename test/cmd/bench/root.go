@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/fleetsim"
 )
 
-// rootNodes is the size of the ring whose root is replaced.
-const rootNodes = 1000
-
 // change is the replacement of the root of one cluster.
 type change struct {
 	control *controllers.Plane
@@ -34,36 +30,55 @@ func (c change) path() string {
 	return "/v1/tenants/default/trustDomains/" + c.cluster + "/rotations"
 }
 
+// authority returns the CA that the cluster is rotated to. An emergency can follow a routine rotation.
+func (c change) authority() string {
+	if c.isEmergency {
+		return "after-leak"
+	}
+	return nextAuthority
+}
+
 // next makes the authority that the cluster is rotated to.
 func (c change) next(ctx context.Context) error {
 	base := "/v1/tenants/default/authorities"
-	if err := c.control.API.Do(ctx, http.MethodPost, base, map[string]string{"id": nextAuthority, "algorithm": "P-384"}, nil); err != nil {
+	if err := c.control.API.Do(ctx, http.MethodPost, base, map[string]string{"id": c.authority(), "algorithm": "P-384"}, nil); err != nil {
 		return err
 	}
-	return c.control.API.Do(ctx, http.MethodPost, base+"/"+nextAuthority+"/issuers", map[string]string{"region": "eu-west"}, nil)
+	return c.control.API.Do(ctx, http.MethodPost, base+"/"+c.authority()+"/issuers", map[string]string{"region": "eu-west"}, nil)
 }
 
 // begin starts the rotation without rests between waves.
 func (c change) begin(ctx context.Context) error {
 	var plan rotation.RotationPlan
-	if err := c.control.API.Do(ctx, http.MethodPost, c.path()+":plan", object{"authority": nextAuthority, "emergency": c.isEmergency},
+	if err := c.control.API.Do(ctx, http.MethodPost, c.path()+":plan", object{"authority": c.authority(), "emergency": c.isEmergency},
 		&plan); err != nil {
 		return err
 	}
 	return c.control.API.Do(ctx, http.MethodPost, c.path(),
-		map[string]any{"authority": nextAuthority, "emergency": c.isEmergency, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
+		map[string]any{"authority": c.authority(), "emergency": c.isEmergency, "planHash": plan.Hash, "bake": "0s", "reason": "measured"}, nil)
 }
 
-// now is the one rotation that there is.
-func (c change) now(ctx context.Context) (r rotation.Rotation, err error) {
+// listed returns the rotation as a list shows it, without its gates.
+func (c change) listed(ctx context.Context) (rotation.Rotation, error) {
 	var list struct{ Items []rotation.Rotation }
 	if err := c.control.API.Do(ctx, http.MethodGet, c.path(), nil, &list); err != nil {
+		return rotation.Rotation{}, err
+	}
+
+	i := slices.IndexFunc(list.Items, func(r rotation.Rotation) bool { return filepath.Base(r.After) == c.authority() })
+	if i < 0 {
+		return rotation.Rotation{}, fmt.Errorf("no rotation to %s", c.authority())
+	}
+	return list.Items[i], nil
+}
+
+// now returns the whole rotation.
+func (c change) now(ctx context.Context) (rotation.Rotation, error) {
+	r, err := c.listed(ctx)
+	if err != nil {
 		return r, err
 	}
-	if len(list.Items) != 1 {
-		return r, fmt.Errorf("%d rotations", len(list.Items))
-	}
-	err = c.control.API.Do(ctx, http.MethodGet, "/v1/"+list.Items[0].Name, nil, &r)
+	err = c.control.API.Do(ctx, http.MethodGet, "/v1/"+r.Name, nil, &r)
 	return r, err
 }
 
@@ -87,54 +102,6 @@ func (c change) retire(ctx context.Context, except ...string) error {
 type rotationCost struct {
 	took, closing, processor time.Duration
 	closedLinks              int64
-}
-
-// root compares a routine replacement of the root in a large ring and in a tenth of it.
-func (b *bench) root(ctx context.Context) error {
-	large := cmp.Or(b.agents, rootNodes)
-
-	var costs [2]rotationCost
-	for i, nodes := range []int{large / 10, large} {
-		err := b.withRing(ctx, nodes, clientHosts, 3, func(r *largeRing) (err error) {
-			costs[i], err = r.replaceRoot(ctx, false)
-			return err
-		})
-		if err != nil {
-			return fmt.Errorf("%d nodes: %w", nodes, err)
-		}
-	}
-
-	small, took, load := costs[0], costs[1].took, rotationLoad(large)
-	b.add(figure{Name: fmt.Sprintf("root of %d simulated nodes replaced", large), Value: took.Minutes(), Unit: "min",
-		Peer: "a tenth of the nodes", PeerValue: num(small.took.Minutes()),
-		Goal: "< 30 min, <= 12 x", Holds: yes(took < 30*time.Minute && took <= 12*small.took), Load: load})
-	b.addGrowth("controllers' processor time for that", "s", 12, small.processor.Seconds(), costs[1].processor.Seconds(), load)
-	b.addGrowth("links closed in a routine rotation", "links", 10, float64(small.closedLinks), float64(costs[1].closedLinks), load)
-	return nil
-}
-
-// emergency measures how long a large ring needs to end every connection that predates its new leaves.
-func (b *bench) emergency(ctx context.Context) error {
-	nodes := cmp.Or(b.agents, rootNodes)
-	return b.withRing(ctx, nodes, clientHosts, 3, func(r *largeRing) error {
-		cost, err := r.replaceRoot(ctx, true)
-		if err != nil {
-			return err
-		}
-		if all := int64(nodes * (nodes - 1)); cost.closedLinks < all {
-			return fmt.Errorf("closed links: got %d, want at least %d", cost.closedLinks, all)
-		}
-
-		b.add(figure{Name: "emergency: every old connection ended", Value: cost.closing.Minutes(), Unit: "min", Goal: "< 60 min",
-			Holds: yes(cost.closing < time.Hour), Load: rotationLoad(nodes)})
-		b.add(figure{Name: "emergency: root replaced", Value: cost.took.Minutes(), Unit: "min", Load: rotationLoad(nodes)})
-		return nil
-	})
-}
-
-func rotationLoad(nodes int) string {
-	return fmt.Sprintf("%d simulated nodes with %d client hosts, in three data centres with three racks each; a reload takes 3 s, "+
-		"no rest between waves; three controllers", nodes, clientHosts)
 }
 
 // proven asks whether each store of a ring is in use. An agent may not hear the answer to its last report on a busy machine.
@@ -175,8 +142,9 @@ func (r *largeRing) replaceRoot(ctx context.Context, isEmergency bool) (cost rot
 		return cost, err
 	}
 
-	before, err := r.usage()
-	if err != nil {
+	before, err1 := r.usage()
+	closedBefore, err2 := r.closedLinks(ctx)
+	if err := errors.Join(err1, err2); err != nil {
 		return cost, err
 	}
 	began := time.Now()
@@ -198,19 +166,20 @@ func (r *largeRing) replaceRoot(ctx context.Context, isEmergency bool) (cost rot
 
 	after, err1 := r.usage()
 	closed, err2 := r.closedLinks(ctx)
-	cost.took, cost.processor, cost.closedLinks = time.Since(began), after.CPU-before.CPU, closed
+	cost.took, cost.processor, cost.closedLinks = time.Since(began), after.CPU-before.CPU, closed-closedBefore
+	fmt.Fprintf(os.Stderr, "  %d nodes: %s, %s of processor time, %d links\n", r.agents, cost.took, cost.processor, cost.closedLinks)
 	return cost, errors.Join(err1, err2)
 }
 
 // hasLeft returns nil once the rotation is past a phase. It retires the old root when nothing else is in the way.
 func (c change) hasLeft(ctx context.Context, phase phases.Phase) error {
-	var list struct{ Items []rotation.Rotation }
-	if err := c.control.API.Do(ctx, http.MethodGet, c.path(), nil, &list); err != nil {
+	listed, err := c.listed(ctx)
+	if err != nil {
 		return err
 	}
 
 	order := []phases.Phase{phases.Distribute, phases.Reissue, phases.Reissued, phases.Retire, phases.Done}
-	if len(list.Items) == 1 && slices.Index(order, list.Items[0].Phase) > slices.Index(order, phase) {
+	if slices.Index(order, listed.Phase) > slices.Index(order, phase) {
 		return nil
 	}
 	if phase != phases.Reissued || c.isEmergency {
