@@ -3,9 +3,10 @@ package peers
 import (
 	"context"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -66,12 +67,16 @@ func Trusted(ctx context.Context, q state.Querier, cluster string, slots []Slot)
 // A replacement is the running rotation of a peer CA. Its sums are JSON arrays of SHA-256 in hex.
 type replacement struct {
 	phase         phases.Phase
-	before, after string
+	before, after []string // SHA-256 sums, in hex
 }
 
 func readReplacement(ctx context.Context, q state.Querier, cluster string) (r replacement, _ error) {
-	_, err := state.Found(q.QueryRowContext(ctx, `SELECT phase, sums_before, sums_after FROM rotations
-		WHERE cluster = ? AND ended_ms = 0 AND kind = 'peer'`, cluster).Scan(&r.phase, &r.before, &r.after))
+	var before, after []byte
+	found, err := state.Found(q.QueryRowContext(ctx, `SELECT phase, sums_before, sums_after FROM rotations
+		WHERE cluster = ? AND ended_ms = 0 AND kind = 'peer'`, cluster).Scan(&r.phase, &before, &after))
+	if found {
+		err = errors.Join(json.Unmarshal(before, &r.before), json.Unmarshal(after, &r.after))
+	}
 	if err != nil {
 		return r, fmt.Errorf("read the rotation of %s: %w", cluster, err)
 	}
@@ -79,15 +84,15 @@ func readReplacement(ctx context.Context, q state.Querier, cluster string) (r re
 }
 
 // among returns the slot's peer CAs that a list of sums names.
-func (s Slot) among(sums string) []authority.Issuer {
-	return slices.DeleteFunc(slices.Clone(s.All), func(i authority.Issuer) bool { return !strings.Contains(sums, hex.EncodeToString(Sum(&i))) })
+func (s Slot) among(sums []string) []authority.Issuer {
+	return slices.DeleteFunc(slices.Clone(s.All), func(i authority.Issuer) bool { return !slices.Contains(sums, hex.EncodeToString(Sum(&i))) })
 }
 
 func (s Slot) trusted(r replacement) []authority.Issuer {
 	isChanging := len(s.among(r.after)) > 0 && r.phase != phases.Retire && r.phase != phases.Withdrawing
 	switch {
 	case isChanging:
-		return s.among(r.before + r.after)
+		return s.among(slices.Concat(r.before, r.after))
 	case s.Signer != nil && len(s.Lost) == 0:
 		return []authority.Issuer{*s.Signer}
 	}
@@ -110,7 +115,7 @@ func (s Slot) checkClaim(cluster string, r replacement, claim *agentv1.ClaimMove
 	}
 
 	// A new store cannot get the certificate of an unknown CA, so it would refuse the nodes that still use that one.
-	hasUnknown := len(s.among(r.before)) < strings.Count(r.before, `"`)/2
+	hasUnknown := len(s.among(r.before)) < len(r.before)
 	isInUse := r.phase == phases.Distribute || r.phase == phases.Reissue
 	isNew := len(claim.KeystoreSha256) == 0
 	if hasUnknown && isInUse && isNew || isLost && claim.Kind == agentv1.MoveKind_MOVE_KIND_RENEW {
