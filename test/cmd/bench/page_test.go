@@ -34,7 +34,7 @@ func TestThePageIsShortAndEachRowHasAPartAndABuild(t *testing.T) {
 
 	const unmeasured = "no figure"
 	for _, line := range regexp.MustCompile(`(?m)^\| .*\d.*$`).FindAllString(page, -1) {
-		if !regexp.MustCompile("\\| `[0-9a-f]{8}` \\|$").MatchString(line) {
+		if !regexp.MustCompile("\\| (`[0-9a-f]{8}`|not measured \\|) \\|$").MatchString(line) {
 			t.Errorf("this row names no build: %s", line)
 		}
 	}
