@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/company"
 	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -191,6 +192,8 @@ type Store struct {
 	// Dormant is true if the running Cassandra started before cassandra.yaml turned TLS on, and so does not serve the store.
 	// Read leaves it to its caller.
 	Dormant bool
+	// Company is set if the store serves only CQL, so that another CA may sign its leaf.
+	Company company.File
 
 	sections []*Section
 	needsRSA bool

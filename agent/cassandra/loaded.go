@@ -71,6 +71,9 @@ func (r *reader) ownTruststore(s *Store) {
 // Check is keystore.Check adapted to the store's use. A keystore that serves only CQL needs no clientAuth, and problems
 // of a truststore that Cassandra does not load are ignored.
 func (s *Store) Check(ks *keystore.KeyStore, anchors []*x509.Certificate, e keystore.Expect) []keystore.Problem {
+	if ks != nil && s.Company.Signed(ks.Chain) {
+		e = s.ExpectCompany(e)
+	}
 	if s.Name == StoreClient && e.EKUs == nil {
 		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	}

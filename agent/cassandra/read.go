@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra/snakeyaml"
+	"github.com/cassandra-security-manager/csm/agent/company"
 	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/internal/authreads"
 	"github.com/cassandra-security-manager/csm/internal/clip"
@@ -37,6 +38,8 @@ type Options struct {
 	LastWorkDir string
 	// Identity is the SPIFFE ID that CSM gives this node; empty before the agent has joined.
 	Identity string
+	// Company is the agent's file for a CQL port that another CA signs for. It may be empty.
+	Company company.File
 	// Resolve turns a host name into addresses; nil asks the system. Hostname is this host's name; nil asks the system.
 	Resolve  func(ctx context.Context, host string) ([]netip.Addr, error)
 	Hostname func() (string, error)
@@ -66,7 +69,11 @@ func (o Options) Read(configPath string) (*Instance, []Finding, error) {
 		return nil, nil, fault.Wrap(err, fault.NotFound, "no-cassandra-yaml", "cannot read %s", path).
 			Do("name Cassandra's configuration in agent.yaml, under cassandra: [{config: ...}], and let the agent's user read it")
 	}
-	return o.parse(path, data)
+	i, findings, err := o.parse(path, data)
+	if err == nil {
+		i.UseCompany(o.Company)
+	}
+	return i, findings, err
 }
 
 func (o Options) fill() Options {

@@ -75,7 +75,7 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 	var items []any
 	bad := 0
 	one := func(s *cassandra.Store, q probe.Request, name string) error {
-		cert, err := install.Certificate(s)
+		cert, err := install.ClientCertificate(s, g.Now())
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func probeAll(cmd *cobra.Command, inst *cassandra.Instance, args []string, kind 
 		if err != nil {
 			return err
 		}
-		q.Certificate, q.Roots = cert, anchors
+		q.Certificate, q.Roots = cert, append(anchors, s.Company.Roots()...)
 		if inst.Listen.IsValid() && !inst.Listen.IsUnspecified() {
 			q.Local = inst.Listen
 		}

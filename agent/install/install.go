@@ -106,6 +106,8 @@ type Plan struct {
 	Chain []*x509.Certificate
 	// Classical is true if the controllers issued the leaf without the post-quantum signature of its hybrid issuer.
 	Classical bool
+	// Ordered is true if another CA signed Chain. The controllers have checked its names and its strength.
+	Ordered bool
 	// Anchors are the anchors that CSM installs. Those already in the truststore stay, except for Withdraw.
 	Anchors []*x509.Certificate
 	// Shrink removes the anchors whose SHA-256 is in Withdraw, if CSM added them, and changes nothing else. Without

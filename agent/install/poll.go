@@ -87,7 +87,8 @@ func (t *transaction) shows(ctx context.Context, p pair) bool {
 		}
 		r := t.i.o.Probe(ctx, probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port,
 			Local:       localFor(t.site.Instance, port),
-			Certificate: with.certificate(), Roots: p.anchors, ExpectLeaf: p.leaf(), Now: t.i.o.Now})
+			Certificate: with.clientCertificate(t.site.Store, t.i.o.Now()), Roots: p.servedRoots(t.site.Store),
+			ExpectLeaf: p.leaf(), Now: t.i.o.Now})
 		if r.Served != p.leaf() {
 			return false
 		}

@@ -177,6 +177,12 @@ func (t *transaction) preflightNew(context.Context) error {
 	if p.Key == nil {
 		e.MinRemaining, e.Names, e.EKUs = 0, certificate.Names{}, []x509.ExtKeyUsage{} // these requirements apply only to a newly issued leaf
 	}
+	if p.Ordered {
+		e.Names = certificate.Names{}
+		if e = s.ExpectCompany(e); len(e.Roots) == 0 {
+			return refuse("bad-plan", "the root of the ordered certificate is unknown")
+		}
+	}
 	check := t.site.Store.Check
 	if p.Key != nil {
 		check = keystore.Check // a pair from CSM must pass every check, whatever the port needs today
@@ -320,7 +326,7 @@ func (t *transaction) baseline(ctx context.Context) error {
 		if err := t.servedNeeds(port, r); err != nil {
 			return err
 		}
-		if err := r.Takes(t.new.certificate()); err != nil && !t.trustOnly() {
+		if err := r.Takes(t.new.certificate()); err != nil && !t.trustOnly() && !t.plan.Ordered {
 			return fault.Wrap(err, fault.Refused, "key-unsupported",
 				"%s:%d takes no certificate with a key of kind %s from a client, so no node would take this one",
 				port.Address, port.Port, algorithm.Name(t.new.key.Leaf().PublicKey)).

@@ -20,7 +20,8 @@ import (
 // only if gateProbe does.
 func (t *transaction) probe(ctx context.Context, port cassandra.Port, with pair, expect [32]byte) (probe.Result, error) {
 	q := probe.Request{Kind: port.Kind, Address: port.Address.String(), Port: port.Port, Local: localFor(t.site.Instance, port),
-		Certificate: with.certificate(), Roots: with.anchors, ExpectLeaf: expect, Now: t.i.o.Now}
+		Certificate: with.clientCertificate(t.site.Store, t.i.o.Now()), Roots: with.servedRoots(t.site.Store),
+		ExpectLeaf: expect, Now: t.i.o.Now}
 	until := t.i.o.Clock.Now().Add(t.i.o.ProveFor)
 	wrong := 0
 	for {

@@ -47,6 +47,8 @@ func (n *Node) do(ctx context.Context, s *cassandra.Store, a decide.Action) erro
 		return err
 	case decide.Install:
 		return n.install(ctx, s, a)
+	case decide.Order:
+		return n.order(ctx, s)
 	case decide.Prove:
 		return n.prove(ctx, s, a)
 	case decide.Reprove:
@@ -311,6 +313,9 @@ func (n *Node) plan(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTar
 		copy(p.GiveBack[:], t.KeptSha256)
 		return p, nil
 	}
+	if servedSum(t) != nil {
+		return p, n.useOrdered(ctx, s, t, &p)
+	}
 	return p, n.issue(ctx, s, t, &p)
 }
 
@@ -324,7 +329,7 @@ func (n *Node) issue(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTa
 	if err != nil {
 		return err
 	}
-	req := &agentv1.IssueCertificateRequest{Claim: p.Claim, RequestId: requestID(), Store: s.Name, Csr: csr}
+	req := &agentv1.IssueCertificateRequest{Claim: p.Claim, RequestId: requestID(), Store: s.Name, Csr: csr, ServedSha256: servedSum(t)}
 	var r *agentv1.IssueCertificateResponse
 	if err := n.inTurn(ctx, func() error {
 		return n.call(ctx, issueFor, func(ctx context.Context, c agentv1.AgentServiceClient) (err error) {

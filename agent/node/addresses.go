@@ -24,6 +24,10 @@ func (n *Node) addressFinding(s *cassandra.Store) *agentv1.Finding {
 		return nil
 	}
 
+	if g := target.Signing; g != nil && len(g.Ips) == 0 { // the operator chose certificates without addresses
+		return nil
+	}
+
 	if n.certified[s.Name].leaf != string(facts.LeafSha256) {
 		c, err := install.Certificate(s)
 		if err != nil || c.Leaf == nil {

@@ -24,7 +24,7 @@ func (n *Node) dialPeers(ctx context.Context, inst *cassandra.Instance, members 
 	if len(peers) == 0 {
 		return "", ""
 	}
-	own, err := ownCertificate(inst, kind)
+	own, err := n.ownCertificate(inst, kind)
 	if err != nil {
 		return peers[0].String(), clip.Bytes(err.Error(), 500)
 	}

@@ -113,7 +113,7 @@ func (n *Node) tryHostNames(ctx context.Context, inst *cassandra.Instance) []sel
 	if !inst.Internode.EndpointVerification || !slices.ContainsFunc(names, isDialled) {
 		return nil
 	}
-	own, err := ownCertificate(inst, kind)
+	own, err := n.ownCertificate(inst, kind)
 	if err != nil || own.Leaf == nil { // the store's facts report it
 		return nil
 	}

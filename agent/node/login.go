@@ -83,7 +83,7 @@ func openByCertificate(ctx context.Context, inst *cassandra.Instance, o cql.Opti
 		return c, err
 	}
 	id := ""
-	if own, err := install.Certificate(storeFor(inst, agentv1.PortKind_PORT_KIND_CQL)); err == nil {
+	if own, err := install.ClientCertificate(storeFor(inst, agentv1.PortKind_PORT_KIND_CQL), time.Now()); err == nil {
 		id = cassandra.PeerIdentity(own.Leaf)
 	}
 	if id == "" {
@@ -139,7 +139,7 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	if store.Dormant && !inst.Loaded.Client.AcceptsTLS() {
 		return nil, nil
 	}
-	own, err := install.Certificate(store)
+	own, err := install.ClientCertificate(store, n.now())
 	if err != nil {
 		return nil, fault.Wrap(err, fault.Unavailable, "cql-no-certificate", "the node's own certificate cannot be read")
 	}
@@ -153,13 +153,20 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 		}
 	}
 	address := inst.CQLPort().Address.String()
+	served := own
+	if roots := store.Company.Roots(); len(roots) > 0 {
+		anchors = append(anchors, roots...)
+		if served, err = install.Certificate(store); err != nil {
+			return nil, err
+		}
+	}
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS12, // Cassandra decides; 4.0 on Java 8 has nothing newer
 		CipherSuites: probe.CipherSuites(),
 		ServerName:   address,
 		// VerifyConnection checks chain and name, unless the server presents the node's own certificate.
 		InsecureSkipVerify: true,
-		VerifyConnection:   func(cs tls.ConnectionState) error { return itself(cs.PeerCertificates, own, anchors, address, now) },
+		VerifyConnection:   func(cs tls.ConnectionState) error { return itself(cs.PeerCertificates, served, anchors, address, now) },
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			if present {
 				return own, nil

@@ -200,6 +200,8 @@ type Node struct {
 
 	// peerAnchors came with the last claim. Only the main loop uses them.
 	peerAnchors [][]byte
+	// placed is the ticket of the last order. Only the main loop uses it.
+	placed string
 	// jmxClients holds when each remote user of JMX was last seen. mu guards it.
 	jmxClients map[string]time.Time
 }
@@ -339,6 +341,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.look(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
 	n.flush(ctx)
 	n.adoptRoots()
+	n.saveServedRoots()
 	n.renewIdentity(ctx)
 	n.tendConfig(ctx)
 	n.sendFacts()
@@ -415,6 +418,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
 		} else {
+			inst.UseCompany(n.companyFile())
 			inst.LinkSources = n.linkSources(inst)
 			n.resolveSeeds(ctx, inst)
 			n.followManifest(ctx, inst)
@@ -606,6 +610,10 @@ func (n *Node) view(s *cassandra.Store) decide.View {
 		NotAfter: f.GetNotAfter().AsTime(), NotBefore: n.births[string(f.LeafSha256)], Anchors: f.Anchors,
 		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING,
 		Acknowledged: n.folder.Acknowledged(s.Name)}
+	if g := n.targetOf(s.Name).GetSigning(); g != nil && g.Ticket != n.placed {
+		n.placed = ""
+	}
+	v.OrderKeyLost, v.PlacedTicket = n.hasLostOrderKey(s), n.placed
 	v.Store.Password = n.passwordFinding(s.Name)
 	if at, err := n.installer.NextProof(n.site(s)); err == nil {
 		v.NextProof = at

@@ -64,7 +64,7 @@ func (n *Node) addObservation(f *agentv1.InstanceFacts) {
 func (n *Node) observable(inst *cassandra.Instance) observe.Node {
 	target := observe.Node{Instance: inst, File: filepath.Join(n.folder.Dir(), "observed.json"),
 		Certificate: func(kind agentv1.PortKind) *tls.Certificate {
-			own, _ := ownCertificate(inst, kind) // the store's facts report the error
+			own, _ := n.ownCertificate(inst, kind) // the store's facts report the error
 			return own
 		}}
 	if !n.o.Instance.CQL.Off {

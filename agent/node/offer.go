@@ -50,7 +50,7 @@ func (o *offers) keep(authority string, c *tls.Certificate) {
 // offered returns the certificate to present for a task: the node's own, or one from the task's authority.
 func (n *Node) offered(ctx context.Context, inst *cassandra.Instance, t *agentv1.ProofTask) (*tls.Certificate, error) {
 	if t.Authority == "" {
-		own, err := ownCertificate(inst, t.GetPort().GetKind())
+		own, err := n.ownCertificate(inst, t.GetPort().GetKind())
 		if err != nil || own.Leaf == nil || n.now().Before(own.Leaf.NotAfter) {
 			return own, err
 		}

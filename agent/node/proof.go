@@ -141,6 +141,9 @@ func (n *Node) probeNeighbour(ctx context.Context, t *agentv1.ProofTask) *agentv
 	if foreign || inst != nil && inst.PeerTrust() != tlschange.NoPeerCA { // the ring may use another CA, so trust what this node's Cassandra trusts
 		q.Roots = append(q.Roots, install.Trusted(storeFor(inst, t.GetPort().GetKind()))...)
 	}
+	if q.Kind == agentv1.PortKind_PORT_KIND_CQL {
+		q.Roots = append(q.Roots, n.companyFile().Roots()...)
+	}
 	r := n.o.Probe(ctx, q)
 	if r.Verdict == agentv1.Verdict_VERDICT_DOWN && q.Local.IsValid() {
 		// An address of another family, or one that this host does not have: let the system choose.
@@ -183,11 +186,11 @@ func storeFor(inst *cassandra.Instance, kind agentv1.PortKind) *cassandra.Store 
 }
 
 // ownCertificate returns the certificate to present to a neighbour's port. It comes from the store that storeFor picks.
-func ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certificate, error) {
+func (n *Node) ownCertificate(inst *cassandra.Instance, kind agentv1.PortKind) (*tls.Certificate, error) {
 	if inst == nil || len(inst.Stores) == 0 {
 		return nil, fault.New(fault.Unavailable, "no-store", "this node has no certificate to prove with")
 	}
-	c, err := install.Certificate(storeFor(inst, kind))
+	c, err := install.ClientCertificate(storeFor(inst, kind), n.now())
 	if err != nil {
 		return nil, err
 	}

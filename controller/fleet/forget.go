@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/reopening"
@@ -98,6 +99,9 @@ func (g gatedHandlers) forgetCluster(a *state.Apply, name string) error {
 		return err
 	}
 	if err := reopening.Forget(a, name); err != nil {
+		return err
+	}
+	if err := orders.Forget(a, name); err != nil {
 		return err
 	}
 	if err := protection.Forget(a, name); err != nil {

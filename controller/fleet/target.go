@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/nodetarget"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -81,6 +82,9 @@ func (f *Fleet) Target(ctx context.Context, node string) (t *agentv1.Target, rec
 			if s.Revoked, err = f.isRevoked(ctx, q, s.LeafSha256); err != nil {
 				return nil, err
 			}
+		}
+		if err := orders.AddToTarget(ctx, q, t, f.clock.Now()); err != nil {
+			return nil, err
 		}
 		if err := ring.AddLinkRequest(ctx, q, t, f.clock.Now()); err != nil {
 			return nil, err

@@ -29,6 +29,7 @@ var afterRestore = map[string]restorePolicy{
 	"database":    {waits: "new, changed and expired database roles"},
 	"fleet":       {refused: "cycleNodeLinks"},
 	"migration":   {waits: "migrations", refused: "startMigration secureMigration setMigrationLogins resumeMigration backMigration"},
+	"orders":      {waits: "orders to other CAs"},
 	"outbox":      {waits: "deletions in the ledger's keyspace"},
 	"peers":       {waits: "new peer CAs"},
 	"push":        {waits: "pushes that no renewal needs"},

@@ -33,6 +33,8 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders/ordersapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers/peersapi"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podsapi"
@@ -75,6 +77,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance/serverkeys"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules"
+	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -114,6 +117,9 @@ var features = []struct {
 		return migrationapi.Feature(s.Env, s.hostNames(), firstroles.Reader(s.Database), firstroles.Writer(s.Database))
 	}},
 	{state.Module{Name: "peers"}, func(s Services) feature.Feature { return peersapi.Feature(s.Env, s.Fleet, s.Authorities, s.Issuance) }},
+	{orders.Module(), func(s Services) feature.Feature {
+		return ordersapi.Feature(s.Env, s.Fleet, s.Authorities, signer.Signers{Vault: s.Vault, Commands: s.Config.Signer.Commands})
+	}},
 	{protection.Module(), func(s Services) feature.Feature { return protectionapi.Feature(s.Env, s.Fleet) }},
 	{state.Module{Name: "causage"}, Services.caUsage},
 	{reopening.Module(), func(s Services) feature.Feature { return reopeningapi.Feature(s.Env) }},

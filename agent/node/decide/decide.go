@@ -44,6 +44,9 @@ type View struct {
 	Last *Attempt
 	// NextProof is when the store must be proved again; zero when it need not.
 	NextProof time.Time
+	// OrderKeyLost is true if the agent lacks the key of the target's order. PlacedTicket is that of its last order.
+	OrderKeyLost bool
+	PlacedTicket string
 }
 
 // StoreView is the actual state of one keystore and truststore.
@@ -107,7 +110,14 @@ type Action struct {
 // Next returns the next action for one store, and why. It is pure. The log, the status and `csm-agent plan` all show
 // the same explanation.
 func Next(v View) Action {
-	want := need(v)
+	if v.Target.GetSigning() != nil {
+		return withOrders(v)
+	}
+	return gated(v, need(v))
+}
+
+// gated returns want, or the wait for the first gate that blocks it.
+func gated(v View, want Action) Action {
 	want.Wants = want.Do
 	if want.Do == Rest || want.Do == Wait {
 		return want
@@ -215,7 +225,9 @@ func move(v View) (agentv1.MoveKind, string, string) {
 		return kind, "new-generation", fmt.Sprintf("generation %d is wanted (%s), %d is installed", t.Generation, t.Reason, s.Generation)
 	case t.RenewAt != nil && !v.Now.Before(t.RenewAt.AsTime()) && (len(t.LeafSha256) == 0 || string(t.LeafSha256) == string(s.Leaf)):
 		return kind, "renewal-due", "the certificate is due for renewal"
-	case len(s.Leaf) > 0 && left < Floor(s):
+	case hasOrderedLeaf(v):
+		return kind, "order-issued", "another CA has signed the next certificate"
+	case len(s.Leaf) > 0 && left < Floor(s) && (t.Signing == nil || t.Signing.OwnLeaf):
 		return kind, "expires-soon", fmt.Sprintf("the certificate expires on %s", s.NotAfter.UTC().Format(time.DateOnly))
 	}
 	return agentv1.MoveKind_MOVE_KIND_UNSPECIFIED, "", ""
@@ -296,7 +308,7 @@ var Gates = []gate{
 		return "frozen", FreezeWords(f), again, true
 	},
 	func(v View, w Action) (string, string, time.Time, bool) {
-		return "offline", "no controller can be reached", time.Time{}, !v.Connected && Claimed(w)
+		return "offline", "no controller can be reached", time.Time{}, !v.Connected && (Claimed(w) || w.Do == Order)
 	},
 	func(v View, w Action) (string, string, time.Time, bool) {
 		return "clock-skew", fmt.Sprintf("this host's clock differs by %s from the controllers'",

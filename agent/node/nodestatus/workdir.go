@@ -2,6 +2,7 @@ package nodestatus
 
 import (
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/company"
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -13,7 +14,7 @@ import (
 func Reading(c config.Config, in config.Instance) cassandra.Options {
 	o := in.ReadOptions()
 	last, _, _ := ReadStatus(c.Folder(in)) // there is no status before the first run
-	o.LastWorkDir, o.Identity = last.WorkDir, last.NodeIdentity
+	o.LastWorkDir, o.Identity, o.Company = last.WorkDir, last.NodeIdentity, company.In(c.Folder(in))
 	return o
 }
 

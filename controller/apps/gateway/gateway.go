@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -36,6 +37,16 @@ func OfCluster(ctx context.Context, q state.Querier, cluster string) ([]Gateway,
 func Anchors(ctx context.Context, q state.Querier, cluster string) ([][]byte, error) {
 	return state.Collect(ctx, q, state.Bytes,
 		`SELECT a.der FROM clusters c JOIN trust_anchors a USING (trust_domain) WHERE c.name = ? ORDER BY a.sha256`, cluster)
+}
+
+// ClientAnchors returns what a client of the cluster must trust: Anchors, and the roots of other CAs that sign for its CQL ports.
+func ClientAnchors(ctx context.Context, q state.Querier, cluster string) ([][]byte, error) {
+	own, err := Anchors(ctx, q, cluster)
+	if err != nil {
+		return nil, err
+	}
+	others, err := orders.Roots(ctx, q, cluster)
+	return append(own, others...), err
 }
 
 // Issuers returns the unexpired and unrevoked CAs of the cluster's tenant below its anchors, in DER.

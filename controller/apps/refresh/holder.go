@@ -143,7 +143,7 @@ func (h *Holder) readBundle(ctx context.Context, q state.Querier, name string, n
 		return err
 	}
 	h.authority, h.validity = trusted.Authority, b.Validity
-	h.Anchors, err = gateway.Anchors(ctx, q, b.Cluster)
+	h.Anchors, err = gateway.ClientAnchors(ctx, q, b.Cluster)
 	return cmp.Or(err, h.checkAllowed(app))
 }
 
@@ -174,7 +174,7 @@ func (h *Holder) readApplication(ctx context.Context, q state.Querier, cluster s
 	if _, err := trust.TrustOf(ctx, q, cluster); err != nil {
 		return err
 	}
-	ofCluster, err := gateway.Anchors(ctx, q, cluster)
+	ofCluster, err := gateway.ClientAnchors(ctx, q, cluster)
 	h.Anchors = append(h.Anchors, ofCluster...)
 	return err
 }

@@ -63,6 +63,9 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkServed(ctx, o, r.ServedSha256); err != nil {
+		return nil, err
+	}
 	due := o.Due
 	if !due.IsZero() {
 		emergency, err := s.Emergency(ctx, o.Cluster)
@@ -79,6 +82,9 @@ func (s *Server) IssueCertificate(ctx context.Context, r *agentv1.IssueCertifica
 			Region:    o.Region, Template: fleet.TemplateNode, CSR: r.Csr, Names: names, Node: o.Node, Incarnation: o.Incarnation,
 			Store: o.Store, Claim: o.Claim, PeersOf: peers.SignerOf(o.Node, o.Store)})
 	if err != nil {
+		return nil, err
+	}
+	if err := s.serveOrder(ctx, o, r.ServedSha256); err != nil {
 		return nil, err
 	}
 	return &agentv1.IssueCertificateResponse{Chain: out.Chain, RenewAt: timestamppb.New(out.RenewAt), Certificate: out.Name,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
@@ -91,6 +92,11 @@ func applySet(a *state.Apply, c *clusterv1.SetMigration) (*clusterv1.MigrationRe
 	}
 	if superseded && r.Ended != 0 {
 		return nil, r.errWrongState(c.Verb, "it is not the newest migration of the cluster")
+	}
+	if c.Verb == Back && r.beganWithoutPeerCA() {
+		if err := orders.CheckUnused(a.Context(), a.Querier(), r.Spec.Cluster); err != nil {
+			return nil, err
+		}
 	}
 	a.Touch(state.Updated, r.name)
 	a.Record(controlled.On(r.name).With("verb", c.Verb).With("allowClients", strings.Join(c.AllowClients, " ")).

@@ -107,3 +107,10 @@ func withoutUndoable(a *state.Apply, cluster string, names []string) ([]string, 
 		return slices.ContainsFunc(kept, func(r *run) bool { return r.name == name })
 	}), nil
 }
+
+// beganWithoutPeerCA reports whether a rollback could give an internode port the keystore of the CQL port again.
+func (r *run) beganWithoutPeerCA() bool {
+	return r.Secure != nil && slices.ContainsFunc(r.members, func(m *member) bool {
+		return m.Origin.Internode.AcceptsTLS() && m.Origin.Internode.Peers == tlschange.NoPeerCA
+	})
+}

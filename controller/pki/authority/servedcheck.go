@@ -2,8 +2,6 @@ package authority
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/rsa"
 	"crypto/x509"
 	"fmt"
 	"slices"
@@ -68,15 +66,7 @@ func (s *Authorities) checkServed(ctx context.Context, a *Authority, x CrossCert
 
 // checkOrdinaryCA is checkCA with the minimum of the CA/Browser Forum's Baseline Requirements, 6.1.5.
 func checkOrdinaryCA(c *x509.Certificate, root bool, now time.Time) error {
-	isOrdinary := false
-	switch key := c.PublicKey.(type) {
-	case *rsa.PublicKey:
-		isOrdinary = key.N.BitLen() >= 2048
-	case *ecdsa.PublicKey:
-		isOrdinary = key.Params().BitSize >= 256
-	}
-
-	if !isOrdinary {
+	if !IsOrdinaryKey(c) {
 		return fault.New(fault.Refused, "weak-key", "the key of %s is %s, which nodes cannot send", certificate.Subject(c),
 			algorithm.Name(c.PublicKey)).Do("use a CA with ECDSA from P-256, or RSA from 2048 bits")
 	}

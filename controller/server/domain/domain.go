@@ -173,8 +173,11 @@ func AssembleOn(cfg settings.Config, ring *keyring.Keyring, store *state.Store, 
 }
 
 // anchors are the DER roots of an authority, as fleet puts them into a cluster's trust bundle.
-func (d *Domain) anchors(ctx context.Context, authority string) ([][]byte, error) {
-	certs, err := d.Authorities.Anchors(ctx, authority)
+func (d *Domain) anchors(ctx context.Context, name string) ([][]byte, error) {
+	if a, err := d.Authorities.Get(ctx, name); err == nil && a.HasNoKey() {
+		return nil, authority.ErrNoKey(name)
+	}
+	certs, err := d.Authorities.Anchors(ctx, name)
 	return datadir.RawCertificates(certs), err
 }
 

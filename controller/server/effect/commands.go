@@ -71,7 +71,9 @@ func (g guard) effectsOf(ctx context.Context, command proto.Message) ([]effect, 
 	case *clusterv1.AddExternalAnchor:
 		return slices.Concat(always(plan.ImportCA, c.Cluster, "anchor:add"), always(plan.AddNode, c.Cluster, "anchor:add")), nil
 	case *clusterv1.CreateAuthority:
-		return when(authority.FromOutside(c.Root), plan.ImportCA, c.Name, "authority:create issuer:create"), nil
+		return when(authority.FromOutside(c.Root), plan.ImportCA, c.Name, "authority:create issuer:create signer:set"), nil
+	case *clusterv1.SetSigner:
+		return always(plan.ImportCA, c.Authority, "signer:set"), nil
 
 	// Ending a CA, and revoking.
 	case *clusterv1.SetIssuerState:

@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ops/notify/logfile"
 	"github.com/cassandra-security-manager/csm/controller/pki/apitls"
 	"github.com/cassandra-security-manager/csm/controller/pki/revocation"
+	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/s3"
 	"github.com/cassandra-security-manager/csm/controller/platform/tracing/otlp"
@@ -101,7 +102,7 @@ type Config struct {
 	Tenants tenant.Config `yaml:"tenants"`
 	// Limits that stop a client in a loop. Use the same values on all controllers.
 	Limits Limits `yaml:"limits"`
-	// Limits of the store that holds the signing keys.
+	// Limits of the store that holds the signing keys, and programs that reach other CAs.
 	Signer SignerConfig `yaml:"signer"`
 	// HSMs that this controller can use.
 	HSM hsm.Config `yaml:"hsm"`
@@ -120,9 +121,12 @@ type SignerConfig struct {
 	// Signatures per second that this controller may ask for, 0.1 to 100000. Requests above it wait, and the one that
 	// replaces the certificate that expires first is served first. Default: no limit.
 	RateLimit float64 `yaml:"rate_limit"`
+	// Programs that pass requests to a CA outside CSM ([signers.md](../guides/signers.md#a-command)). Use the same list on all controllers.
+	Commands []signer.CommandConfig `yaml:"commands"`
 }
 
 func (c SignerConfig) check(p *config.Problems) {
+	signer.CheckCommands(p, "signer.commands", c.Commands)
 	if c.RateLimit != 0 && (c.RateLimit < 0.1 || c.RateLimit > 100_000) {
 		p.Add("signer.rate_limit", fmt.Sprintf("%g is no rate", c.RateLimit),
 			"use signatures a second, 0.1 to 100000, or leave it out: then there is no limit")

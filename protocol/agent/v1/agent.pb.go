@@ -3489,7 +3489,9 @@ type Target struct {
 	// The latest observation of the permissions in use, which may have ended.
 	Usage *UsageTarget `protobuf:"bytes,205,opt,name=usage,proto3" json:"usage,omitempty"`
 	// Absent if the cluster never declared protections. The agent then keeps those that it has saved.
-	Protection    *ProtectionTarget `protobuf:"bytes,210,opt,name=protection,proto3" json:"protection,omitempty"`
+	Protection *ProtectionTarget `protobuf:"bytes,210,opt,name=protection,proto3" json:"protection,omitempty"`
+	// Roots of other CAs that sign for the ring's CQL ports, DER. They verify what a port serves, and enter no truststore.
+	ServedRoots   [][]byte `protobuf:"bytes,230,rep,name=served_roots,json=servedRoots,proto3" json:"served_roots,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3643,6 +3645,13 @@ func (x *Target) GetProtection() *ProtectionTarget {
 	return nil
 }
 
+func (x *Target) GetServedRoots() [][]byte {
+	if x != nil {
+		return x.ServedRoots
+	}
+	return nil
+}
+
 // Frozen says that no effect may begin, and why.
 type Frozen struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3756,7 +3765,9 @@ type StoreTarget struct {
 	KeptSha256 []byte `protobuf:"bytes,147,opt,name=kept_sha256,json=keptSha256,proto3" json:"kept_sha256,omitempty"`
 	KeptDone   bool   `protobuf:"varint,148,opt,name=kept_done,json=keptDone,proto3" json:"kept_done,omitempty"`
 	// The certificate of leaf_sha256 was revoked.
-	Revoked       bool `protobuf:"varint,160,opt,name=revoked,proto3" json:"revoked,omitempty"`
+	Revoked bool `protobuf:"varint,160,opt,name=revoked,proto3" json:"revoked,omitempty"`
+	// Absent unless another CA signs for this store.
+	Signing       *Signing `protobuf:"bytes,230,opt,name=signing,proto3" json:"signing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3887,6 +3898,13 @@ func (x *StoreTarget) GetRevoked() bool {
 		return x.Revoked
 	}
 	return false
+}
+
+func (x *StoreTarget) GetSigning() *Signing {
+	if x != nil {
+		return x.Signing
+	}
+	return nil
 }
 
 // Names are the subject alternative names of a certificate.
@@ -4269,11 +4287,13 @@ func (x *ClaimMoveResponse) GetPeerAnchors() [][]byte {
 
 // IssueCertificateRequest asks for a leaf.
 type IssueCertificateRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Claim         string                 `protobuf:"bytes,1,opt,name=claim,proto3" json:"claim,omitempty"`
-	RequestId     string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Store         string                 `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`
-	Csr           []byte                 `protobuf:"bytes,4,opt,name=csr,proto3" json:"csr,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Claim     string                 `protobuf:"bytes,1,opt,name=claim,proto3" json:"claim,omitempty"`
+	RequestId string                 `protobuf:"bytes,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Store     string                 `protobuf:"bytes,3,opt,name=store,proto3" json:"store,omitempty"`
+	Csr       []byte                 `protobuf:"bytes,4,opt,name=csr,proto3" json:"csr,omitempty"`
+	// SHA-256 of the leaf of Signing.chain, if the move installs that. The agent then uses the issued certificate only as a client.
+	ServedSha256  []byte `protobuf:"bytes,230,opt,name=served_sha256,json=servedSha256,proto3" json:"served_sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4332,6 +4352,13 @@ func (x *IssueCertificateRequest) GetStore() string {
 func (x *IssueCertificateRequest) GetCsr() []byte {
 	if x != nil {
 		return x.Csr
+	}
+	return nil
+}
+
+func (x *IssueCertificateRequest) GetServedSha256() []byte {
+	if x != nil {
+		return x.ServedSha256
 	}
 	return nil
 }
@@ -5382,7 +5409,7 @@ var File_agent_v1_agent_proto protoreflect.FileDescriptor
 
 const file_agent_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
+	"\x14agent/v1/agent.proto\x12\fcsm.agent.v1\x1a\x17agent/v1/activity.proto\x1a\x1aagent/v1/controllers.proto\x1a\x14agent/v1/login.proto\x1a\x18agent/v1/migration.proto\x1a\x1aagent/v1/observation.proto\x1a\x14agent/v1/order.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x18options/v1/options.proto\"\xff\x02\n" +
 	"\n" +
 	"AgentFacts\x12 \n" +
 	"\aversion\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\aversion\x12\x1a\n" +
@@ -5651,7 +5678,7 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\fproof_result\x18\x03 \x01(\v2\x19.csm.agent.v1.ProofResultH\x00R\vproofResult\x121\n" +
 	"\acontrol\x18\x04 \x01(\v2\x15.csm.agent.v1.ControlH\x00R\acontrol\x12>\n" +
 	"\vcontrollers\x18\x8c\x06 \x01(\v2\x19.csm.agent.v1.ControllersH\x00R\vcontrollersB\t\n" +
-	"\amessage\"\xeb\x05\n" +
+	"\amessage\"\x9b\x06\n" +
 	"\x06Target\x12\x1b\n" +
 	"\x04node\x18\x01 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x04R\vincarnation\x12\x1e\n" +
@@ -5675,14 +5702,16 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x05usage\x18\xcd\x01 \x01(\v2\x19.csm.agent.v1.UsageTargetR\x05usage\x12?\n" +
 	"\n" +
 	"protection\x18\xd2\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionTargetR\n" +
-	"protection\"\xe3\x01\n" +
+	"protection\x12.\n" +
+	"\fserved_roots\x18\xe6\x01 \x03(\fB\n" +
+	"\xea\xe0\x18\x06\b\x80\x80\x01\x10\x10R\vservedRoots\"\xe3\x01\n" +
 	"\x06Frozen\x12\x16\n" +
 	"\x06active\x18\x01 \x01(\bR\x06active\x12\x1d\n" +
 	"\x05scope\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05scope\x12\x1d\n" +
 	"\x05actor\x18\x03 \x01(\tB\a\xea\xe0\x18\x03\b\x80\x04R\x05actor\x12\x1f\n" +
 	"\x06reason\x18\x04 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x06reason\x120\n" +
 	"\x05since\x18< \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18= \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\x9c\x04\n" +
+	"\x05until\x18= \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xce\x04\n" +
 	"\vStoreTarget\x12\x1c\n" +
 	"\x05store\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05store\x12\x1e\n" +
 	"\n" +
@@ -5702,7 +5731,8 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\vkept_sha256\x18\x93\x01 \x01(\fB\x06\xea\xe0\x18\x02\b R\n" +
 	"keptSha256\x12\x1c\n" +
 	"\tkept_done\x18\x94\x01 \x01(\bR\bkeptDone\x12\x19\n" +
-	"\arevoked\x18\xa0\x01 \x01(\bR\arevoked\"_\n" +
+	"\arevoked\x18\xa0\x01 \x01(\bR\arevoked\x120\n" +
+	"\asigning\x18\xe6\x01 \x01(\v2\x15.csm.agent.v1.SigningR\asigning\"_\n" +
 	"\x05Names\x12\x1b\n" +
 	"\x03dns\x18\x01 \x03(\tB\t\xea\xe0\x18\x05\b\xfd\x01\x10@R\x03dns\x12\x1a\n" +
 	"\x03ips\x18\x02 \x03(\tB\b\xea\xe0\x18\x04\b@\x10@R\x03ips\x12\x1d\n" +
@@ -5741,13 +5771,14 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\aexpires\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\aexpires\x12(\n" +
 	"\vtraceparent\x18s \x01(\tB\x06\xea\xe0\x18\x02\b@R\vtraceparent\x12.\n" +
 	"\fpeer_anchors\x18\xdc\x01 \x03(\fB\n" +
-	"\xea\xe0\x18\x06\b\x80\x80\x04\x10@R\vpeerAnchors\"\x98\x01\n" +
+	"\xea\xe0\x18\x06\b\x80\x80\x04\x10@R\vpeerAnchors\"\xc6\x01\n" +
 	"\x17IssueCertificateRequest\x12\x1c\n" +
 	"\x05claim\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x05claim\x12%\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tB\x06\xea\xe0\x18\x02\b@R\trequestId\x12\x1c\n" +
 	"\x05store\x18\x03 \x01(\tB\x06\xea\xe0\x18\x02\b?R\x05store\x12\x1a\n" +
-	"\x03csr\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x03csr\"\xbc\x01\n" +
+	"\x03csr\x18\x04 \x01(\fB\b\xea\xe0\x18\x04\b\x80\x80\x04R\x03csr\x12,\n" +
+	"\rserved_sha256\x18\xe6\x01 \x01(\fB\x06\xea\xe0\x18\x02\b R\fservedSha256\"\xbc\x01\n" +
 	"\x18IssueCertificateResponse\x12 \n" +
 	"\x05chain\x18\x01 \x03(\fB\n" +
 	"\xea\xe0\x18\x06\b\x80\x80\x04\x10\bR\x05chain\x125\n" +
@@ -5880,14 +5911,16 @@ const file_agent_v1_agent_proto_rawDesc = "" +
 	"\x15MOVE_OUTCOME_UNPROVEN\x10\x02\x12\x1c\n" +
 	"\x18MOVE_OUTCOME_ROLLED_BACK\x10\x03\x12\x18\n" +
 	"\x14MOVE_OUTCOME_REFUSED\x10\x04\x12\x17\n" +
-	"\x13MOVE_OUTCOME_FAILED\x10\x052\x8a\n" +
+	"\x13MOVE_OUTCOME_FAILED\x10\x052\xdb\n" +
 	"\n" +
 	"\fAgentService\x12=\n" +
 	"\x04Join\x12\x19.csm.agent.v1.JoinRequest\x1a\x1a.csm.agent.v1.JoinResponse\x12X\n" +
 	"\rRenewIdentity\x12\".csm.agent.v1.RenewIdentityRequest\x1a#.csm.agent.v1.RenewIdentityResponse\x12A\n" +
 	"\x04Sync\x12\x19.csm.agent.v1.SyncRequest\x1a\x1a.csm.agent.v1.SyncResponse(\x010\x01\x12L\n" +
 	"\tClaimMove\x12\x1e.csm.agent.v1.ClaimMoveRequest\x1a\x1f.csm.agent.v1.ClaimMoveResponse\x12a\n" +
-	"\x10IssueCertificate\x12%.csm.agent.v1.IssueCertificateRequest\x1a&.csm.agent.v1.IssueCertificateResponse\x12X\n" +
+	"\x10IssueCertificate\x12%.csm.agent.v1.IssueCertificateRequest\x1a&.csm.agent.v1.IssueCertificateResponse\x12O\n" +
+	"\n" +
+	"PlaceOrder\x12\x1f.csm.agent.v1.PlaceOrderRequest\x1a .csm.agent.v1.PlaceOrderResponse\x12X\n" +
 	"\rRequestProofs\x12\".csm.agent.v1.RequestProofsRequest\x1a#.csm.agent.v1.RequestProofsResponse\x12O\n" +
 	"\n" +
 	"IssueProbe\x12\x1f.csm.agent.v1.IssueProbeRequest\x1a .csm.agent.v1.IssueProbeResponse\x12R\n" +
@@ -5989,16 +6022,19 @@ var file_agent_v1_agent_proto_goTypes = []any{
 	(*MigrationTarget)(nil),              // 69: csm.agent.v1.MigrationTarget
 	(*UsageTarget)(nil),                  // 70: csm.agent.v1.UsageTarget
 	(*ProtectionTarget)(nil),             // 71: csm.agent.v1.ProtectionTarget
-	(*ReportSecurityEventsRequest)(nil),  // 72: csm.agent.v1.ReportSecurityEventsRequest
-	(*ReportUsageRequest)(nil),           // 73: csm.agent.v1.ReportUsageRequest
-	(*LeaseLoginRequest)(nil),            // 74: csm.agent.v1.LeaseLoginRequest
-	(*ReturnLoginRequest)(nil),           // 75: csm.agent.v1.ReturnLoginRequest
-	(*GetRingLoginRequest)(nil),          // 76: csm.agent.v1.GetRingLoginRequest
-	(*ReportSecurityEventsResponse)(nil), // 77: csm.agent.v1.ReportSecurityEventsResponse
-	(*ReportUsageResponse)(nil),          // 78: csm.agent.v1.ReportUsageResponse
-	(*LeaseLoginResponse)(nil),           // 79: csm.agent.v1.LeaseLoginResponse
-	(*ReturnLoginResponse)(nil),          // 80: csm.agent.v1.ReturnLoginResponse
-	(*GetRingLoginResponse)(nil),         // 81: csm.agent.v1.GetRingLoginResponse
+	(*Signing)(nil),                      // 72: csm.agent.v1.Signing
+	(*PlaceOrderRequest)(nil),            // 73: csm.agent.v1.PlaceOrderRequest
+	(*ReportSecurityEventsRequest)(nil),  // 74: csm.agent.v1.ReportSecurityEventsRequest
+	(*ReportUsageRequest)(nil),           // 75: csm.agent.v1.ReportUsageRequest
+	(*LeaseLoginRequest)(nil),            // 76: csm.agent.v1.LeaseLoginRequest
+	(*ReturnLoginRequest)(nil),           // 77: csm.agent.v1.ReturnLoginRequest
+	(*GetRingLoginRequest)(nil),          // 78: csm.agent.v1.GetRingLoginRequest
+	(*PlaceOrderResponse)(nil),           // 79: csm.agent.v1.PlaceOrderResponse
+	(*ReportSecurityEventsResponse)(nil), // 80: csm.agent.v1.ReportSecurityEventsResponse
+	(*ReportUsageResponse)(nil),          // 81: csm.agent.v1.ReportUsageResponse
+	(*LeaseLoginResponse)(nil),           // 82: csm.agent.v1.LeaseLoginResponse
+	(*ReturnLoginResponse)(nil),          // 83: csm.agent.v1.ReturnLoginResponse
+	(*GetRingLoginResponse)(nil),         // 84: csm.agent.v1.GetRingLoginResponse
 }
 var file_agent_v1_agent_proto_depIdxs = []int32{
 	0,   // 0: csm.agent.v1.AgentFacts.mode:type_name -> csm.agent.v1.Mode
@@ -6067,62 +6103,65 @@ var file_agent_v1_agent_proto_depIdxs = []int32{
 	42,  // 63: csm.agent.v1.StoreTarget.names:type_name -> csm.agent.v1.Names
 	63,  // 64: csm.agent.v1.StoreTarget.renew_at:type_name -> google.protobuf.Timestamp
 	7,   // 65: csm.agent.v1.StoreTarget.move:type_name -> csm.agent.v1.MoveKind
-	63,  // 66: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
-	7,   // 67: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
-	63,  // 68: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
-	63,  // 69: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
-	28,  // 70: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
-	28,  // 71: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
-	63,  // 72: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
-	28,  // 73: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
-	4,   // 74: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
-	67,  // 75: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
-	63,  // 76: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
-	53,  // 77: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
-	53,  // 78: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
-	8,   // 79: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
-	29,  // 80: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
-	53,  // 81: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
-	67,  // 82: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
-	58,  // 83: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
-	63,  // 84: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
-	63,  // 85: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
-	61,  // 86: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
-	30,  // 87: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
-	33,  // 88: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
-	35,  // 89: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
-	44,  // 90: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
-	46,  // 91: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
-	48,  // 92: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
-	51,  // 93: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
-	54,  // 94: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
-	57,  // 95: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
-	72,  // 96: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
-	73,  // 97: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
-	60,  // 98: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
-	74,  // 99: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
-	75,  // 100: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
-	76,  // 101: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
-	32,  // 102: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
-	34,  // 103: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
-	38,  // 104: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
-	45,  // 105: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
-	47,  // 106: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
-	49,  // 107: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
-	52,  // 108: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
-	55,  // 109: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
-	59,  // 110: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
-	77,  // 111: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
-	78,  // 112: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
-	62,  // 113: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
-	79,  // 114: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
-	80,  // 115: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
-	81,  // 116: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
-	102, // [102:117] is the sub-list for method output_type
-	87,  // [87:102] is the sub-list for method input_type
-	87,  // [87:87] is the sub-list for extension type_name
-	87,  // [87:87] is the sub-list for extension extendee
-	0,   // [0:87] is the sub-list for field type_name
+	72,  // 66: csm.agent.v1.StoreTarget.signing:type_name -> csm.agent.v1.Signing
+	63,  // 67: csm.agent.v1.Control.server_time:type_name -> google.protobuf.Timestamp
+	7,   // 68: csm.agent.v1.ClaimMoveRequest.kind:type_name -> csm.agent.v1.MoveKind
+	63,  // 69: csm.agent.v1.ClaimMoveResponse.expires:type_name -> google.protobuf.Timestamp
+	63,  // 70: csm.agent.v1.IssueCertificateResponse.renew_at:type_name -> google.protobuf.Timestamp
+	28,  // 71: csm.agent.v1.RequestProofsRequest.ports:type_name -> csm.agent.v1.Port
+	28,  // 72: csm.agent.v1.ProofTask.port:type_name -> csm.agent.v1.Port
+	63,  // 73: csm.agent.v1.ProofTask.deadline:type_name -> google.protobuf.Timestamp
+	28,  // 74: csm.agent.v1.Proof.port:type_name -> csm.agent.v1.Port
+	4,   // 75: csm.agent.v1.Proof.verdict:type_name -> csm.agent.v1.Verdict
+	67,  // 76: csm.agent.v1.Proof.took:type_name -> google.protobuf.Duration
+	63,  // 77: csm.agent.v1.Proof.time:type_name -> google.protobuf.Timestamp
+	53,  // 78: csm.agent.v1.ReportProofRequest.proof:type_name -> csm.agent.v1.Proof
+	53,  // 79: csm.agent.v1.ProofResult.proof:type_name -> csm.agent.v1.Proof
+	8,   // 80: csm.agent.v1.ReportMoveRequest.outcome:type_name -> csm.agent.v1.MoveOutcome
+	29,  // 81: csm.agent.v1.ReportMoveRequest.store:type_name -> csm.agent.v1.StoreFacts
+	53,  // 82: csm.agent.v1.ReportMoveRequest.proofs:type_name -> csm.agent.v1.Proof
+	67,  // 83: csm.agent.v1.ReportMoveRequest.took:type_name -> google.protobuf.Duration
+	58,  // 84: csm.agent.v1.ReportMoveRequest.steps:type_name -> csm.agent.v1.MoveStep
+	63,  // 85: csm.agent.v1.MoveStep.start:type_name -> google.protobuf.Timestamp
+	63,  // 86: csm.agent.v1.MoveStep.end:type_name -> google.protobuf.Timestamp
+	61,  // 87: csm.agent.v1.ReportInventoryRequest.found:type_name -> csm.agent.v1.FoundCertificate
+	30,  // 88: csm.agent.v1.AgentService.Join:input_type -> csm.agent.v1.JoinRequest
+	33,  // 89: csm.agent.v1.AgentService.RenewIdentity:input_type -> csm.agent.v1.RenewIdentityRequest
+	35,  // 90: csm.agent.v1.AgentService.Sync:input_type -> csm.agent.v1.SyncRequest
+	44,  // 91: csm.agent.v1.AgentService.ClaimMove:input_type -> csm.agent.v1.ClaimMoveRequest
+	46,  // 92: csm.agent.v1.AgentService.IssueCertificate:input_type -> csm.agent.v1.IssueCertificateRequest
+	73,  // 93: csm.agent.v1.AgentService.PlaceOrder:input_type -> csm.agent.v1.PlaceOrderRequest
+	48,  // 94: csm.agent.v1.AgentService.RequestProofs:input_type -> csm.agent.v1.RequestProofsRequest
+	51,  // 95: csm.agent.v1.AgentService.IssueProbe:input_type -> csm.agent.v1.IssueProbeRequest
+	54,  // 96: csm.agent.v1.AgentService.ReportProof:input_type -> csm.agent.v1.ReportProofRequest
+	57,  // 97: csm.agent.v1.AgentService.ReportMove:input_type -> csm.agent.v1.ReportMoveRequest
+	74,  // 98: csm.agent.v1.AgentService.ReportSecurityEvents:input_type -> csm.agent.v1.ReportSecurityEventsRequest
+	75,  // 99: csm.agent.v1.AgentService.ReportUsage:input_type -> csm.agent.v1.ReportUsageRequest
+	60,  // 100: csm.agent.v1.AgentService.ReportInventory:input_type -> csm.agent.v1.ReportInventoryRequest
+	76,  // 101: csm.agent.v1.AgentService.LeaseLogin:input_type -> csm.agent.v1.LeaseLoginRequest
+	77,  // 102: csm.agent.v1.AgentService.ReturnLogin:input_type -> csm.agent.v1.ReturnLoginRequest
+	78,  // 103: csm.agent.v1.AgentService.GetRingLogin:input_type -> csm.agent.v1.GetRingLoginRequest
+	32,  // 104: csm.agent.v1.AgentService.Join:output_type -> csm.agent.v1.JoinResponse
+	34,  // 105: csm.agent.v1.AgentService.RenewIdentity:output_type -> csm.agent.v1.RenewIdentityResponse
+	38,  // 106: csm.agent.v1.AgentService.Sync:output_type -> csm.agent.v1.SyncResponse
+	45,  // 107: csm.agent.v1.AgentService.ClaimMove:output_type -> csm.agent.v1.ClaimMoveResponse
+	47,  // 108: csm.agent.v1.AgentService.IssueCertificate:output_type -> csm.agent.v1.IssueCertificateResponse
+	79,  // 109: csm.agent.v1.AgentService.PlaceOrder:output_type -> csm.agent.v1.PlaceOrderResponse
+	49,  // 110: csm.agent.v1.AgentService.RequestProofs:output_type -> csm.agent.v1.RequestProofsResponse
+	52,  // 111: csm.agent.v1.AgentService.IssueProbe:output_type -> csm.agent.v1.IssueProbeResponse
+	55,  // 112: csm.agent.v1.AgentService.ReportProof:output_type -> csm.agent.v1.ReportProofResponse
+	59,  // 113: csm.agent.v1.AgentService.ReportMove:output_type -> csm.agent.v1.ReportMoveResponse
+	80,  // 114: csm.agent.v1.AgentService.ReportSecurityEvents:output_type -> csm.agent.v1.ReportSecurityEventsResponse
+	81,  // 115: csm.agent.v1.AgentService.ReportUsage:output_type -> csm.agent.v1.ReportUsageResponse
+	62,  // 116: csm.agent.v1.AgentService.ReportInventory:output_type -> csm.agent.v1.ReportInventoryResponse
+	82,  // 117: csm.agent.v1.AgentService.LeaseLogin:output_type -> csm.agent.v1.LeaseLoginResponse
+	83,  // 118: csm.agent.v1.AgentService.ReturnLogin:output_type -> csm.agent.v1.ReturnLoginResponse
+	84,  // 119: csm.agent.v1.AgentService.GetRingLogin:output_type -> csm.agent.v1.GetRingLoginResponse
+	104, // [104:120] is the sub-list for method output_type
+	88,  // [88:104] is the sub-list for method input_type
+	88,  // [88:88] is the sub-list for extension type_name
+	88,  // [88:88] is the sub-list for extension extendee
+	0,   // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_agent_v1_agent_proto_init() }
@@ -6135,6 +6174,7 @@ func file_agent_v1_agent_proto_init() {
 	file_agent_v1_login_proto_init()
 	file_agent_v1_migration_proto_init()
 	file_agent_v1_observation_proto_init()
+	file_agent_v1_order_proto_init()
 	file_agent_v1_agent_proto_msgTypes[21].OneofWrappers = []any{
 		(*JoinRequest_Possession)(nil),
 	}

@@ -26,6 +26,7 @@ const (
 	AgentService_Sync_FullMethodName                 = "/csm.agent.v1.AgentService/Sync"
 	AgentService_ClaimMove_FullMethodName            = "/csm.agent.v1.AgentService/ClaimMove"
 	AgentService_IssueCertificate_FullMethodName     = "/csm.agent.v1.AgentService/IssueCertificate"
+	AgentService_PlaceOrder_FullMethodName           = "/csm.agent.v1.AgentService/PlaceOrder"
 	AgentService_RequestProofs_FullMethodName        = "/csm.agent.v1.AgentService/RequestProofs"
 	AgentService_IssueProbe_FullMethodName           = "/csm.agent.v1.AgentService/IssueProbe"
 	AgentService_ReportProof_FullMethodName          = "/csm.agent.v1.AgentService/ReportProof"
@@ -55,6 +56,8 @@ type AgentServiceClient interface {
 	ClaimMove(ctx context.Context, in *ClaimMoveRequest, opts ...grpc.CallOption) (*ClaimMoveResponse, error)
 	// IssueCertificate signs a request under a claim. A repeat with the same request id returns the recorded certificate.
 	IssueCertificate(ctx context.Context, in *IssueCertificateRequest, opts ...grpc.CallOption) (*IssueCertificateResponse, error)
+	// PlaceOrder asks another CA for the certificate of a CQL port. It needs no claim. A repeat with the same key is the same order.
+	PlaceOrder(ctx context.Context, in *PlaceOrderRequest, opts ...grpc.CallOption) (*PlaceOrderResponse, error)
 	// RequestProofs asks that neighbours prove what this node serves; results come over Sync as ProofResult.
 	RequestProofs(ctx context.Context, in *RequestProofsRequest, opts ...grpc.CallOption) (*RequestProofsResponse, error)
 	// IssueProbe signs the certificate that a ProofTask of a named authority is answered with. A repeat returns the recorded one.
@@ -132,6 +135,16 @@ func (c *agentServiceClient) IssueCertificate(ctx context.Context, in *IssueCert
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(IssueCertificateResponse)
 	err := c.cc.Invoke(ctx, AgentService_IssueCertificate_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *agentServiceClient) PlaceOrder(ctx context.Context, in *PlaceOrderRequest, opts ...grpc.CallOption) (*PlaceOrderResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PlaceOrderResponse)
+	err := c.cc.Invoke(ctx, AgentService_PlaceOrder_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -255,6 +268,8 @@ type AgentServiceServer interface {
 	ClaimMove(context.Context, *ClaimMoveRequest) (*ClaimMoveResponse, error)
 	// IssueCertificate signs a request under a claim. A repeat with the same request id returns the recorded certificate.
 	IssueCertificate(context.Context, *IssueCertificateRequest) (*IssueCertificateResponse, error)
+	// PlaceOrder asks another CA for the certificate of a CQL port. It needs no claim. A repeat with the same key is the same order.
+	PlaceOrder(context.Context, *PlaceOrderRequest) (*PlaceOrderResponse, error)
 	// RequestProofs asks that neighbours prove what this node serves; results come over Sync as ProofResult.
 	RequestProofs(context.Context, *RequestProofsRequest) (*RequestProofsResponse, error)
 	// IssueProbe signs the certificate that a ProofTask of a named authority is answered with. A repeat returns the recorded one.
@@ -299,6 +314,9 @@ func (UnimplementedAgentServiceServer) ClaimMove(context.Context, *ClaimMoveRequ
 }
 func (UnimplementedAgentServiceServer) IssueCertificate(context.Context, *IssueCertificateRequest) (*IssueCertificateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method IssueCertificate not implemented")
+}
+func (UnimplementedAgentServiceServer) PlaceOrder(context.Context, *PlaceOrderRequest) (*PlaceOrderResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PlaceOrder not implemented")
 }
 func (UnimplementedAgentServiceServer) RequestProofs(context.Context, *RequestProofsRequest) (*RequestProofsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RequestProofs not implemented")
@@ -426,6 +444,24 @@ func _AgentService_IssueCertificate_Handler(srv interface{}, ctx context.Context
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AgentServiceServer).IssueCertificate(ctx, req.(*IssueCertificateRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AgentService_PlaceOrder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PlaceOrderRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AgentServiceServer).PlaceOrder(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AgentService_PlaceOrder_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AgentServiceServer).PlaceOrder(ctx, req.(*PlaceOrderRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -632,6 +668,10 @@ var AgentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "IssueCertificate",
 			Handler:    _AgentService_IssueCertificate_Handler,
+		},
+		{
+			MethodName: "PlaceOrder",
+			Handler:    _AgentService_PlaceOrder_Handler,
 		},
 		{
 			MethodName: "RequestProofs",

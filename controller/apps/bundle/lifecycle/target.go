@@ -41,7 +41,7 @@ func (s *Service) targetOf(ctx context.Context, spec bundle.Spec) (target, error
 			return t, err
 		}
 		t.authority = trusted.Authority
-		if t.anchors, err = gateway.Anchors(ctx, q, spec.Cluster); err != nil {
+		if t.anchors, err = gateway.ClientAnchors(ctx, q, spec.Cluster); err != nil {
 			return t, err
 		}
 		gateways, err := gateway.OfCluster(ctx, q, spec.Cluster)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/access/approval"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/pki/issuance"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
@@ -79,6 +80,11 @@ func VerifyNode(ctx context.Context, store state.Viewer, cluster string, chain [
 	anchors, err := state.Read(ctx, store, func(ctx context.Context, q state.Querier) ([][]byte, error) {
 		if err := q.QueryRowContext(ctx, `SELECT count(*) > 0 FROM nodes n JOIN stores s ON s.node = n.name
 			WHERE n.cluster = ? AND s.leaf_sha256 = ?`, cluster, sum[:]).Scan(&installed); err != nil {
+			return nil, err
+		}
+		// A node may serve an ordered certificate before its agent has reported it. Other certificates of that CA do not count.
+		if ordered, err := orders.IsOrdered(ctx, q, cluster, sum[:]); err != nil || ordered {
+			installed = ordered
 			return nil, err
 		}
 		return state.Collect(ctx, q, state.Bytes, `SELECT der FROM trust_anchors JOIN clusters USING (trust_domain) WHERE name = ?`, cluster)

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/adoptcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration/migrationcli"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders/orderscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers/peerscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/podscli"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection/protectioncli"
@@ -68,7 +69,7 @@ func Root() *cobra.Command {
 		under(auditcli.Command, archivecli.Command),
 		tenantcli.Command,
 		approvalcli.Command,
-		under(adoptcli.Cluster, fleetcli.Trust, fleetcli.Reissue, podscli.Command, peerscli.Command),
+		under(adoptcli.Cluster, fleetcli.Trust, fleetcli.Reissue, podscli.Command, peerscli.Command, orderscli.SetCQLCA),
 		under(fleetcli.Node, fleetcli.Request, pushcli.Command),
 		fleetcli.Why,
 		accesscli.App(fleetcli.AppClients, refreshcli.Command, holdercli.Command),
@@ -81,7 +82,7 @@ func Root() *cobra.Command {
 		under(protectioncli.Command, migrationcli.Export),
 		under(issuancecli.Command, rulescli.Template, rulescli.Policy, offlinecli.Command),
 		acmecli.Command,
-		under(authoritycli.Command, ceremonycli.Command),
+		under(authoritycli.Command, ceremonycli.Command, orderscli.SetSigner, orderscli.Test, orderscli.Orders, orderscli.Answer),
 		notifycli.Command,
 		reportcli.Command,
 		backupcli.Command,

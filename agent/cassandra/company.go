@@ -1,0 +1,28 @@
+package cassandra
+
+import (
+	"crypto/x509"
+
+	"github.com/cassandra-security-manager/csm/agent/company"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+)
+
+// UseCompany sets Store.Company of the store that serves only CQL. No other store may hold a certificate of another CA.
+func (i *Instance) UseCompany(f company.File) {
+	for _, s := range i.Stores {
+		onlyCQL := len(s.Ports) == 1 && s.Ports[0].Kind == agentv1.PortKind_PORT_KIND_CQL
+		if onlyCQL && s.Company != f {
+			s.Company = f
+		}
+	}
+}
+
+// ExpectCompany changes e for a leaf of another CA. Its root is in no truststore, and it only has to be good for a server.
+func (s *Store) ExpectCompany(e keystore.Expect) keystore.Expect {
+	e.Roots, e.Floor = s.Company.Roots(), false
+	if e.EKUs == nil {
+		e.EKUs = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
+	}
+	return e
+}

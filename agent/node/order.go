@@ -1,0 +1,142 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/agent/cassandra"
+	"github.com/cassandra-security-manager/csm/agent/company"
+	"github.com/cassandra-security-manager/csm/agent/install"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/algorithm"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// minOrderedLife is the least remaining lifetime with which the certificate of another CA is installed.
+const minOrderedLife = 10 * time.Minute
+
+func (n *Node) companyFile() company.File { return company.In(n.folder.Dir()) }
+
+// saveServedRoots keeps the target's roots of other CAs, so that the agent can verify its CQL port without a controller.
+func (n *Node) saveServedRoots() {
+	n.mu.Lock()
+	roots := n.target.GetServedRoots()
+	n.mu.Unlock()
+
+	if err := n.companyFile().AddRoots(roots); err != nil {
+		n.log.Error("failed to save the roots of the CQL port's CA", "error", err)
+	}
+}
+
+// orderedKey returns the key with this SHA-256 from the state folder or the keystore, or nil.
+func (n *Node) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error) {
+	if key, err := n.companyFile().Key(sum); key != nil || err != nil {
+		return key, err
+	}
+
+	installed, err := install.Certificate(s)
+	if err != nil || !bytes.Equal(company.KeySum(installed.Leaf.PublicKey), sum) {
+		return nil, nil
+	}
+	key, _ := installed.PrivateKey.(crypto.Signer)
+	return key, nil
+}
+
+// hasLostOrderKey reports whether the agent lacks the key of the open order, or of the certificate to install.
+func (n *Node) hasLostOrderKey(s *cassandra.Store) bool {
+	g := n.targetOf(s.Name).GetSigning()
+	sum := g.GetOpenKeySha256()
+	if len(sum) == 0 {
+		chain, err := certificate.ParseChain(g.GetChain())
+		if err != nil || bytes.Equal(fingerprint(chain[0].Raw), n.factsOf(s.Name).LeafSha256) {
+			return false
+		}
+		sum = company.KeySum(chain[0].PublicKey)
+	}
+
+	key, err := n.orderedKey(s, sum)
+	return key == nil && err == nil
+}
+
+// order sends a request for the target's ticket. It saves the key first.
+func (n *Node) order(ctx context.Context, s *cassandra.Store) error {
+	g := n.targetOf(s.Name).GetSigning()
+	if g == nil {
+		return fault.New(fault.Stale, "no-target", "the target went away")
+	}
+
+	key, err := n.companyFile().KeyFor(g.Ticket, s.KeyAlgorithm(algorithm.Key(g.KeyAlgorithm)))
+	if err != nil {
+		return err
+	}
+	csr, err := orderRequest(key, g)
+	if err != nil {
+		return err
+	}
+
+	err = n.call(ctx, n.o.ClaimFor, func(ctx context.Context, c agentv1.AgentServiceClient) error {
+		_, err := c.PlaceOrder(ctx, &agentv1.PlaceOrderRequest{Store: s.Name, Ticket: g.Ticket, Csr: csr})
+		return err
+	})
+	if err == nil {
+		n.placed = g.Ticket
+	}
+	return err
+}
+
+func orderRequest(key crypto.Signer, g *agentv1.Signing) ([]byte, error) {
+	names, err := certificate.ParseNames(g.Dns, g.Ips, nil)
+	if err != nil {
+		return nil, err
+	}
+
+	template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: g.CommonName}, DNSNames: names.DNS}
+	if template.IPAddresses, _, err = names.X509(); err != nil {
+		return nil, err
+	}
+	return certificate.CreateRequest(template, key)
+}
+
+// useOrdered makes the plan install the target's certificate of another CA. CSM's certificate becomes the agent's client
+// certificate, because no port accepts the other one.
+func (n *Node) useOrdered(ctx context.Context, s *cassandra.Store, t *agentv1.StoreTarget, p *install.Plan) error {
+	if s.Company == "" {
+		return fault.New(fault.Refused, "store-shared", "store %s also serves the internode port, so no other CA may sign for it", s.Name).
+			Do("run `csm cluster secure --add nodes-only`")
+	}
+	chain, err := certificate.ParseChain(t.Signing.Chain)
+	if err != nil {
+		return err
+	}
+	key, err := n.orderedKey(s, company.KeySum(chain[0].PublicKey))
+	if err != nil {
+		return err
+	}
+	if key == nil {
+		return fault.New(fault.Stale, "order-key-lost", "the key of the ordered certificate is lost").Do("wait: the agent orders again")
+	}
+
+	n.saveServedRoots()
+	if err := n.issue(ctx, s, t, p); err != nil {
+		return err
+	}
+	if err := s.Company.AddClient(p.Key, p.Chain); err != nil {
+		return err
+	}
+
+	p.Key, p.Chain, p.Ordered, p.MinRemaining = key, chain, true, minOrderedLife
+	return nil
+}
+
+// servedSum returns the SHA-256 of the leaf that a target has from another CA, or nil.
+func servedSum(t *agentv1.StoreTarget) []byte {
+	if chain := t.GetSigning().GetChain(); len(chain) > 0 {
+		return fingerprint(chain[0])
+	}
+	return nil
+}

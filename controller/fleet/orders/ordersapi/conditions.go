@@ -1,0 +1,151 @@
+package ordersapi
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
+	"github.com/cassandra-security-manager/csm/controller/ledger"
+	"github.com/cassandra-security-manager/csm/controller/pki/signer"
+	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
+)
+
+var (
+	ordersWait = health.Define(health.Kind{Type: "orders-wait", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
+		Check: health.CheckExpiry, WaitsFor: answerPermission,
+		Doc: "Requests of nodes wait for a person to have them signed. It is an error once half of the time for that has passed."})
+	orderStopped = health.Define(health.Kind{Type: "order-stopped", Scope: health.Cluster, Severity: health.Error,
+		Check: health.CheckExpiry, WaitsFor: "order:retry",
+		Doc: "A CA outside CSM rejected a request, or its answer was wrong or lost. CSM does not send the request again by itself."})
+	signerLate = health.Define(health.Kind{Type: "signer-late", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
+		Check: health.CheckExpiry,
+		Doc:   "A CA outside CSM is unreachable, or has not answered for an hour. It is an error once half of the time for that has passed."})
+	notRevoked = health.Define(health.Kind{Type: "revocation-not-forwarded", Scope: health.Tenant, Severity: health.Warning,
+		Check: health.CheckExpiry, Advice: true, Doc: "A certificate of another CA is revoked in CSM, but CSM could not revoke it at that CA."})
+	cannotServe = health.Define(health.Kind{Type: "cql-ca-unused", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckAgents, Advice: true, Doc: "A cluster names another CA, but the CQL port of a node has no keystore of its own."})
+	rootTrusted = health.Define(health.Kind{Type: "cql-ca-trusted", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckAgents, Advice: true, Doc: "A node's truststore holds the root of the CA that should only sign for its CQL port."})
+	weakChain = health.Define(health.Kind{Type: "cql-ca-weak", Scope: health.Cluster, Severity: health.Warning,
+		Check: health.CheckRules, Advice: true, Doc: "The CQL ports serve a chain of another CA that is below CSM's minimum."})
+)
+
+// patience is how long a machine may take to answer before that is a condition.
+const patience = time.Hour
+
+func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
+	now := s.Clock.Now()
+	return state.Read(ctx, s.Store, func(ctx context.Context, q state.Querier) (out []health.Condition, _ error) {
+		clusters, err := orders.Clusters(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, cluster := range clusters {
+			x, err := orders.ReadStanding(ctx, q, cluster)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, judgeStanding(cluster, x)...)
+		}
+
+		unanswered, err := orders.Unanswered(ctx, q, "")
+		if err != nil {
+			return nil, err
+		}
+		byCluster := groupBy(unanswered, func(o orders.Order) string { return o.Cluster })
+		for _, cluster := range slices.Sorted(maps.Keys(byCluster)) {
+			settings, err := orders.ReadSettings(ctx, q, byCluster[cluster][0].Authority)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, judgeOrders(settings, byCluster[cluster], now)...)
+		}
+
+		unforwarded, err := orders.Unforwarded(ctx, q, now)
+		return append(out, judgeRevocations(unforwarded)...), err
+	})
+}
+
+func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
+	id := resource.Last(cluster)
+	if len(x.Unable) > 0 {
+		out = append(out, cannotServe.On(cluster, "%s cannot sign for %d of %d nodes, such as %s: the CQL port has no keystore of its own",
+			resource.Last(x.Authority), len(x.Unable), len(x.Nodes), resource.Last(x.Unable[0])).
+			Fix("run {}", "csm cluster secure "+id+" --add nodes-only"))
+	}
+	if len(x.Trusting) > 0 {
+		out = append(out, rootTrusted.On(cluster, "%d of %d nodes, such as %s, accept any client certificate under the root of the CQL ports' CA",
+			len(x.Trusting), len(x.Nodes), resource.Last(x.Trusting[0])).
+			Do("give the applications certificates from CSM, then remove that root from the truststores"))
+	}
+	if x.Weak != "" {
+		out = append(out, weakChain.On(cluster, "the CQL ports serve a chain below CSM's minimum: %s", x.Weak).
+			Do("have the CA sign with SHA-384 under keys of P-384 or RSA-4096"))
+	}
+	return out
+}
+
+// judgeOrders judges the unanswered orders of one cluster, oldest first. It is pure.
+func judgeOrders(s orders.Settings, all []orders.Order, now time.Time) (out []health.Condition) {
+	ca := resource.Last(s.Authority)
+	stopped := slices.DeleteFunc(slices.Clone(all), func(o orders.Order) bool { return o.State != orders.Stopped })
+	open := slices.DeleteFunc(slices.Clone(all), func(o orders.Order) bool { return o.State == orders.Stopped })
+
+	if len(stopped) > 0 {
+		o, next := stopped[0], "csm ca orders "+ca+" --retry"
+		if s.Signer == signer.Person {
+			next = "csm ca answer " + ca + " FILE"
+		}
+		out = append(out, orderStopped.On(o.Cluster, "stopped orders to %s: %d; that of %s: %s", ca, len(stopped), resource.Last(o.Node), o.Problem).
+			Fix(o.Remedy+"; then run {}", next))
+	}
+
+	if len(open) == 0 {
+		return out
+	}
+	first, urgent := open[0], slices.ContainsFunc(open, func(o orders.Order) bool { return isUrgent(o, now) })
+
+	if s.Signer == signer.Person {
+		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
+			From(first.CreateTime).WorstIf(urgent).
+			Fix("run {}, have the requests signed, and return the certificates with `csm ca answer`", "csm ca orders "+ca+" --out-dir requests"))
+	}
+
+	why := "it has not answered yet"
+	if i := slices.IndexFunc(open, func(o orders.Order) bool { return o.Problem != "" }); i >= 0 {
+		why = open[i].Problem
+	} else if !urgent && now.Sub(first.CreateTime) < patience {
+		return out
+	}
+	return append(out, signerLate.On(first.Cluster, "orders that wait for %s: %d%s; %s", ca, len(open), deadline(open), why).
+		From(first.CreateTime).WorstIf(urgent).Fix("CSM keeps trying; {} shows each order", "csm ca orders "+ca))
+}
+
+// isUrgent reports whether half of the time between an order and the end of its node's certificate has passed.
+func isUrgent(o orders.Order, now time.Time) bool {
+	return !o.StoreExpires.IsZero() && o.StoreExpires.Sub(now) <= now.Sub(o.CreateTime)
+}
+
+func deadline(all []orders.Order) string {
+	o := slices.MinFunc(all, func(a, b orders.Order) int { return a.StoreExpires.Compare(b.StoreExpires) })
+	if o.StoreExpires.IsZero() {
+		return " (" + resource.Last(o.Node) + " has no certificate yet)"
+	}
+	return " (the first certificate expires at " + o.StoreExpires.UTC().Format(time.RFC3339) + ")"
+}
+
+func judgeRevocations(all []orders.Order) (out []health.Condition) {
+	for _, o := range all {
+		if o.Revocation != "" {
+			out = append(out, notRevoked.On(ledger.Name(resource.Segment(o.Name, "tenants"), o.Leaf),
+				"the certificate of %s is revoked in CSM, but CSM has not revoked it at %s: %s", resource.Short(o.Node),
+				resource.Last(o.Authority), o.Problem).
+				Do("revoke it at that CA. This notice ends when it expires, at "+o.NotAfter.UTC().Format(time.RFC3339)))
+		}
+	}
+	return out
+}

@@ -1,0 +1,90 @@
+package orders
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/record"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+)
+
+// Standing says how far a cluster has come with its choice. The lists hold full names of nodes.
+type Standing struct {
+	Choice
+	// Roots is the result of the function Roots.
+	Roots [][]byte
+	// Nodes are enrolled. Serving are proved to serve a certificate of the chosen CA, which may be the cluster's own.
+	Nodes, Serving []string
+	// Unable have no store that serves only CQL. Trusting have one of Roots in a truststore.
+	Unable, Trusting []string
+	// Weak describes the weakest part of one installed chain, or is empty.
+	Weak string
+}
+
+// ReadStanding reads the standing of a cluster.
+func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Standing, err error) {
+	if s.Choice, err = ReadChoice(ctx, q, cluster); err != nil {
+		return s, err
+	}
+	if s.Roots, err = Roots(ctx, q, cluster); err != nil {
+		return s, err
+	}
+	if s.Nodes, err = state.Collect(ctx, q, state.Text, `SELECT n.name FROM nodes n JOIN agents a USING (uid, incarnation)
+		WHERE n.cluster = ? AND a.state <> ? ORDER BY n.name`, cluster, record.Revoked); err != nil {
+		return s, err
+	}
+
+	type store struct {
+		node, authority, weak string
+		proven                []byte
+		isSeparate            bool
+		facts                 *agentv1.StoreFacts
+	}
+	stores, err := state.Collect(ctx, q, func(r state.Scanner) (x store, _ error) {
+		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.weak, &x.isSeparate)
+	}, `SELECT s.node, coalesce(s.facts, x''), s.proven_sha256, coalesce(o.authority, ''), coalesce(o.weak, ''),
+		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
+		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
+		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
+	if err != nil {
+		return s, fmt.Errorf("read the stores of %s: %w", cluster, err)
+	}
+
+	able := map[string]bool{}
+	for _, x := range stores {
+		if _, enrolled := slices.BinarySearch(s.Nodes, x.node); !enrolled {
+			continue
+		}
+		if trustsAny(x.facts, s.Roots) {
+			s.Trusting = append(s.Trusting, x.node)
+		}
+		if !slices.ContainsFunc(x.facts.Ports, isCQL) {
+			continue
+		}
+
+		able[x.node] = x.isSeparate && len(x.facts.Ports) == 1
+		if x.authority == s.Authority && len(x.proven) > 0 && bytes.Equal(x.proven, x.facts.LeafSha256) {
+			s.Serving = append(s.Serving, x.node)
+		}
+		s.Weak = max(s.Weak, x.weak)
+	}
+
+	s.Trusting = slices.Compact(s.Trusting)
+	if s.Authority != "" {
+		s.Unable = slices.DeleteFunc(slices.Clone(s.Nodes), func(node string) bool { return able[node] })
+	}
+	return s, nil
+}
+
+func isCQL(p *agentv1.Port) bool { return p.Kind == agentv1.PortKind_PORT_KIND_CQL }
+
+func trustsAny(f *agentv1.StoreFacts, roots [][]byte) bool {
+	return slices.ContainsFunc(roots, func(root []byte) bool {
+		sum := certificate.Fingerprint(root)
+		return record.Contains(f.Anchors, sum[:])
+	})
+}

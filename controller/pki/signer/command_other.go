@@ -1,0 +1,7 @@
+//go:build !unix
+
+package signer
+
+import "os/exec"
+
+func killChildren(*exec.Cmd) {}
