@@ -64,6 +64,7 @@ e2e)
   need sudo sudo
   [ -x /usr/sbin/sshd ] || missing+=(openssh-server)
   need lego lego
+  need pebble pebble
   need dehydrated dehydrated
   need chromium chromium
   need promtool prometheus

@@ -1693,6 +1693,17 @@ components:
         - usual
         - score
       type: object
+    AnswerOrdersRequest:
+      additionalProperties: false
+      properties:
+        certificates:
+          description: 'up to 200 certificates of nodes and CAs, in any order: PEM, or PKCS#7 in PEM or base64'
+          maxLength: 524288
+          minLength: 1
+          type: string
+      required:
+        - certificates
+      type: object
     Application:
       additionalProperties: false
       properties:
@@ -2598,6 +2609,9 @@ components:
           type: object
         name:
           type: string
+        noKey:
+          description: CSM holds none of its keys; it signs for CQL ports through its signer
+          type: boolean
         revision:
           format: int64
           minimum: 0
@@ -3242,6 +3256,63 @@ components:
         - identity
         - createTime
         - expireTime
+      type: object
+    CQLAuthority:
+      additionalProperties: false
+      properties:
+        announced:
+          description: clients get its root, but it does not sign yet
+          type: string
+        authority:
+          description: 'absent: the cluster''s own'
+          type: string
+        cluster:
+          examples:
+            - tenants/default/clusters/prod-eu
+          type: string
+        nodes:
+          format: int64
+          type: integer
+        roots:
+          description: 'PEM: the roots that clients need beside those of the cluster''s own CA'
+          type: string
+        serving:
+          description: nodes that are proved to serve a certificate of that CA
+          format: int64
+          type: integer
+        unable:
+          description: nodes whose CQL port has no keystore of its own
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - cluster
+        - nodes
+        - serving
+      type: object
+    CQLAuthorityChange:
+      additionalProperties: false
+      properties:
+        announce:
+          description: only give its root to bundles and to applications that renew by themselves
+          type: boolean
+        authority:
+          description: 'an authority with a signer; absent: the cluster''s own'
+          examples:
+            - corp
+          maxLength: 63
+          type: string
+        breakBundles:
+          description: proceed although bundles lack its root
+          type: boolean
+        reason:
+          maxLength: 1024
+          minLength: 1
+          type: string
+      required:
+        - reason
       type: object
     CRL:
       additionalProperties: false
@@ -11055,6 +11126,41 @@ components:
       required:
         - items
       type: object
+    OrderReceipt:
+      additionalProperties: false
+      properties:
+        node:
+          description: absent if no order is for the certificate's key
+          type: string
+        notAfter:
+          format: date-time
+          type: string
+        problems:
+          description: empty if it is accepted
+          items:
+            $ref: '#/components/schemas/SignerProblem'
+          type:
+            - array
+            - "null"
+        subject:
+          type: string
+      required:
+        - subject
+        - notAfter
+        - problems
+      type: object
+    OrderReceipts:
+      additionalProperties: false
+      properties:
+        receipts:
+          items:
+            $ref: '#/components/schemas/OrderReceipt'
+          type:
+            - array
+            - "null"
+      required:
+        - receipts
+      type: object
     PageAPIKey:
       additionalProperties: false
       properties:
@@ -12881,6 +12987,34 @@ components:
         items:
           items:
             $ref: '#/components/schemas/Session'
+          type:
+            - array
+            - "null"
+        nextPageToken:
+          description: empty on the last page
+          type: string
+        revision:
+          description: begin a watch after it to miss nothing
+          format: int64
+          minimum: 0
+          type: integer
+        unreachable:
+          description: tenants whose data is readable only in their regions; the page lacks some of it, so list each of them by itself
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+      required:
+        - items
+        - revision
+      type: object
+    PageSignerOrder:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/SignerOrder'
           type:
             - array
             - "null"
@@ -18468,6 +18602,168 @@ components:
       required:
         - csr
       type: object
+    Signer:
+      additionalProperties: false
+      properties:
+        allowWeak:
+          description: accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+          type: boolean
+        authority:
+          examples:
+            - tenants/default/authorities/corp
+          type: string
+        dnsOnly:
+          description: leave addresses out of the requests
+          type: boolean
+        keyAlgorithm:
+          description: of the nodes' keys; default P-384
+          enum:
+            - P-384
+            - RSA-4096
+          type: string
+        rootExpires:
+          format: date-time
+          type: string
+        rootSha256:
+          type: string
+        rootSubject:
+          type: string
+        signer:
+          description: person, vault:MOUNT/sign/ROLE, or command:NAME
+          examples:
+            - person
+          maxLength: 512
+          minLength: 1
+          type: string
+      required:
+        - authority
+        - rootSubject
+        - rootSha256
+        - rootExpires
+        - signer
+      type: object
+    SignerChange:
+      additionalProperties: false
+      properties:
+        allowWeak:
+          description: accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+          type: boolean
+        dnsOnly:
+          description: leave addresses out of the requests
+          type: boolean
+        keyAlgorithm:
+          description: of the nodes' keys; default P-384
+          enum:
+            - P-384
+            - RSA-4096
+          type: string
+        reason:
+          maxLength: 1024
+          type: string
+        root:
+          description: 'the root to pin and any intermediates: PEM, or PKCS#7 in PEM or base64; required for a new authority'
+          maxLength: 65536
+          type: string
+        signer:
+          description: person, vault:MOUNT/sign/ROLE, or command:NAME
+          examples:
+            - person
+          maxLength: 512
+          minLength: 1
+          type: string
+      required:
+        - signer
+      type: object
+    SignerOrder:
+      additionalProperties: false
+      properties:
+        certificate:
+          description: its name in the ledger
+          type: string
+        createTime:
+          format: date-time
+          type: string
+        csr:
+          description: PKCS#10 in PEM, while the order is unanswered
+          type: string
+        name:
+          type: string
+        names:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        nextOrderDue:
+          description: when the node orders the successor
+          format: date-time
+          type: string
+        node:
+          type: string
+        nodeExpires:
+          description: the end of the certificate that the node has now
+          format: date-time
+          type: string
+        problem:
+          type: string
+        remedy:
+          type: string
+        state:
+          description: 'stopped: it waits for an operator'
+          enum:
+            - open
+            - sent
+            - pending
+            - stopped
+            - issued
+            - installed
+          type: string
+      required:
+        - name
+        - node
+        - names
+        - state
+        - createTime
+      type: object
+    SignerProblem:
+      additionalProperties: false
+      properties:
+        message:
+          examples:
+            - the role signs with SHA-256
+          type: string
+        remedy:
+          examples:
+            - run vault patch pki/roles/cassandra signature_bits=384
+          type: string
+      required:
+        - message
+        - remedy
+      type: object
+    SignerTest:
+      additionalProperties: false
+      properties:
+        issuer:
+          description: of the trial certificate; absent if the CA has not signed
+          type: string
+        notAfter:
+          format: date-time
+          type: string
+        notes:
+          items:
+            type: string
+          type:
+            - array
+            - "null"
+        problems:
+          items:
+            $ref: '#/components/schemas/SignerProblem'
+          type:
+            - array
+            - "null"
+      required:
+        - problems
+      type: object
     SigningKey:
       additionalProperties: false
       properties:
@@ -19519,6 +19815,19 @@ components:
           maximum: 1000
           minimum: 0
           type: integer
+      type: object
+    TestSignerRequest:
+      additionalProperties: false
+      properties:
+        cluster:
+          description: the cluster whose names the CA must sign
+          examples:
+            - prod-eu
+          maxLength: 63
+          minLength: 1
+          type: string
+      required:
+        - cluster
       type: object
     TestTemplateVersionRequest:
       additionalProperties: false
@@ -30876,6 +31185,81 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:retire
+  /v1/tenants/{tenant}/authorities/{authority}/orders:
+    get:
+      operationId: listOrders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/consistency'
+        - $ref: '#/components/parameters/pageSize'
+        - $ref: '#/components/parameters/pageToken'
+        - $ref: '#/components/parameters/filter'
+        - $ref: '#/components/parameters/orderBy'
+        - $ref: '#/components/parameters/watch'
+        - $ref: '#/components/parameters/since'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/PageSignerOrder'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: List the unanswered orders of an authority, and the certificates in use
+      tags:
+        - signers
+      x-csm-permission: order:list
+  /v1/tenants/{tenant}/authorities/{authority}/signer:
+    get:
+      operationId: getSigner
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Signer'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the signer of an authority without keys
+      tags:
+        - signers
+      x-csm-permission: signer:get
   /v1/tenants/{tenant}/authorities/{authority}:anchors:
     get:
       operationId: getAnchors
@@ -30916,6 +31300,57 @@ paths:
       tags:
         - authorities
       x-csm-permission: authority:get
+  /v1/tenants/{tenant}/authorities/{authority}:answerOrders:
+    post:
+      operationId: answerOrders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/AnswerOrdersRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/OrderReceipts'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Return certificates that the CA has signed for orders
+      tags:
+        - signers
+      x-csm-permission: order:answer
   /v1/tenants/{tenant}/authorities/{authority}:chain:
     get:
       operationId: getChain
@@ -31288,6 +31723,101 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:create
+  /v1/tenants/{tenant}/authorities/{authority}:retryOrders:
+    post:
+      operationId: retryOrders
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      responses:
+        "204":
+          description: No Content
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Send the stopped orders and revocations of an authority again
+      tags:
+        - signers
+      x-csm-permission: order:retry
+  /v1/tenants/{tenant}/authorities/{authority}:setSigner:
+    post:
+      operationId: setSigner
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/CSM-Approval'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              signer: person
+            schema:
+              $ref: '#/components/schemas/SignerChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Signer'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Pin the root of a CA outside CSM, and say how it signs for CQL ports; creates the authority if necessary
+      tags:
+        - signers
+      x-csm-permission: signer:set
   /v1/tenants/{tenant}/authorities/{authority}:sign:
     post:
       operationId: signCA
@@ -31354,6 +31884,59 @@ paths:
       tags:
         - authorities
       x-csm-permission: issuer:sign
+  /v1/tenants/{tenant}/authorities/{authority}:testSigner:
+    post:
+      operationId: testSigner
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/authority'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              cluster: prod-eu
+            schema:
+              $ref: '#/components/schemas/TestSignerRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SignerTest'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Check a signer's settings against a cluster's names, and have it sign a throwaway key
+      tags:
+        - signers
+      x-csm-permission: signer:test
   /v1/tenants/{tenant}/authorities/{authority}:update:
     post:
       operationId: updateAuthority
@@ -34055,6 +34638,40 @@ paths:
       tags:
         - clusters
       x-csm-permission: cluster:listClients
+  /v1/tenants/{tenant}/clusters/{cluster}/cqlAuthority:
+    get:
+      operationId: getCqlAuthority
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CQLAuthority'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Get the CA that signs for a cluster's CQL ports
+      tags:
+        - signers
+      x-csm-permission: cluster:get
   /v1/tenants/{tenant}/clusters/{cluster}/database:
     get:
       operationId: getDatabase
@@ -39126,6 +39743,64 @@ paths:
       tags:
         - protections
       x-csm-permission: protection:repair
+  /v1/tenants/{tenant}/clusters/{cluster}:setCqlAuthority:
+    post:
+      operationId: setCqlAuthority
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/Idempotency-Key'
+        - $ref: '#/components/parameters/validateOnly'
+        - $ref: '#/components/parameters/planOnly'
+        - $ref: '#/components/parameters/CSM-Plan'
+        - $ref: '#/components/parameters/If-Match'
+      requestBody:
+        content:
+          application/json:
+            example:
+              reason: CHG-1042
+            schema:
+              $ref: '#/components/schemas/CQLAuthorityChange'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CQLAuthority'
+            application/vnd.csm.plan+json:
+              schema:
+                $ref: '#/components/schemas/ChangePlan'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "409":
+          $ref: '#/components/responses/Conflict'
+        "412":
+          $ref: '#/components/responses/Outdated'
+        "413":
+          $ref: '#/components/responses/TooLarge'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+        "504":
+          $ref: '#/components/responses/UnknownOutcome'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Name the CA that signs for a cluster's CQL ports
+      tags:
+        - signers
+      x-csm-permission: cluster:setCqlAuthority
   /v1/tenants/{tenant}/clusters/{cluster}:unfreeze:
     post:
       operationId: unfreezeCluster

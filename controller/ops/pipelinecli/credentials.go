@@ -79,7 +79,7 @@ func (j *job) certificateRequest(s *cli.Session) (api.IssueBody, error) {
 		if err != nil {
 			return r, err
 		}
-		if len(all) != 1 {
+		if all = slices.DeleteFunc(all, func(a api.Authority) bool { return a.NoKey }); len(all) != 1 {
 			return r, usage(fmt.Sprintf("the application names no CA, and the tenant has %d", len(all)), "choose one with --ca")
 		}
 		r.Authority = all[0].Name

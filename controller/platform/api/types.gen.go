@@ -263,6 +263,10 @@ type Anomaly struct {
 	Usual     float64   `json:"usual"` // mean of the series' earlier samples
 }
 
+type AnswerOrdersRequest struct {
+	Certificates string `json:"certificates"` // up to 200 certificates of nodes and CAs, in any order: PEM, or PKCS#7 in PEM or base64
+}
+
 type Application struct {
 	Authority   string    `json:"authority,omitzero"` // the only authority that the owners may use; any of the tenant if empty
 	CreateTime  time.Time `json:"createTime"`
@@ -486,6 +490,7 @@ type Authority struct {
 	KeyProtection string            `json:"keyProtection"` // hsm, vault: its keys never leave an HSM, or Vault (known values: hsm, vault, any)
 	Labels        map[string]string `json:"labels,omitzero"`
 	Name          string            `json:"name"`
+	NoKey         bool              `json:"noKey,omitzero"` // CSM holds none of its keys; it signs for CQL ports through its signer
 	Revision      int               `json:"revision"`
 	Signatures    string            `json:"signatures"`           // hybrid: a post-quantum key signs beside the classical one (known values: hybrid, classical)
 	State         string            `json:"state"`                // (known values: active, retired, revoked)
@@ -660,6 +665,23 @@ type BundleVersion struct {
 	Number       int       `json:"number"`
 	Role         string    `json:"role,omitzero"` // its own login role
 	State        string    `json:"state"`         // waiting: not downloaded yet (known values: creating, waiting, active, ending, revoked, expired, failed)
+}
+
+type CQLAuthority struct {
+	Announced string   `json:"announced,omitzero"` // clients get its root, but it does not sign yet
+	Authority string   `json:"authority,omitzero"` // absent: the cluster's own
+	Cluster   string   `json:"cluster"`
+	Nodes     int      `json:"nodes"`
+	Roots     string   `json:"roots,omitzero"`  // PEM: the roots that clients need beside those of the cluster's own CA
+	Serving   int      `json:"serving"`         // nodes that are proved to serve a certificate of that CA
+	Unable    []string `json:"unable,omitzero"` // nodes whose CQL port has no keystore of its own
+}
+
+type CQLAuthorityChange struct {
+	Announce     bool   `json:"announce,omitzero"`     // only give its root to bundles and to applications that renew by themselves
+	Authority    string `json:"authority,omitzero"`    // an authority with a signer; absent: the cluster's own
+	BreakBundles bool   `json:"breakBundles,omitzero"` // proceed although bundles lack its root
+	Reason       string `json:"reason"`
 }
 
 type CRL struct {
@@ -2728,6 +2750,17 @@ type OperationListBody struct {
 	Items []TokenOperation `json:"items"`
 }
 
+type OrderReceipt struct {
+	Node     string          `json:"node,omitzero"` // absent if no order is for the certificate's key
+	NotAfter time.Time       `json:"notAfter"`
+	Problems []SignerProblem `json:"problems"` // empty if it is accepted
+	Subject  string          `json:"subject"`
+}
+
+type OrderReceipts struct {
+	Receipts []OrderReceipt `json:"receipts"`
+}
+
 type Part struct {
 	Awaits  []Reason `json:"awaits,omitzero"`
 	Phase   string   `json:"phase"`
@@ -4105,6 +4138,52 @@ type SignCARequest struct {
 	Validity   string   `json:"validity,omitzero"`   // time span; default 3 years, and never longer than that of a CA above
 }
 
+type Signer struct {
+	AllowWeak    bool      `json:"allowWeak,omitzero"` // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+	Authority    string    `json:"authority"`
+	DNSOnly      bool      `json:"dnsOnly,omitzero"`      // leave addresses out of the requests
+	KeyAlgorithm string    `json:"keyAlgorithm,omitzero"` // of the nodes' keys; default P-384 (known values: P-384, RSA-4096)
+	RootExpires  time.Time `json:"rootExpires"`
+	RootSHA256   string    `json:"rootSha256"`
+	RootSubject  string    `json:"rootSubject"`
+	Signer       string    `json:"signer"` // person, vault:MOUNT/sign/ROLE, or command:NAME
+}
+
+type SignerChange struct {
+	AllowWeak    bool   `json:"allowWeak,omitzero"`    // accept SHA-256, P-256, and RSA from 2048 bits in the CA's chain; needs a reason
+	DNSOnly      bool   `json:"dnsOnly,omitzero"`      // leave addresses out of the requests
+	KeyAlgorithm string `json:"keyAlgorithm,omitzero"` // of the nodes' keys; default P-384 (known values: P-384, RSA-4096)
+	Reason       string `json:"reason,omitzero"`
+	Root         string `json:"root,omitzero"` // the root to pin and any intermediates: PEM, or PKCS#7 in PEM or base64; required for a new authority
+	Signer       string `json:"signer"`        // person, vault:MOUNT/sign/ROLE, or command:NAME
+}
+
+type SignerOrder struct {
+	Certificate  string    `json:"certificate,omitzero"` // its name in the ledger
+	CreateTime   time.Time `json:"createTime"`
+	CSR          string    `json:"csr,omitzero"` // PKCS#10 in PEM, while the order is unanswered
+	Name         string    `json:"name"`
+	Names        []string  `json:"names"`
+	NextOrderDue time.Time `json:"nextOrderDue,omitzero"` // when the node orders the successor
+	Node         string    `json:"node"`
+	NodeExpires  time.Time `json:"nodeExpires,omitzero"` // the end of the certificate that the node has now
+	Problem      string    `json:"problem,omitzero"`
+	Remedy       string    `json:"remedy,omitzero"`
+	State        string    `json:"state"` // stopped: it waits for an operator (known values: open, sent, pending, stopped, issued, installed)
+}
+
+type SignerProblem struct {
+	Message string `json:"message"`
+	Remedy  string `json:"remedy"`
+}
+
+type SignerTest struct {
+	Issuer   string          `json:"issuer,omitzero"` // of the trial certificate; absent if the CA has not signed
+	NotAfter time.Time       `json:"notAfter,omitzero"`
+	Notes    []string        `json:"notes,omitzero"`
+	Problems []SignerProblem `json:"problems"`
+}
+
 type SigningKey struct {
 	Bits       int       `json:"bits"`
 	CreateTime time.Time `json:"createTime"`
@@ -4388,6 +4467,10 @@ type TestIdentityProviderRequest struct {
 
 type TestPolicyVersionRequest struct {
 	Limit int `json:"limit,omitzero"` // newest valid certificates to look at; default 100
+}
+
+type TestSignerRequest struct {
+	Cluster string `json:"cluster"` // the cluster whose names the CA must sign
 }
 
 type TestTemplateVersionRequest struct {

@@ -91,6 +91,8 @@ forms(
     await submit(page, 'Install the answer', { Name: 'corp', Certificates: Buffer.concat([answer, read('corp.pem')]) })
   },
 )
+forms('authorities', ['Use your own CA', { Name: 'desk', Root: read('old.pem') }])
+forms('authorities/desk', ['Change the signer'], ['Use for a cluster', { Cluster: 'staging', Step: 'announce', Reason }])
 forms('authorities/next', ['Download the root'], ['Renew'], ['Add an issuing CA', { Region: 'us-east' }])
 forms(
   'clusters',
@@ -347,7 +349,7 @@ const elsewhere = {
   'failures.mjs': `resumeRemediation closeFinding remediateFinding cancelJob retryJob forgetScanResults skipTenantChannel
     deleteAcmeAccount resumeRestore unlockUser resetMfaUser deleteHolder`,
   'journeys.mjs': 'updateBackupSettings',
-  'only as a command, in controller/cmd/csm/commands': 'dismissReopenings',
+  'only as a command, in controller/cmd/csm/commands': 'dismissReopenings testSigner answerOrders retryOrders',
   'not forms': 'testPolicy testTemplate',
 }
 

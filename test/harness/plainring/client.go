@@ -52,6 +52,11 @@ func Connects(c *gocql.ClusterConfig) error {
 
 // ClientTLS gets a certificate for an application from the controllers.
 func (s *System) ClientTLS(ctx context.Context) (*tls.Config, error) {
+	return s.ClientTLSFrom(ctx, "root")
+}
+
+// ClientTLSFrom is ClientTLS for another authority.
+func (s *System) ClientTLSFrom(ctx context.Context, authority string) (*tls.Config, error) {
 	key, err := algorithm.Generate(algorithm.P384, rand.Reader)
 	if err != nil {
 		return nil, err
@@ -61,7 +66,7 @@ func (s *System) ClientTLS(ctx context.Context) (*tls.Config, error) {
 		return nil, err
 	}
 	var issued struct{ Name string }
-	if err := s.Plane.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]any{"authority": "root",
+	if err := s.Plane.API.Do(ctx, http.MethodPost, "/v1/tenants/default/certificates:issue", map[string]any{"authority": authority,
 		"profile": "application", "csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))}, &issued); err != nil {
 		return nil, err
 	}

@@ -115,7 +115,7 @@ func SetCQLCA(a *cli.App) *cobra.Command {
 			return err
 		}
 		body.Reason = s.Reason
-		return cli.PrintConfirmed(s, op.SetCqlAuthority(name, body), cqlAuthorityView)
+		return cli.PrintConfirmed(s, op.SetCQLAuthority(name, body), cqlAuthorityView)
 	})
 }
 

@@ -37,6 +37,7 @@ type Authority struct {
 	KeyProtection string              `json:"keyProtection" enum:"hsm,vault,any" doc:"hsm, vault: its keys never leave an HSM, or Vault"`
 	Signatures    string              `json:"signatures" enum:"hybrid,classical" doc:"hybrid: a post-quantum key signs beside the classical one"`
 	TrustDomain   string              `json:"trustDomain,omitempty" doc:"of all system identities; empty for a tenant's authority"`
+	NoKey         bool                `json:"noKey,omitempty" doc:"CSM holds none of its keys; it signs for CQL ports through its signer"`
 	Issuers       []Issuer            `json:"issuers" doc:"the root first"`
 	Warnings      []string            `json:"warnings,omitempty" doc:"only in the answer that creates it"`
 	UsedBy        []uses.AuthorityUse `json:"usedBy,omitempty" doc:"what depends on it; only in the answers of getAuthority and getSystemAuthority"`
@@ -103,7 +104,7 @@ func authorityOf(a authority.Authority) Authority {
 	out := Authority{Name: a.Name, ETag: rest.Etag(a.Revision), Revision: a.Revision, CreateTime: a.CreateTime, UpdateTime: a.CreateTime,
 		State: string(a.State), DisplayName: a.DisplayName, Algorithm: string(a.Algorithm), TrustDomain: a.TrustDomain,
 		KeyProtection: cmp.Or(string(a.KeyProtection), anyProtection),
-		Signatures:    string(a.Signatures()), Issuers: []Issuer{}}
+		Signatures:    string(a.Signatures()), NoKey: a.HasNoKey(), Issuers: []Issuer{}}
 	for _, i := range a.Issuers {
 		iv := issuerOf(i)
 		out.Issuers = append(out.Issuers, iv)

@@ -53,6 +53,9 @@ func authoritiesView(s *cli.Session, items []api.Authority) ui.View {
 		if isShredded(i) {
 			i.State = "shredded"
 		}
+		if i.NoKey {
+			i.KeyProtection = "none"
+		}
 		t.Add(resource.Last(i.Name), i.State, signing(i), i.KeyProtection, strings.Join(regions, ","),
 			s.Ago(root.NotAfter), root.SHA256, s.Ago(i.CreateTime))
 	}

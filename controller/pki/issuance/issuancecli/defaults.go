@@ -68,7 +68,7 @@ func onlyAuthority(s *cli.Session) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if len(all) != 1 {
+	if all = slices.DeleteFunc(all, func(a api.Authority) bool { return a.NoKey }); len(all) != 1 {
 		return "", fault.New(fault.Invalid, "usage", "the application names no CA, and the tenant has %d", len(all)).
 			Do("choose one from `csm ca list` with --ca")
 	}

@@ -1133,9 +1133,24 @@ func RetireIssuer(name string, body api.ReasonBody) Request[api.Issuer] {
 	return request[api.Issuer]("POST", named(name, ":retire", "tenants/{tenant}/authorities/{authority}/issuers/{issuer}"), body, nil)
 }
 
+// ListOrders: List the unanswered orders of an authority, and the certificates in use.
+func ListOrders(name string) Request[Page[api.SignerOrder]] {
+	return request[Page[api.SignerOrder]]("GET", named(name, "/orders", "tenants/{tenant}/authorities/{authority}"), nil, nil)
+}
+
+// GetSigner: Get the signer of an authority without keys.
+func GetSigner(name string) Request[api.Signer] {
+	return request[api.Signer]("GET", named(name, "/signer", "tenants/{tenant}/authorities/{authority}"), nil, nil)
+}
+
 // GetAnchors: Get the trust anchors of an authority as PEM.
 func GetAnchors(name string) Request[File] {
 	return request[File]("GET", named(name, ":anchors", "tenants/{tenant}/authorities/{authority}"), nil, nil)
+}
+
+// AnswerOrders: Return certificates that the CA has signed for orders.
+func AnswerOrders(name string, body api.AnswerOrdersRequest) Request[api.OrderReceipts] {
+	return request[api.OrderReceipts]("POST", named(name, ":answerOrders", "tenants/{tenant}/authorities/{authority}"), body, nil)
 }
 
 // GetChainQuery holds the query parameters of GetChain.
@@ -1173,9 +1188,24 @@ func InstallIssuer(name string, body api.InstallIssuerRequest) Request[api.Issue
 	return request[api.Issuer]("POST", named(name, ":install", "tenants/{tenant}/authorities/{authority}"), body, nil)
 }
 
+// RetryOrders: Send the stopped orders and revocations of an authority again.
+func RetryOrders(name string) Request[Empty] {
+	return request[Empty]("POST", named(name, ":retryOrders", "tenants/{tenant}/authorities/{authority}"), nil, nil)
+}
+
+// SetSigner: Pin the root of a CA outside CSM, and say how it signs for CQL ports; creates the authority if necessary.
+func SetSigner(name string, body api.SignerChange) Request[api.Signer] {
+	return request[api.Signer]("POST", named(name, ":setSigner", "tenants/{tenant}/authorities/{authority}"), body, nil)
+}
+
 // SignCA: Sign the certificate of another CA for its request (CSR).
 func SignCA(name string, body api.SignCARequest) Request[api.CertifiedCA] {
 	return request[api.CertifiedCA]("POST", named(name, ":sign", "tenants/{tenant}/authorities/{authority}"), body, nil)
+}
+
+// TestSigner: Check a signer's settings against a cluster's names, and have it sign a throwaway key.
+func TestSigner(name string, body api.TestSignerRequest) Request[api.SignerTest] {
+	return request[api.SignerTest]("POST", named(name, ":testSigner", "tenants/{tenant}/authorities/{authority}"), body, nil)
 }
 
 // UpdateAuthority: Change the display name of an authority.
@@ -1458,6 +1488,11 @@ func ExportAccessReview(name string, query ExportAccessReviewQuery) Request[File
 // ListClusterClients: List the CQL clients of the cluster in the last 30 days.
 func ListClusterClients(name string) Request[api.Clients] {
 	return request[api.Clients]("GET", named(name, "/clients", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
+// GetCQLAuthority: Get the CA that signs for a cluster's CQL ports.
+func GetCQLAuthority(name string) Request[api.CQLAuthority] {
+	return request[api.CQLAuthority]("GET", named(name, "/cqlAuthority", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
 // GetDatabase: Get CSM's login to a ring and the status of its roles.
@@ -1953,6 +1988,11 @@ func ReleaseCluster(name string, body api.Why) Request[api.Cluster] {
 // RepairProtections: Ask the agents to write the required protections into cassandra.yaml; no node restarts.
 func RepairProtections(name string) Request[api.ClusterProtections] {
 	return request[api.ClusterProtections]("POST", named(name, ":repairProtections", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
+}
+
+// SetCQLAuthority: Name the CA that signs for a cluster's CQL ports.
+func SetCQLAuthority(name string, body api.CQLAuthorityChange) Request[api.CQLAuthority] {
+	return request[api.CQLAuthority]("POST", named(name, ":setCqlAuthority", "tenants/{tenant}/clusters/{cluster}"), body, nil)
 }
 
 // UnfreezeCluster: Lift the freeze of a cluster; other freezes above and below it stay.

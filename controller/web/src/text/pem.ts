@@ -10,3 +10,21 @@ export function onlyCertificates(text: string | undefined): string {
     .map((body) => `-----BEGIN CERTIFICATE-----\n${body}\n-----END CERTIFICATE-----\n`)
     .join('')
 }
+
+/** The certificates and PKCS#7 bundles of a file, as PEM. DER is recognised by its first elements, so no key is sent. */
+export function publicParts(file: Uint8Array): string {
+  const header = (at: number) => {
+    const length = file[at + 1] ?? 0
+    return at + 2 + (length > 0x80 ? length - 0x80 : 0)
+  }
+  // A certificate begins with two sequences and its version, and PKCS#7 with a sequence and an object identifier.
+  const first = header(0)
+  const isCertificate = file[first] === 0x30 && file[header(first)] === 0xa0
+  if (file[0] === 0x30 && (isCertificate || file[first] === 0x06)) {
+    const kind = isCertificate ? 'CERTIFICATE' : 'PKCS7'
+    const base64 = btoa(Array.from(file, (byte) => String.fromCharCode(byte)).join(''))
+    return `-----BEGIN ${kind}-----\n${base64}\n-----END ${kind}-----\n`
+  }
+  const text = new TextDecoder(file[0] === 0xff ? 'utf-16le' : 'utf-8').decode(file)
+  return [...text.matchAll(/-----BEGIN (CERTIFICATE|PKCS7)-----[^-]+-----END \1-----/g)].map(([block]) => `${block}\n`).join('')
+}

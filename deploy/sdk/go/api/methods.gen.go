@@ -1094,9 +1094,24 @@ func (m Methods) RetireIssuer(ctx context.Context, tenant, authority, issuer str
 	return callJSON[Issuer](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s/issuers/%s:retire", tenant, authority, issuer), body, opts)
 }
 
+// ListOrders: List the unanswered orders of an authority, and the certificates in use.
+func (m Methods) ListOrders(ctx context.Context, tenant, authority string, opts ...option.Option) iter.Seq2[SignerOrder, error] {
+	return callPages[SignerOrder](ctx, m, "GET", fillPath("/v1/tenants/%s/authorities/%s/orders", tenant, authority), nil, opts)
+}
+
+// GetSigner: Get the signer of an authority without keys.
+func (m Methods) GetSigner(ctx context.Context, tenant, authority string, opts ...option.Option) (*Signer, error) {
+	return callJSON[Signer](ctx, m, "GET", fillPath("/v1/tenants/%s/authorities/%s/signer", tenant, authority), nil, opts)
+}
+
 // GetAnchors: Get the trust anchors of an authority as PEM.
 func (m Methods) GetAnchors(ctx context.Context, tenant, authority string, opts ...option.Option) ([]byte, error) {
 	return callFile(ctx, m, "GET", fillPath("/v1/tenants/%s/authorities/%s:anchors", tenant, authority), nil, opts)
+}
+
+// AnswerOrders: Return certificates that the CA has signed for orders.
+func (m Methods) AnswerOrders(ctx context.Context, tenant, authority string, body AnswerOrdersRequest, opts ...option.Option) (*OrderReceipts, error) {
+	return callJSON[OrderReceipts](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:answerOrders", tenant, authority), body, opts)
 }
 
 // GetChain: Get the issuing CAs and the root of an authority as PEM. For option.Query: region.
@@ -1129,9 +1144,24 @@ func (m Methods) InstallIssuer(ctx context.Context, tenant, authority string, bo
 	return callJSON[Issuer](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:install", tenant, authority), body, opts)
 }
 
+// RetryOrders: Send the stopped orders and revocations of an authority again.
+func (m Methods) RetryOrders(ctx context.Context, tenant, authority string, opts ...option.Option) error {
+	return callEmpty(ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:retryOrders", tenant, authority), nil, opts)
+}
+
+// SetSigner: Pin the root of a CA outside CSM, and say how it signs for CQL ports; creates the authority if necessary.
+func (m Methods) SetSigner(ctx context.Context, tenant, authority string, body SignerChange, opts ...option.Option) (*Signer, error) {
+	return callJSON[Signer](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:setSigner", tenant, authority), body, opts)
+}
+
 // SignCA: Sign the certificate of another CA for its request (CSR).
 func (m Methods) SignCA(ctx context.Context, tenant, authority string, body SignCARequest, opts ...option.Option) (*CertifiedCA, error) {
 	return callJSON[CertifiedCA](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:sign", tenant, authority), body, opts)
+}
+
+// TestSigner: Check a signer's settings against a cluster's names, and have it sign a throwaway key.
+func (m Methods) TestSigner(ctx context.Context, tenant, authority string, body TestSignerRequest, opts ...option.Option) (*SignerTest, error) {
+	return callJSON[SignerTest](ctx, m, "POST", fillPath("/v1/tenants/%s/authorities/%s:testSigner", tenant, authority), body, opts)
 }
 
 // UpdateAuthority: Change the display name of an authority.
@@ -1392,6 +1422,11 @@ func (m Methods) ExportAccessReview(ctx context.Context, tenant, cluster, access
 // ListClusterClients: List the CQL clients of the cluster in the last 30 days.
 func (m Methods) ListClusterClients(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Clients, error) {
 	return callJSON[Clients](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/clients", tenant, cluster), nil, opts)
+}
+
+// GetCQLAuthority: Get the CA that signs for a cluster's CQL ports.
+func (m Methods) GetCQLAuthority(ctx context.Context, tenant, cluster string, opts ...option.Option) (*CQLAuthority, error) {
+	return callJSON[CQLAuthority](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/cqlAuthority", tenant, cluster), nil, opts)
 }
 
 // GetDatabase: Get CSM's login to a ring and the status of its roles.
@@ -1877,6 +1912,11 @@ func (m Methods) ReleaseCluster(ctx context.Context, tenant, cluster string, bod
 // RepairProtections: Ask the agents to write the required protections into cassandra.yaml; no node restarts.
 func (m Methods) RepairProtections(ctx context.Context, tenant, cluster string, opts ...option.Option) (*ClusterProtections, error) {
 	return callJSON[ClusterProtections](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:repairProtections", tenant, cluster), nil, opts)
+}
+
+// SetCQLAuthority: Name the CA that signs for a cluster's CQL ports.
+func (m Methods) SetCQLAuthority(ctx context.Context, tenant, cluster string, body CQLAuthorityChange, opts ...option.Option) (*CQLAuthority, error) {
+	return callJSON[CQLAuthority](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s:setCqlAuthority", tenant, cluster), body, opts)
 }
 
 // UnfreezeCluster: Lift the freeze of a cluster; other freezes above and below it stay.

@@ -13,6 +13,7 @@ import { CreateAuthority, ExternalRoot, ImportAuthority } from './CreateAuthorit
 import { describeAuthority, Hierarchy } from './Hierarchy'
 import { KeyLocations } from './KeyLocations'
 import { KeyStores } from './KeyStores'
+import { SetSigner } from './Signer'
 
 export default function AuthoritiesScreen() {
   const tenant = useTenant()
@@ -26,6 +27,7 @@ export default function AuthoritiesScreen() {
       description="Which CA signs what, and where its key is kept."
       actions={
         <>
+          <SetSigner tenant={tenant} />
           <ImportAuthority tenant={tenant} />
           <CreateAuthority tenant={tenant} />
         </>

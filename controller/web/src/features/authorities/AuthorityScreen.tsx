@@ -17,6 +17,7 @@ import { Time } from '@/ui/Time'
 import { AddIssuer } from './CreateAuthority'
 import { CrossCertificates } from './CrossCertificates'
 import { describeAuthority, Hierarchy } from './Hierarchy'
+import { SignerSections } from './Signer'
 
 export default function AuthorityScreen() {
   const name = useScreenName()
@@ -54,10 +55,11 @@ export default function AuthorityScreen() {
       <Loaded query={query}>
         {(authority) => (
           <>
+            {authority.noKey && <SignerSections authority={name} />}
             <Section title="Hierarchy">
               <Hierarchy authority={authority} />
             </Section>
-            <Section title="CA certificates" actions={<AddIssuer authority={name} />}>
+            <Section title="CA certificates" actions={!authority.noKey && <AddIssuer authority={name} />}>
               <Issuers issuers={authority.issuers ?? []} />
             </Section>
             <CrossCertificates authority={name} />

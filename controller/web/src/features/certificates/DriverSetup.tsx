@@ -14,6 +14,7 @@ import { Time } from '@/ui/Time'
 import type { Certificate } from './describe'
 import { packDriverFiles } from './driverFiles'
 import { type Driver, drivers } from './drivers'
+import { OtherRoots } from './OtherRoots'
 
 const storeCommands = `csm certificate export CERTIFICATE --format pkcs12 --key key.pem --out keystore.p12
 csm certificate export CERTIFICATE --format truststore --out truststore.p12`
@@ -94,6 +95,7 @@ export function DriverSetup({ certificate, owner }: { certificate: Certificate; 
             <CodeBlock code={storeCommands.replaceAll('CERTIFICATE', `${uid.slice(0, 16)} -T ${lastId(tenant)}`)} />
           </>
         )}
+        <OtherRoots tenant={tenant} />
         <Note>Paste into {driver.place}:</Note>
         <CodeBlock code={driver.configuration(password ?? 'PASSWORD')} label="configuration" />
       </Stack>

@@ -46,6 +46,7 @@ const rules: [command: string, label: string, operation: Operation, scope: Scope
   ['db (plan|apply)', 'Apply the roles', api.applyDatabase, 'cluster', 'database'],
   ['db', 'Open the database', api.getDatabase, 'cluster', 'database'],
   ['ca create-issuer', 'Add an issuing CA', api.createIssuer, 'authority'],
+  ['ca (orders|answer)', 'Open the authorities', api.listAuthorities, 'tenant', 'authorities'],
   ['ca renew', 'Open the authority', api.getAuthority, 'authority'],
   ['ca create', 'Create an authority', api.createAuthority, 'tenant', 'authorities'],
   ['bundle', 'Open the bundle', api.getBundle, 'bundle'],

@@ -1,0 +1,42 @@
+package decide
+
+import (
+	"crypto/sha256"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+)
+
+func TestAStoreOfAnotherCAOrdersFirstAndInstallsAfterwards(t *testing.T) {
+	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+	installed, next := [][]byte{[]byte("installed")}, [][]byte{[]byte("next")}
+	leaf := sha256.Sum256(installed[0])
+
+	for name, c := range map[string]struct {
+		change func(*View, *agentv1.Signing)
+		want   Do
+	}{
+		"near its end, with an open order": {func(*View, *agentv1.Signing) {}, Rest},
+		"the order is due":                 {func(_ *View, g *agentv1.Signing) { g.OrderAt = timestamppb.New(now) }, Order},
+		"it was just placed":               {func(v *View, g *agentv1.Signing) { g.OrderAt, v.PlacedTicket = timestamppb.New(now), g.Ticket }, Rest},
+		"it is due, but held":              {func(v *View, g *agentv1.Signing) { g.OrderAt, v.Hold = timestamppb.New(now), "work" }, Wait},
+		"the answer is there":              {func(_ *View, g *agentv1.Signing) { g.Chain = next }, Install},
+		"its key is lost":                  {func(v *View, g *agentv1.Signing) { g.Chain, v.OrderKeyLost = next, true }, Order},
+		"a rotation reuses the leaf":       {func(v *View, _ *agentv1.Signing) { v.Target.Generation++ }, Install},
+		"a renewal has no answer yet":      {func(v *View, g *agentv1.Signing) { g.Chain = nil; v.Target.Generation++ }, Wait},
+		"it has not left CSM's CA":         {func(_ *View, g *agentv1.Signing) { g.Chain, g.OwnLeaf = nil, true }, Install},
+	} {
+		v := View{Now: now, Mode: agentv1.Mode_MODE_MANAGE, Connected: true, Running: true, Settled: true,
+			Target: &agentv1.StoreTarget{Generation: 1, Signing: &agentv1.Signing{Ticket: "t", Chain: installed}},
+			Store: StoreView{Manageable: true, State: agentv1.InstallState_INSTALL_STATE_PROVEN, Generation: 1, Leaf: leaf[:],
+				Acknowledged: leaf[:], NotBefore: now.AddDate(0, 0, -89), NotAfter: now.AddDate(0, 0, 1)}}
+		c.change(&v, v.Target.Signing)
+
+		if got := Next(v); got.Do != c.want {
+			t.Errorf("%s: got %s (%s), want %s", name, got.Do, got.Reason, c.want)
+		}
+	}
+}

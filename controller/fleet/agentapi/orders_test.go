@@ -1,0 +1,39 @@
+package agentapi
+
+import (
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/asn1"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/pki/signer/signertest"
+	"github.com/cassandra-security-manager/csm/shared/certificate"
+)
+
+func TestAnOrderHoldsOnlyTheNamesOfItsNode(t *testing.T) {
+	isCA := pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 19}, Value: []byte{0x30, 3, 1, 1, 0xff}}
+	for name, change := range map[string]func(*x509.CertificateRequest){
+		"unchanged":       func(*x509.CertificateRequest) {},
+		"a further name":  func(r *x509.CertificateRequest) { r.DNSNames = append(r.DNSNames, "www.example") },
+		"another name":    func(r *x509.CertificateRequest) { r.DNSNames[0] = "n2.example" },
+		"a mail address":  func(r *x509.CertificateRequest) { r.EmailAddresses = []string{"ann@example.net"} },
+		"another subject": func(r *x509.CertificateRequest) { r.Subject.CommonName = "www.example" },
+		"an organization": func(r *x509.CertificateRequest) { r.Subject.Organization = []string{"admins"} },
+		"an extension":    func(r *x509.CertificateRequest) { r.ExtraExtensions = []pkix.Extension{isCA} },
+	} {
+		template := &x509.CertificateRequest{Subject: pkix.Name{CommonName: "n1.example"}, DNSNames: []string{"n1.example"}}
+		change(template)
+		der, err := certificate.CreateRequest(template, signertest.NewKey(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		csr, err := x509.ParseCertificateRequest(der)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		if got, want := asksExactly(csr, certificate.Names{DNS: []string{"n1.example"}}), name == "unchanged"; got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+}
