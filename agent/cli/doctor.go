@@ -18,7 +18,6 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/connection"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/node"
-	"github.com/cassandra-security-manager/csm/agent/node/decide"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
 	"github.com/cassandra-security-manager/csm/agent/node/nodestatus"
 	"github.com/cassandra-security-manager/csm/shared/cli"
@@ -285,15 +284,15 @@ func (d *doctor) leaf(instance string, s *cassandra.Store, running bool) {
 		return // the agent and inspect report a missing or unreadable store
 	}
 	end := keys.Leaf().NotAfter
-	left := end.Sub(d.now)
+	left, floor := end.Sub(d.now), repairFloor(s, keys)
 	switch {
-	case running && left < 24*time.Hour:
+	case running && left < min(24*time.Hour, floor):
 		d.add(doNotRestart, "bad", "keep Cassandra running; `csm why NODE` shows what holds the renewal",
 			"do NOT restart Cassandra: the certificate of store %s expires %s, and only connections that are already open keep working",
 			s.Name, cli.Ago(d.now, end))
 	case left <= 0:
 		d.add(name, "bad", "start the agent before Cassandra: it writes a new one", "it ended %s", cli.Ago(d.now, end))
-	case left < decide.RepairFloor:
+	case left < floor:
 		d.add(name, "bad", "make sure that the agent reaches a controller; `csm why NODE` says why the certificate was not renewed",
 			"it ends %s", cli.Ago(d.now, end))
 	default:

@@ -7,6 +7,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -169,8 +170,16 @@ func inspectStore(i *cassandra.Instance, s *cassandra.Store, g *cli.Global) insp
 		out.Leaf = &d
 	}
 	out.Anchors = len(ts)
-	out.Problems = s.Check(ks, ts, keystore.Expect{Now: g.Now(), Names: i.RequiredNamesFor(s.Name), MinRemaining: decide.RepairFloor})
+	out.Problems = s.Check(ks, ts, keystore.Expect{Now: g.Now(), Names: i.RequiredNamesFor(s.Name), MinRemaining: repairFloor(s, ks)})
 	return out
+}
+
+// repairFloor returns the remaining lifetime below which a leaf should have been renewed. Another CA may sign for only a day.
+func repairFloor(s *cassandra.Store, ks *keystore.KeyStore) time.Duration {
+	if ks == nil || !s.Company.Signed(ks.Chain) {
+		return decide.RepairFloor
+	}
+	return decide.Floor(decide.StoreView{NotBefore: ks.Leaf().NotBefore, NotAfter: ks.Leaf().NotAfter})
 }
 
 // readFile reads a store, bounded; an absent one is nil.

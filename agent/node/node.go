@@ -485,6 +485,9 @@ func (n *Node) changed() bool {
 	return n.currentJVM() != n.instJVM
 }
 
+// maxBirths bounds the cache of notBefore, which must have room for the leaves of all stores.
+const maxBirths = 64
+
 // facts returns the installer's facts about a store, stamped with their age. It also caches the leaf's notBefore.
 func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
 	f := n.installer.Facts(install.Site{Instance: n.inst, Store: s})
@@ -492,7 +495,9 @@ func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
 	if len(f.LeafSha256) > 0 {
 		if _, known := n.births[string(f.LeafSha256)]; !known {
 			if c, err := install.Certificate(s); err == nil && c.Leaf != nil {
-				clear(n.births)
+				if len(n.births) >= maxBirths {
+					clear(n.births)
+				}
 				n.births[string(f.LeafSha256)] = c.Leaf.NotBefore
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -244,6 +245,11 @@ func (f *Fleet) markRevoked(ctx context.Context, q state.Querier, stores []Store
 		}
 		if stores[i].Revoked, err = f.isRevoked(ctx, q, leaf); err != nil {
 			return err
+		}
+		if s := &stores[i]; s.Installed < s.Generation || !s.RenewAt.IsZero() && s.RenewAt.Before(f.clock.Now()) {
+			if s.ordered, err = orders.AwaitedBy(ctx, q, s.Name); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -158,6 +158,7 @@ type Store struct {
 	foreign  bool     // the files hold no leaf that CSM issued for this store
 	rotating bool     // a rotation has named the authority of its next leaf
 	planned  bool     // a rollout requested the newest generation, and decides whether to retry a failed move
+	ordered  string   // the authority without keys whose answer the next move waits for
 	required []string // addresses without which the agent refuses a certificate
 }
 

@@ -102,7 +102,12 @@ func (j *judge) expires(s *agentv1.StoreFacts, kind string, p *Parsed, path stri
 
 func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 	shown := certificate.Subject(leaf.X) + " in " + s.KeystorePath
-	for _, w := range scan.Weaknesses(leaf.X, j.now, Soon) {
+	onlyCQL, soon := servesOnlyCQL(s), Soon
+	if life := leaf.X.NotAfter.Sub(leaf.X.NotBefore); onlyCQL && s.State == agentv1.InstallState_INSTALL_STATE_PROVEN && life < 2*Soon {
+		soon = life / 4 // another CA may sign for days only, and CSM orders the successor when a third is left
+	}
+
+	for _, w := range scan.Weaknesses(leaf.X, j.now, soon) {
 		f := Concern{Severity: Severity(w.Severity), Code: w.Code, Store: s.Store, Message: "the certificate: " + w.Message,
 			Evidence: shown, Remedy: "a certificate of CSM has none of this"}
 		switch w.Code {
@@ -116,7 +121,7 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 		j.add(f)
 	}
 	for _, u := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		if s.Store == "client" && u == x509.ExtKeyUsageClientAuth {
+		if (s.Store == "client" || onlyCQL) && u == x509.ExtKeyUsageClientAuth {
 			continue
 		}
 		if len(leaf.X.ExtKeyUsage)+len(leaf.X.UnknownExtKeyUsage) > 0 && !slices.Contains(leaf.X.ExtKeyUsage, u) &&
@@ -126,6 +131,10 @@ func (j *judge) leaf(s *agentv1.StoreFacts, leaf *Found) {
 				Remedy: "issue it with serverAuth and clientAuth"})
 		}
 	}
+}
+
+func servesOnlyCQL(s *agentv1.StoreFacts) bool {
+	return len(s.Ports) == 1 && s.Ports[0].Kind == agentv1.PortKind_PORT_KIND_CQL
 }
 
 // names reports the addresses that endpoint verification would not find in the certificate.
@@ -149,7 +158,7 @@ func (j *judge) names(s *agentv1.StoreFacts, leaf *Found) {
 			": require_endpoint_verification, and drivers that verify names, would refuse this node",
 		Evidence: "it carries " + first(have.String(), "no names"),
 		Remedy:   "CSM installs only certificates that carry them; keep endpoint verification off until then"}
-	if i := j.node.Instance; s.Store != "client" && i.GetInternode().GetEndpointVerification() {
+	if i := j.node.Instance; s.Store != "client" && !servesOnlyCQL(s) && i.GetInternode().GetEndpointVerification() {
 		f.Severity, f.Message = Blocker, "endpoint verification is on and the certificate lacks "+have.Missing(want).String()+
 			": links to this node fail when they reconnect"
 		f.Remedy = "renew the certificate with these names before any restart"

@@ -160,9 +160,12 @@ func (n Node) explainPush() string {
 // explainWait describes a node that nothing blocks.
 func (n Node) explainWait(conditions []health.Condition, turn Turn, now time.Time) string {
 	refused := slices.IndexFunc(n.Stores, func(s Store) bool { return s.Failure.Outcome == "refused" })
+	ordered := slices.IndexFunc(n.Stores, func(s Store) bool { return s.OrderedFrom != "" })
 	switch {
 	case n.explainPush() != "":
 		return n.explainPush()
+	case ordered >= 0:
+		return health.Qualify(n.Name, fmt.Sprintf("waits for a certificate from %[1]s; see `csm ca orders %[1]s`", n.Stores[ordered].OrderedFrom))
 	case turn.Unproved:
 		return "waits for " + resource.Short(turn.Node) + ", which has moved and is not proved"
 	case turn.Node != "":

@@ -58,6 +58,8 @@ type Store struct {
 	Readable, Foreign, Revoked bool
 	// Rotating means that a rotation has named its next CA. Planned means that a rollout decides on retries.
 	Rotating, Planned bool
+	// OrderedFrom is the ID of the CA outside CSM whose answer the store waits for, or empty.
+	OrderedFrom string
 	// MissingNames are the addresses that the agent requires and the node's names lack.
 	MissingNames []string
 	// Failure is the last attempt at the current generation, or zero unless that was unsuccessful.

@@ -108,6 +108,7 @@ func prune(a *state.Apply, cluster string) error {
 func announce(a *state.Apply, o Order) {
 	record.SignalTarget(a, o.Node)
 	a.Touch(state.Signalled, Signal)
+	a.Touch(state.Updated, o.Node)
 	a.Touch(state.Updated, o.Authority)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // State is the state of an order.
@@ -132,4 +133,16 @@ func IsOrdered(ctx context.Context, q state.Querier, cluster string, leaf []byte
 	found, err := selectOrders(ctx, q, `o.cluster = ? AND o.leaf_sha256 = ? AND c.state = 'active' AND `+isEnrolled+`
 		AND o.placed = (SELECT max(placed) FROM signer_orders WHERE node = o.node AND store = o.store)`, cluster, leaf)
 	return len(found) > 0, err
+}
+
+// AwaitedBy returns the ID of the authority that a store, given by its full name, has an unanswered order with, or "".
+func AwaitedBy(ctx context.Context, q state.Querier, store string) (string, error) {
+	if in, err := inForce(ctx, q); !in {
+		return "", err
+	}
+	found, err := selectOrders(ctx, q, `o.node = ? AND o.store = ? AND `+isWanted, resource.Parent(store), resource.Last(store))
+	if len(found) == 0 {
+		return "", err
+	}
+	return resource.Last(found[0].Authority), err
 }

@@ -44,7 +44,7 @@ func (c *Catalog) issuers(ctx context.Context, k Kind) ([]ExpiringItem, error) {
 			case i.State == authority.Active && internode[i.Name] != "":
 				item.Label += " of the internode ports of " + resource.Last(internode[i.Name])
 				item.RenewedBy, item.Remedy = ByPerson, "it expires with its root, and the rotation to another root replaces it"
-			case i.State != authority.Active, issuing && !a.Signs(i), i.Kind == authority.Peer:
+			case i.State != authority.Active, issuing && !a.Signs(i), i.Kind == authority.Peer, i.Kind == authority.Intermediate && a.HasNoKey():
 				item.RenewedBy = ByNone
 			case a.Name == authority.SystemName, issuing && a.UnderOwnRoot(i), i.VaultParent != "":
 				item.RenewedBy = ByCSM

@@ -84,6 +84,9 @@ func (s *Publisher) endsOf(ctx context.Context, a *authority.Authority) (out []E
 			VaultParent: i.VaultParent,
 			Foreign:     i.External() || i.Kind == authority.Issuing && !a.UnderOwnRoot(i),
 			Succeeded:   i.Kind == authority.Issuing && !a.Signs(i) || i.Kind == authority.Peer} // a peer CA ends with its root
+		if i.Kind == authority.Intermediate && a.HasNoKey() { // its owner replaces it, and nodes order before their chain ends
+			e.Succeeded = true
+		}
 		if !i.External() && now.Before(e.NotAfter) {
 			e.Lists, e.Deltas = dueOf(s.firstUpdate(ctx, i, false)), dueOf(s.firstUpdate(ctx, i, true))
 			e.Signer = dueOf(s.SignerEnd(ctx, i.PublicID))

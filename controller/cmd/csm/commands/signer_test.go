@@ -1,6 +1,7 @@
 package commands_test
 
 import (
+	"archive/zip"
 	"bytes"
 	"context"
 	"crypto/rand"
@@ -9,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -115,13 +117,11 @@ func (n orderingNode) install(leaf *x509.Certificate) {
 // wantCondition checks the severity of a condition. The empty severity means that it is absent.
 func (n orderingNode) wantCondition(kind, severity string) {
 	n.t.Helper()
-	var status struct {
-		Findings []struct{ Type, Severity string }
-	}
-	n.must(json.Unmarshal([]byte(n.run("doctor", "-o", "json").out), &status))
+	var findings []struct{ Type, Severity string }
+	n.must(json.Unmarshal([]byte(n.run("doctor", "-o", "json").out), &findings))
 
 	got := ""
-	for _, f := range status.Findings {
+	for _, f := range findings {
 		if f.Type == kind {
 			got = f.Severity
 		}
@@ -149,6 +149,7 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 	csr := n.mustOrder()
 	n.w.RunLoop(sendOrders)
 	n.wantCondition("orders-wait", "warning")
+	n.prints(0, "node get prod/n1", "waits for a certificate from corp")
 	n.prints(0, "ca orders corp --out-dir ~/requests", "prod/n1", "open", "requests: 1")
 	if !bytes.Equal(n.read(n.path("requests/prod_n1.csr")), certificate.EncodeRequest(csr.Raw)) {
 		t.Error("got another request than the node's")
@@ -157,7 +158,7 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 	leaf := n.issuing.Sign(csr, n.w.Log.Clock.Now(), nil)
 	n.file("requests/n1.cer", string(leaf.Raw))
 	n.prints(3, "ca answer corp ~/requests", "CN=Servers is missing")
-	n.wantCondition("order-stopped", "error")
+	n.wantCondition("order-stopped", "critical")
 	n.prints(0, "audit search --action order.stop -o json", leaf.SerialNumber.Text(16))
 	if _, err := n.order(); !fault.HasReason(err, "order-stopped") {
 		t.Errorf("another order: got %v, want a refusal", err)
@@ -167,7 +168,7 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 	n.must(err)
 	n.file("chain.p7b", string(p7b))
 	n.prints(0, "ca answer corp ~/chain.p7b ~/requests --dry-run", "prod/n1: accepted")
-	n.wantCondition("order-stopped", "error")
+	n.wantCondition("order-stopped", "critical")
 	for range 2 {
 		n.prints(0, "ca answer corp ~/chain.p7b ~/requests", "prod/n1: accepted")
 	}
@@ -200,7 +201,7 @@ func TestAPersonIsPagedWellBeforeTheExpiry(t *testing.T) {
 	n.mustOrder()
 	n.wantCondition("orders-wait", "warning")
 	n.w.Pass(6*time.Hour + time.Second)
-	n.wantCondition("orders-wait", "error")
+	n.wantCondition("orders-wait", "critical")
 }
 
 func TestAnOrderReachesACommandOnce(t *testing.T) {
@@ -266,4 +267,29 @@ func TestAPinnedRootIsNoAnchorAndNeverChanges(t *testing.T) {
 
 	n.prints(0, "ca set-signer same --signer person --root "+n.file("own.pem", n.prints(0, "ca chain internal --anchors")))
 	n.prints(3, "cluster set-cql-ca prod --ca same --reason test --yes", "opens their CQL ports")
+}
+
+func TestBundlesGetANewRootFirst(t *testing.T) {
+	t.Parallel()
+	u, _ := withDatabase(t)
+	u.prints(0, "app register orders")
+	u.prints(0, "bundle create orders --role shop_reader --out ~/first.zip")
+
+	root := certificate.EncodePEM(signertest.NewRoot(t, "Company", u.w.Log.Clock.Now()).Certificate)
+	u.prints(0, "ca set-signer corp --signer person --root "+u.file("root.pem", string(root)))
+	const use = "cluster set-cql-ca prod --ca corp --reason test --yes"
+	u.prints(3, use, "orders-prod (version 1)", "--announce")
+
+	u.prints(0, use+" --announce")
+	u.prints(0, "bundle renew orders-prod --out ~/second.zip")
+	zipped, err := zip.OpenReader(u.path("second.zip"))
+	u.must(err)
+	defer zipped.Close()
+	if anchors, err := fs.ReadFile(zipped, "ca.crt"); !bytes.Contains(anchors, root) {
+		t.Errorf("got a bundle without the announced root: %v", err)
+	}
+
+	u.prints(3, use, "orders-prod (version 1)")
+	u.run("bundle", "revoke", "orders-prod", "--version", "1", "--reason", "test", "--yes")
+	u.prints(0, use)
 }

@@ -26,5 +26,7 @@ export function publicParts(file: Uint8Array): string {
     return `-----BEGIN ${kind}-----\n${base64}\n-----END ${kind}-----\n`
   }
   const text = new TextDecoder(file[0] === 0xff ? 'utf-16le' : 'utf-8').decode(file)
-  return [...text.matchAll(/-----BEGIN (CERTIFICATE|PKCS7)-----[^-]+-----END \1-----/g)].map(([block]) => `${block}\n`).join('')
+  return [...text.matchAll(/-----BEGIN (CERTIFICATE|PKCS7)-----[^-]+-----END \1-----/g)]
+    .map(([block]) => `${block}\n`)
+    .join('')
 }

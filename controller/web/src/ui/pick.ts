@@ -17,7 +17,8 @@ function useAll<Id extends OperationId>(operation: Operation<Id>, parent?: strin
 
 export const useAlertTypes = () => useAll(api.listTenantAlerts).map(({ type }) => type)
 export const useApplications = () => ids(useAll(api.listApplications))
-export const useAuthorities = () => ids(useAll(api.listAuthorities).filter(({ state, noKey }) => state === 'active' && !noKey))
+export const useAuthorities = () =>
+  ids(useAll(api.listAuthorities).filter(({ state, noKey }) => state === 'active' && !noKey))
 export const useClusterIds = () => ids(useAll(api.listClusters))
 export const useChannels = () => ids(useAll(api.listTenantChannels))
 export const useDatacenters = () =>

@@ -113,7 +113,9 @@ export function SignerSections({ authority }: { authority: string }) {
               </>
             }
           >
-            <Text>{settings.signer === 'person' ? 'A person signs each request.' : <code>{settings.signer}</code>}</Text>
+            <Text>
+              {settings.signer === 'person' ? 'A person signs each request.' : <code>{settings.signer}</code>}
+            </Text>
           </Section>
           <Loaded query={orders}>{(all) => <Orders authority={authority} orders={all} />}</Loaded>
         </>
@@ -163,7 +165,11 @@ function TestSigner({ signer }: { signer: Signer }) {
 
 function SetCqlCa({ authority }: { authority: string }) {
   const tenant = ancestor(authority, 'tenants')
-  const steps = { announce: 'Only give its root to bundles', use: 'Let this CA sign', own: 'Go back to the cluster’s own CA' }
+  const steps = {
+    announce: 'Only give its root to bundles',
+    use: 'Let this CA sign',
+    own: 'Go back to the cluster’s own CA',
+  }
   return (
     <Action
       operation={api.setCqlAuthority}
@@ -192,7 +198,10 @@ function SetCqlCa({ authority }: { authority: string }) {
 }
 
 function packRequests(orders: Order[]): BlobPart {
-  const files = orders.map(({ node, csr }) => [`${shortName(node).replace('/', '_')}.csr`, new TextEncoder().encode(csr)])
+  const files = orders.map(({ node, csr }) => [
+    `${shortName(node).replace('/', '_')}.csr`,
+    new TextEncoder().encode(csr),
+  ])
   return zipSync(Object.fromEntries(files)) as BlobPart
 }
 

@@ -27,7 +27,12 @@ function taskOf({ resource = '', message, waitsFor = '', command }: Schemas['Doc
   const process = label(noun)
   const ca = /csm ca (?:orders|answer) (\S+)/.exec(command?.line ?? '')?.[1]
   if (ca)
-    return { screen: `${tenant}/authorities/${ca}`, title: `Requests of ${lastId(cluster)}`, detail: message, verb: 'Open' }
+    return {
+      screen: `${tenant}/authorities/${ca}`,
+      title: `Requests of ${lastId(cluster)}`,
+      detail: message,
+      verb: 'Open',
+    }
   return {
     screen: cluster || (remedyOf(command ?? '', resource, tenant)?.screen ?? tenant),
     title: cluster ? `${process} of ${lastId(cluster)}` : `${process}: ${shortName(resource)}`,
