@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/freeze"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
@@ -268,7 +269,17 @@ func (s *viewLoader) loadIssuers(all map[string]move.Proven) (err error) {
 			leaves = append(leaves, p.Leaf)
 		}
 	}
-	s.issuers, err = lookup.IssuersOf(s.ctx, s.q, leaves)
+	if s.issuers, err = lookup.IssuersOf(s.ctx, s.q, leaves); err != nil {
+		return err
+	}
+
+	// Where another CA signs the leaf, the store's issuer is that of the agent's client certificate, which the rotation replaces.
+	choice, err := orders.ReadChoice(s.ctx, s.q, s.r.cluster)
+	for _, p := range all {
+		if choice.Revision > 0 && len(p.Leaf) > 0 && p.Issuer != "" {
+			s.issuers[string(p.Leaf)] = p.Issuer
+		}
+	}
 	return err
 }
 
