@@ -112,7 +112,7 @@ func judgeOrders(s orders.Settings, all []orders.Order, now time.Time) (out []he
 	if s.Signer == signer.Person {
 		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
 			From(first.CreateTime).WorstIf(urgent).
-			Fix("run {}, have the requests signed, and return the certificates with `csm ca answer`", "csm ca orders "+ca+" --out-dir requests"))
+			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests"))
 	}
 
 	why := "it has not answered yet"
