@@ -61,7 +61,7 @@ func (s *Service) terms(ctx context.Context, settings Settings) (t signer.Terms,
 	root := ca.ActiveRoot()
 	if root == nil {
 		return t, fault.New(fault.Refused, "issuer-not-active", "the root of %s is not active", resource.Last(ca.Name)).
-			Do("pin another root with `csm ca set-signer NEW`, and move the clusters to it")
+			Do("pin another root with `csm ca set-signer NEW --root FILE --signer SIGNER`, and move the clusters to it")
 	}
 
 	t = signer.Terms{Root: root.Certificate, AllowWeak: settings.AllowWeak, Now: s.Clock.Now()}

@@ -30,7 +30,7 @@ func (v vaultRole) Sign(ctx context.Context, r Request) Answer {
 	case fault.Is(err, fault.Unknown):
 		return failure(Unknown, err)
 	case fault.HasReason(err, vault.Rejected):
-		return failure(Rejected, fault.From(err).Do("run `csm ca test`, which names the settings that the role lacks"))
+		return failure(Rejected, fault.From(err).Do("run `csm ca test CA -c CLUSTER`, which names the settings that the role lacks"))
 	case fault.HasReason(err, vault.Denied), fault.HasReason(err, vault.NotFound):
 		return failure(Rejected, err)
 	}

@@ -29,7 +29,7 @@ var references = []struct{ kind, permission, remedy, query string }{
 		AND NOT EXISTS (SELECT 1 FROM rotations WHERE cluster = c.name AND ended_ms = 0)`},
 	{"cluster", "cluster:get", "csm rotation explain -c ID",
 		`SELECT cluster FROM rotations WHERE ended_ms = 0 AND ?1 IN (authority_before, authority_after)`},
-	{"cluster", "cluster:get", "csm cluster set-cql-ca ID --ca NEW", `SELECT cluster FROM cluster_signers WHERE ?1 IN (authority, announced)`},
+	{"cluster", "cluster:get", "csm cluster set-cql-ca ID --ca NEW --reason WHY", `SELECT cluster FROM cluster_signers WHERE ?1 IN (authority, announced)`},
 	{"acme-directory", "acmeDirectory:get", "csm acme update ID --ca NEW",
 		`SELECT name FROM acme_directories WHERE CAST(spec AS TEXT) ->> 'authority' = ?1`},
 	{"application", "application:get", "csm app update ID --ca NEW", `SELECT name FROM applications WHERE authority = ?1`},
