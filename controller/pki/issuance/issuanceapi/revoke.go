@@ -86,7 +86,7 @@ func (s *api) revoking() {
 			out.Certificate = c.Body
 			out.Notice = s.unblockedKeyWarning(reason, c.Body.Template) + out.Notice
 			if issuer, err := s.Authorities.Issuer(ctx, c.Body.Issuer); err == nil && issuer.External() && c.Body.Node != "" {
-				out.Notice = "Another CA signed it. CSM asks that CA to revoke it, and `csm status` says if it could not. " + out.Notice
+				out.Notice = "Another CA signed it. CSM asks that CA to revoke it, and `csm status` says if it could not. The node orders another."
 			}
 			return &rest.Body[Revocation]{Body: out}, nil
 		})
