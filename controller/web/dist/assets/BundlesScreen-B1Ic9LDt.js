@@ -1,0 +1,1 @@
+import{Bc as e,dt as t,ft as r}from"./index-DqIHQxoR.js";import{n}from"./BundleTable-D3XU1w8d.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};

@@ -1,1 +1,0 @@
-import{Nc as e,dt as t,ft as r}from"./index-C-8kjFcg.js";import{n}from"./BundleTable-AxlWhr3o.js";var i=e();function a(){return i.jsx(t,{title:`Bundles`,description:`The files with which applications and people reach your clusters.`,children:i.jsx(r,{children:i.jsx(n,{})})})}export{a as default};
