@@ -1698,6 +1698,8 @@ components:
       properties:
         certificates:
           description: 'up to 200 certificates of nodes and CAs, in any order: PEM, or PKCS#7 in PEM or base64'
+          examples:
+            - '-----BEGIN CERTIFICATE-----'
           maxLength: 524288
           minLength: 1
           type: string
@@ -31312,6 +31314,8 @@ paths:
       requestBody:
         content:
           application/json:
+            example:
+              certificates: '-----BEGIN CERTIFICATE-----'
             schema:
               $ref: '#/components/schemas/AnswerOrdersRequest'
         required: true

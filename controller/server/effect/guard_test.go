@@ -46,7 +46,7 @@ func guarded(ca []byte) map[string][]proto.Message {
 		plan.AddNode: {anchor, token, &clusterv1.ReplaceNode{Token: token}, &clusterv1.SetNodeNames{Node: cluster + "/nodes/n1"},
 			&clusterv1.DecideJoinRequest{Name: tenant + "/requests/r", Approve: true}, &clusterv1.SetPodRule{Name: cluster + "/podRules/r"},
 			&clusterv1.SetPushTarget{Name: cluster + "/pushTargets/n1"}, &clusterv1.CreateNetworkToken{Token: token}},
-		plan.ImportCA: {anchor,
+		plan.ImportCA: {anchor, &clusterv1.SetSigner{Authority: tenant + "/authorities/x"},
 			&clusterv1.CreateAuthority{Name: tenant + "/authorities/x", Root: &clusterv1.IssuerRecord{Key: "external/x"}}},
 		plan.RetireRoot: append(revocations, &clusterv1.SetIssuerState{Issuer: root},
 			&clusterv1.StartRotation{Cluster: cluster, Emergency: true},

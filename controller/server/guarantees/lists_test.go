@@ -59,7 +59,7 @@ var notWatched = exceptions{
 	"listRegions listKeks listVaults listTokens":        "controllers report it when they are asked",
 	"listTokenKeys listTokenOperations":                 "an HSM reports it when it is asked",
 	"listCRLs":                                          "each controller builds them",
-	"listCrossCertificates":                             "a change is one of the authority",
+	"listCrossCertificates listOrders":                  "a change is one of the authority",
 	"listTemplateVersions listPolicyVersions":           "a change is one of the template or policy",
 	"listMoves listProofs":                              "a change is one of the node",
 	"listAccessReviewItems":                             "a change is one of the review",

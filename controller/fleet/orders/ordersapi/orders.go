@@ -96,7 +96,7 @@ func (s service) answer(ctx context.Context, in *struct {
 	AuthorityPath
 	rest.Created
 	Body struct {
-		Certificates string `json:"certificates" minLength:"1" maxLength:"524288" doc:"up to 200 certificates of nodes and CAs, in any order: PEM, or PKCS#7 in PEM or base64"`
+		Certificates string `json:"certificates" minLength:"1" maxLength:"524288" example:"-----BEGIN CERTIFICATE-----" doc:"up to 200 certificates of nodes and CAs, in any order: PEM, or PKCS#7 in PEM or base64"`
 	}
 }) (*rest.Body[OrderReceipts], error) {
 	certs, err := certificate.ReadCertificates([]byte(in.Body.Certificates))
