@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { csmCommand, shellQuote } from './command'
 import { day, label, relativeTime } from './format'
 import { ancestor, commonName, isWithin, shortName } from './names'
+import { publicParts } from './pem'
 
 test.each(["it's", '$HOME', '`date`', 'a b\nc', '<b>', '', '*', '~', 'a;b'])('a shell reads %j as text', (word) => {
   expect(execFileSync('sh', ['-c', `printf %s ${shellQuote(word)}`]).toString()).toBe(word)
@@ -41,4 +42,14 @@ test('an expiry is never rounded up', () => {
 
 test('codes become words', () => {
   expect([label('rolled-back'), label('keyCompromise')]).toEqual(['Rolled back', 'Key compromise'])
+})
+
+test('publicParts sends certificates and PKCS#7, and never a key', () => {
+  const der = (...bytes: number[]) => publicParts(Uint8Array.from([0x30, 0x82, 1, 0, ...bytes]))
+  expect(der(0x30, 0x82, 0, 9, 0xa0)).toContain('BEGIN CERTIFICATE')
+  expect(der(0x06, 9)).toContain('BEGIN PKCS7')
+  expect(der(0x02, 1, 0)).toBe('')
+
+  const block = (kind: string) => `-----BEGIN ${kind}-----\nAAAA\n-----END ${kind}-----\n`
+  expect(publicParts(new TextEncoder().encode(block('PRIVATE KEY') + block('CERTIFICATE')))).toBe(block('CERTIFICATE'))
 })
