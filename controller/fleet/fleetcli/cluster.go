@@ -16,7 +16,7 @@ import (
 
 // Cluster is the noun cluster.
 func Cluster(a *cli.App) *cobra.Command {
-	return cli.Group("cluster", "Cassandra clusters: add, adopt, secure, freeze; their trusted CAs and pod rules",
+	return cli.Group("cluster", "Clusters: add, adopt, secure, freeze; trusted CAs and pod rules",
 		clusterList(a), clusterGet(a), clusterCreate(a), clusterUpdate(a), joinCommand(a),
 		joinTokens(a), revokeToken(a), clusterOnboard(a), clusterRelease(a), clusterReadiness(a), clusterHealth(a),
 		clusterKeepNames(a), forgetCommand(a, "cluster"), FreezeCommand(a, "cluster", "freeze"), FreezeCommand(a, "cluster", "unfreeze"))
@@ -46,22 +46,22 @@ func clusterList(a *cli.App) *cobra.Command {
 	})
 }
 
-// clustersWithStatus shows people each cluster's status in place of "active", which would pass for healthy.
+// clustersWithStatus shows people each cluster's verdict in place of "active", which would pass for healthy.
 func clustersWithStatus(s *cli.Session, clusters []api.Cluster) ui.View {
 	if !ui.Terminal(s.Out) || s.Format() != "table" {
 		return clustersView(s, clusters)
 	}
 
-	status := map[string]string{}
+	titles, styles := map[string]string{}, map[string]ui.Style{}
 	for _, summary := range ReadSummaries(s.Cmd.Context(), s, s.NameIn("clusters", "-")) {
-		status[summary.Cluster] = summary.Status
+		titles[summary.Cluster], styles[verdictOf(summary).Title] = verdictOf(summary).Title, verdictStyle(summary)
 	}
 	for i, c := range clusters {
-		clusters[i].State = cli.Pick(status[c.Name], c.State)
+		clusters[i].State = cli.Pick(titles[c.Name], c.State)
 	}
 
 	view := clustersView(s, clusters)
-	view.Table.Columns[1].Style = statusStyle
+	view.Table.Columns[1].Style = func(title string) ui.Style { return styles[title] }
 	return view
 }
 

@@ -19,7 +19,7 @@ import (
 
 // Command returns the `csm bundle` command.
 func Command(a *cli.App) *cobra.Command {
-	return cli.Group("bundle", "Secure Connect Bundles: one file with which an application reaches a cluster",
+	return cli.Group("bundle", "Secure Connect Bundles: one file that connects an application",
 		create(a), list(a), get(a), download(a), link(a), renew(a), revoke(a))
 }
 
@@ -70,6 +70,9 @@ func lastUse(s *cli.Session, t time.Time) string { return cmp.Or(s.Ago(t), "not 
 func bundleView(s *cli.Session, b api.Bundle) ui.View {
 	s.Warn(b.Warnings)
 	var p ui.Pairs
+	if b.Next != "" {
+		p.Add("next", "%s", b.Next)
+	}
 	p.Add("bundle", "%s", b.Name)
 	p.Add("application", "%s", cli.Pick(resource.Last(b.Application), "none; this is temporary access"))
 	p.Add("cluster", "%s", resource.Last(b.Cluster))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -26,7 +27,7 @@ import (
 func Status(a *cli.App) *cobra.Command {
 	var verify bool
 	c := &cobra.Command{Use: "status", Short: "Show the state of the clusters and the controllers", Args: cobra.NoArgs,
-		Long: "Shows one line for each cluster of the tenant, or for the one that you name.\n" +
+		Long: "Shows the verdict on each cluster of the tenant, or on the one that you name. `csm doctor` lists what to do.\n" +
 			"Then it shows quorum, leader, problems, what each region can do, and the lag, version, region and clock of each\n" +
 			"controller. Exit code 0 when the system is healthy, 10 when there are problems. With --verify every\n" +
 			"controller computes a checksum of its state, and csm compares them.",
@@ -64,20 +65,17 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	if s.Machine() || s.Format() == "name" {
 		return s.Print(ui.View{Object: raw})
 	}
-	if err := printClusters(s, st); err != nil {
+	judged, err := printClusters(s, st)
+	if err != nil {
 		return err
 	}
 
 	var p ui.Pairs
 	p.Add("system", "%s  %s", st.ClusterID, systemStateText(st))
-	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
-	p.Add("answered by", "%s", st.Controller)
-	p.Add("applied", "%d in term %d", st.Applied, st.Term)
-	if st.AgeMs >= 0 {
-		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+	if ui.Terminal(s.Out) && s.Format() == "table" {
+		st = withoutJudged(st, judged)
 	}
-	p.Add("system CA pin", "%s", st.CAPin)
-	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
+	p.Add("leader", "%s", cli.Pick(st.Leader, "none"))
 	for _, f := range st.Freezes {
 		p.Add("frozen", "%s", s.FreezeText(f))
 	}
@@ -100,6 +98,14 @@ func printStatus(s *cli.Session, st api.Status, raw json.RawMessage, warnings []
 	for _, w := range warnings {
 		p.Add("warning", "%s; next: %s", findingText(w), w.Next)
 	}
+
+	p.Add("answered by", "%s", st.Controller)
+	p.Add("applied", "%d in term %d", st.Applied, st.Term)
+	if st.AgeMs >= 0 {
+		p.Add("age of state", "%s", ui.Span(time.Duration(st.AgeMs*float64(time.Millisecond))))
+	}
+	p.Add("system CA pin", "%s", st.CAPin)
+	p.Add("FIPS 140-3", "%s", ui.FIPSText(st.Fips140, st.Fips140Module))
 	if err := s.Print(ui.View{Pairs: p}); err != nil {
 		return err
 	}
@@ -131,7 +137,20 @@ func systemStateText(st api.Status) string {
 // outageTimeout keeps the status quick while a controller is unreachable.
 const outageTimeout = 2 * time.Second
 
-func printClusters(s *cli.Session, st api.Status) error {
+// withoutJudged leaves to `csm doctor` the problems of the clusters whose verdict has just asked for attention.
+func withoutJudged(st api.Status, judged []api.ClusterSummary) api.Status {
+	isJudged := func(name string) bool {
+		return slices.ContainsFunc(judged, func(c api.ClusterSummary) bool {
+			return c.Verdict != nil && c.Problems > 0 && strings.HasPrefix(name+"/", c.Cluster+"/")
+		})
+	}
+
+	st.Nodes = slices.DeleteFunc(slices.Clone(st.Nodes), func(t api.Trouble) bool { return isJudged(t.Cluster) })
+	st.Conditions = slices.DeleteFunc(slices.Clone(st.Conditions), func(c api.Condition) bool { return isJudged(c.Resource) })
+	return st
+}
+
+func printClusters(s *cli.Session, st api.Status) ([]api.ClusterSummary, error) {
 	limit := s.Timeout
 	if !allReachable(st) {
 		limit = outageTimeout
@@ -141,13 +160,16 @@ func printClusters(s *cli.Session, st api.Status) error {
 
 	clusters := fleetcli.ReadSummaries(ctx, s, s.NameIn("clusters", cli.Pick(s.Cluster, "-")))
 	if len(clusters) == 0 {
-		return nil
+		return nil, nil
 	}
 
-	err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)})
-	fmt.Fprint(s.Out, fleetcli.SafetyWarnings(clusters))
+	if err := s.Print(ui.View{Table: fleetcli.SummaryTable(s, clusters)}); err != nil {
+		return nil, err
+	}
+
+	err := s.Print(ui.View{Prose: true, Text: fleetcli.VerdictLines(clusters)})
 	fmt.Fprintln(s.Out)
-	return err
+	return clusters, err
 }
 
 func regionTable(s *cli.Session, rs []api.Region) *ui.Table {
