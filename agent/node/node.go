@@ -202,6 +202,8 @@ type Node struct {
 
 	// peerAnchors came with the last claim. Only the main loop uses them.
 	peerAnchors [][]byte
+	// placed is the ticket of the last order. Only the main loop uses it.
+	placed string
 	// jmxClients holds when each remote user of JMX was last seen. mu guards it.
 	jmxClients map[string]time.Time
 }
@@ -341,6 +343,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 	n.look(ctx, n.inst == nil || n.changed() || len(n.passwords) > 0 || n.o.Clock.Since(n.looked) >= fullLook)
 	n.flush(ctx)
 	n.adoptRoots()
+	n.saveServedRoots()
 	n.renewIdentity(ctx)
 	n.tendConfig(ctx)
 	n.sendFacts()
@@ -417,6 +420,7 @@ func (n *Node) look(ctx context.Context, full bool) {
 			n.log.Warn("failed to read cassandra.yaml", "error", err)
 			n.inst, n.stores = nil, nil
 		} else {
+			inst.UseCompany(n.companyFile())
 			inst.LinkSources = n.linkSources(inst)
 			n.resolveSeeds(ctx, inst)
 			n.followManifest(ctx, inst)
@@ -483,6 +487,9 @@ func (n *Node) changed() bool {
 	return n.currentJVM() != n.instJVM
 }
 
+// maxBirths bounds the cache of notBefore, which must have room for the leaves of all stores.
+const maxBirths = 64
+
 // facts returns the installer's facts about a store, stamped with their age. It also caches the leaf's notBefore.
 func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
 	f := n.installer.Facts(install.Site{Instance: n.inst, Store: s})
@@ -490,7 +497,9 @@ func (n *Node) facts(s *cassandra.Store) *agentv1.StoreFacts {
 	if len(f.LeafSha256) > 0 {
 		if _, known := n.births[string(f.LeafSha256)]; !known {
 			if c, err := install.Certificate(s); err == nil && c.Leaf != nil {
-				clear(n.births)
+				if len(n.births) >= maxBirths {
+					clear(n.births)
+				}
 				n.births[string(f.LeafSha256)] = c.Leaf.NotBefore
 			}
 		}
@@ -608,6 +617,10 @@ func (n *Node) view(s *cassandra.Store) decide.View {
 		NotAfter: f.GetNotAfter().AsTime(), NotBefore: n.births[string(f.LeafSha256)], Anchors: f.Anchors,
 		Changed: storeChanged(f), Unsettled: f.State == agentv1.InstallState_INSTALL_STATE_MOVING,
 		Acknowledged: n.folder.Acknowledged(s.Name)}
+	if g := n.targetOf(s.Name).GetSigning(); g != nil && g.Ticket != n.placed {
+		n.placed = ""
+	}
+	v.OrderKeyLost, v.PlacedTicket = n.hasLostOrderKey(s), n.placed
 	v.Store.Password = n.passwordFinding(s.Name)
 	if at, err := n.installer.NextProof(n.site(s)); err == nil {
 		v.NextProof = at
