@@ -39,12 +39,17 @@ func (n *Node) orderedKey(s *cassandra.Store, sum []byte) (crypto.Signer, error)
 		return key, err
 	}
 
+	return installedKey(s, sum), nil
+}
+
+// installedKey returns nil if the keystore has another key, or cannot be read. The store's facts report that.
+func installedKey(s *cassandra.Store, sum []byte) crypto.Signer {
 	installed, err := install.Certificate(s)
 	if err != nil || !bytes.Equal(company.KeySum(installed.Leaf.PublicKey), sum) {
-		return nil, nil
+		return nil
 	}
 	key, _ := installed.PrivateKey.(crypto.Signer)
-	return key, nil
+	return key
 }
 
 // hasLostOrderKey reports whether the agent lacks the key of the open order, or of the certificate to install.

@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -138,7 +139,7 @@ func (s *system) awaitServing(issuer string) {
 	must(s.t, controllers.Eventually(s.ctx, patience, func() error {
 		var x struct{ Serving int }
 		if err := s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/tenants/default/clusters/shop/cqlAuthority", nil, &x); err != nil || x.Serving < s.Nodes {
-			return fmt.Errorf("got %d serving nodes, want %d: %v", x.Serving, s.Nodes, err)
+			return errors.Join(err, fmt.Errorf("got %d serving nodes, want %d", x.Serving, s.Nodes))
 		}
 		return nil
 	}))
