@@ -33,6 +33,8 @@ type Capabilities struct {
 	// NoAuthorizer is set if some node does not enforce the permissions in system_auth.
 	NoAuthorizer bool     `json:"noAuthorizer,omitempty"`
 	Warnings     []string `json:"warnings,omitempty"`
+	// Partial is set if some node did not answer. bundle.ReadUses reads it by its JSON name.
+	Partial bool `json:"partial,omitempty"`
 }
 
 // nodeSettings are the settings of a node, or why they are unknown.
@@ -107,7 +109,7 @@ func judge(nodes []nodeSettings) (c Capabilities, err error) {
 	if c.EndsWithin > slowCaches {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("access ends up to %s late; lower roles_validity and permissions_validity", c.EndsWithin))
 	}
-	if len(silent) > 0 {
+	if c.Partial = len(silent) > 0; c.Partial {
 		c.Warnings = append(c.Warnings, "the end of access cannot be proved until these nodes answer: "+firstFew(silent))
 	}
 	return c, nil

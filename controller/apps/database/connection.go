@@ -46,7 +46,7 @@ type Status struct {
 	MayReplicate bool `json:"mayReplicate,omitempty"`
 	// DefaultPassword is set if the role cassandra has it, and no agent is trying it.
 	DefaultPassword bool `json:"defaultPassword,omitempty"`
-	// Problem says why the survey failed.
+	// Problem says why the survey failed. bundle.ReadUses reads it by its JSON name.
 	Problem string `json:"problem,omitempty"`
 }
 

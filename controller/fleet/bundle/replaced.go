@@ -19,6 +19,8 @@ const UseMargin = 7 * time.Minute
 type Uses map[uint32]time.Time
 
 // ReadUses returns nil before SchemaReplaced. Apply reads it.
+//
+// It returns no uses unless the last survey read every node, because an old version may have its sessions on the others.
 func ReadUses(ctx context.Context, q state.Querier, b Bundle) (Uses, error) {
 	if in, err := state.InForce(ctx, q, SchemaReplaced); !in {
 		return nil, err
@@ -28,6 +30,17 @@ func ReadUses(ctx context.Context, q state.Querier, b Bundle) (Uses, error) {
 	if len(b.Versions) < 2 { // nothing can have replaced it
 		return uses, nil
 	}
+
+	var complete bool
+	row := q.QueryRowContext(ctx, `SELECT count(*) > 0 FROM databases
+		WHERE cluster = ? AND status ->> 'partial' IS NULL AND status ->> 'problem' IS NULL`, b.Cluster)
+	if err := row.Scan(&complete); err != nil {
+		return nil, fmt.Errorf("read the last survey of %s: %w", b.Cluster, err)
+	}
+	if !complete {
+		return uses, nil
+	}
+
 	for _, v := range b.Versions {
 		var ms int64
 		row := q.QueryRowContext(ctx, `SELECT coalesce(max(last_ms), 0) FROM database_uses WHERE cluster = ? AND role = ?`, b.Cluster, v.Role)
