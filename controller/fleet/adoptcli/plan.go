@@ -51,6 +51,9 @@ func impactOf(r ring) api.PlanImpact {
 	if n := len(restarts(r)); n > 0 {
 		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "none, if all data has a second replica"
 	}
+	if rotation := r.Plan.Impact; rotation != nil && rotation.Disrupts {
+		out.Outage = rotation.Outage
+	}
 	return out
 }
 

@@ -40,38 +40,49 @@ func (r *Rotations) checkRestartChoice(ctx context.Context, except []string) err
 	})
 }
 
-// planClosing returns the plan's notes on the old internode connections.
-func (s *viewLoader) planClosing(members []PlanMember) ([]string, error) {
+// planClosing adds to the plan what happens to the old internode connections.
+func (s *viewLoader) planClosing(p *RotationPlan) error {
 	encrypts := func(m PlanMember) bool {
 		n := move.StandingOf(s.standings, m.Node)
 		return n == nil || n.Internode.GetMode() != "none"
 	}
-	if len(members) < 2 || !slices.ContainsFunc(members, encrypts) {
-		return nil, nil
+	if len(p.Members) < 2 || !slices.ContainsFunc(p.Members, encrypts) {
+		return nil
 	}
 
 	links, err := s.loadLinks()
 	if err != nil {
-		return nil, fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
+		return fmt.Errorf("read the connections of %s: %w", s.r.cluster, err)
 	}
 	upgraded, err := state.InForce(s.ctx, s.q, schemaRestartChoice)
 	if err != nil {
-		return nil, fmt.Errorf("read the schema: %w", err)
+		return fmt.Errorf("read the schema: %w", err)
 	}
 
 	v := View{Emergency: s.r.emergency, Relaxed: s.r.relaxed}
 	if v.Members, _, err = s.loadMembers(); err != nil {
-		return nil, fmt.Errorf("read the members of %s: %w", s.r.cluster, err)
+		return fmt.Errorf("read the members of %s: %w", s.r.cluster, err)
 	}
 	if err := s.addStages(&v); err != nil {
-		return nil, err
+		return err
 	}
 
 	choice := "to end the old connections by your own rolling restart instead, add `--except " + ExceptClosing + "` to the start command"
 	if !upgraded {
 		choice += ", after `csm system finalize-upgrade`"
 	}
-	return slices.Concat(v.stageNotes(links), lossNotes(v, links), []string{choice}), nil
+	p.Notes = slices.Concat(p.Notes, v.stageNotes(links), lossNotes(v, links), []string{choice})
+	p.undrained = v.countUndrained(links)
+	return nil
+}
+
+func (v View) countUndrained(links map[string]ring.NodeLinks) (n int) {
+	for _, m := range v.Members {
+		if l := links[m.Node]; l.Undrainable != "" || !l.Drains {
+			n++
+		}
+	}
+	return n
 }
 
 // stageNotes tells the operator which old internode connections are closed, and how long that takes.

@@ -10,6 +10,10 @@ import (
 // Impact says what the rotation does to a running cluster.
 func (p RotationPlan) Impact() rollout.PlanImpact {
 	out := rollout.NoRestart("a round through all nodes for each phase; it waits for you before the old CA is retired")
+	if p.undrained > 0 {
+		const text = "some queries can time out, because %d of %d nodes may reset internode connections without draining them"
+		out.Outage, out.Disrupts = fmt.Sprintf(text, p.undrained, len(p.Members)), true
+	}
 	if p.Emergency {
 		out.Outage, out.Disrupts = "some queries can time out, because an emergency closes all internode connections", true
 	}

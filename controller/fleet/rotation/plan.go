@@ -43,6 +43,8 @@ type RotationPlan struct {
 
 	// Outgoing holds the full names of the CAs that the cluster leaves. Apply does not read it.
 	Outgoing []string `json:"-"`
+	// undrained counts the members that are not known to drain a connection before they close it. Apply does not read it.
+	undrained int
 }
 
 // PlanMember is a member of the ring at the time of planning.

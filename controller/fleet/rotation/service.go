@@ -145,11 +145,9 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 		}
 		p.Blockers, p.Notes = append(p.Blockers, blockers...), append(p.Notes, notes...)
 
-		closing, err := s.planClosing(p.Members)
-		if err != nil {
+		if err := s.planClosing(&p); err != nil {
 			return p, err
 		}
-		p.Notes = append(p.Notes, closing...)
 		obstacles, err := planObstacles(ctx, q, r.clock.Now(), p)
 		p.Holds = append(obstacles, p.Holds...)
 		return p, err

@@ -1,0 +1,26 @@
+package rotation
+
+import (
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+)
+
+func TestAPlanPromisesNoOutageOnlyIfEveryNodeDrainsItsConnections(t *testing.T) {
+	t.Parallel()
+	v := View{Members: []Member{{Node: "n1"}, {Node: "n2"}}}
+
+	for name, tt := range map[string]struct {
+		second ring.NodeLinks
+		want   bool
+	}{
+		"both drain":     {ring.NodeLinks{Drains: true}, false},
+		"one resets":     {ring.NodeLinks{Undrainable: "no helper"}, true},
+		"one is unknown": {ring.NodeLinks{}, true},
+	} {
+		p := RotationPlan{undrained: v.countUndrained(map[string]ring.NodeLinks{"n1": {Drains: true}, "n2": tt.second})}
+		if got := p.Impact(); got.Disrupts != tt.want || (got.Outage == "none") == tt.want {
+			t.Errorf("%s: got %+v, want an outage: %t", name, got, tt.want)
+		}
+	}
+}
