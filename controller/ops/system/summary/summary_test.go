@@ -2,6 +2,7 @@ package summary
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -86,6 +87,15 @@ func TestVerdict(t *testing.T) {
 		if got := Of(f).Verdict; got.State != tt.state || got.Tone != tt.tone {
 			t.Errorf("%s: got %+v, want %s and %s", name, got, tt.state, tt.tone)
 		}
+	}
+}
+
+func TestAVerdictNamesASilentAgent(t *testing.T) {
+	f := healthyFacts()
+	f.Nodes[0].Liveness = nodehealth.Unreachable
+
+	if got := Of(f).Verdict; got.State != "unknown" || !strings.Contains(got.Text, "no current report from 1 of 1 nodes") {
+		t.Errorf("got %+v, want an unknown verdict that counts the silent nodes", got)
 	}
 }
 

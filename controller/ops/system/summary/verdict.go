@@ -63,6 +63,10 @@ func (s ClusterSummary) verdict(f Facts) ClusterVerdict {
 		return say("waiting", "Waits for a person", "warn", "The "+s.Work[0].Title+" of "+id+" cannot go on by itself.", problem)
 	case problem != nil:
 		return say("attention", "Needs a look", "warn", describe(*problem), problem)
+	case s.NotRunning[nodehealth.Unreachable] > 0:
+		text := fmt.Sprintf("CSM has no current report from %d of %d nodes of %s. Check that their agents run.",
+			s.NotRunning[nodehealth.Unreachable], s.Nodes, id)
+		return say("unknown", "Unknown", "idle", text, nil)
 	case s.Safety.Level != safety.NoSeriousProblem:
 		text := s.Safety.Text + " Unknown: " + strings.Join(s.Safety.Unknown, ", ") + "."
 		return say("unknown", "Unknown", "idle", text, s.findType(doctor.SafetyUnknown.Type))
