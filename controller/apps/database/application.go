@@ -73,8 +73,8 @@ func (s *Service) Keyspaces(ctx context.Context, cluster string) ([]string, erro
 func checkParents(cluster string, actual *roles.Ring, parents []string) error {
 	for _, name := range parents {
 		if _, exists := actual.Roles[name]; !exists {
-			return fault.New(fault.Refused, "role-impossible", "%s has no access to %s yet: the role %q does not exist",
-				name, resource.Last(cluster), name).
+			return fault.New(fault.Refused, "role-impossible", "the role %q does not exist in %s, so it has no access yet",
+				name, resource.Last(cluster)).
 				Do("an operator grants it a keyspace with `csm db grant -c %s --role '%s' --keyspace KEYSPACE -T %s`",
 					resource.Last(cluster), name, resource.Segment(cluster, "tenants"))
 		}

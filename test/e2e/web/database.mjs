@@ -132,6 +132,14 @@ scenario('an administrator connects an application in one form, and its owner se
   await button(page, 'Download').waitFor()
   await see(page, /Cluster\(\["[\d.]+"\], port=\d+/)
 
+  await visit(page, `/${tenant}/applications`)
+  await button(page, 'Connect an application').click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByLabel(/^Name/).fill('reports')
+  await button(dialog, 'Get the file and the code').click()
+  await see(dialog, /reports is already connected/)
+  await button(dialog, 'Cancel').click()
+
   await visit(developer, `/${tenant}/applications/reports`)
   await see(developer.getByRole('region', { name: 'What it may use' }), 'shop: SELECT')
   await checkAccessible(developer)

@@ -39,6 +39,12 @@ export default function ApplicationScreen() {
   const access = useRead(api.getApplicationAccess, name, { follows: [`${tenant}/clusters`] })
   const lacksAccess = access.data?.clusters?.length === 0
   const mayGrant = useGrantableClusters(tenant).length > 0
+  const bundles = useList(api.listBundles, tenant, {
+    query: { application: lastId(name) },
+    follows: [`${tenant}/clusters`],
+    enabled: useHolds(tenant)(api.listBundles),
+  })
+  const hasBundle = bundles.data?.some(({ state }) => state === 'active')
   return (
     <Page
       title={lastId(name)}
@@ -58,7 +64,7 @@ export default function ApplicationScreen() {
             />
             <EditApplication application={application} />
             <RequestCertificate application={application} />
-            <CreateBundle application={name} primary={!(lacksAccess && mayGrant)} />
+            <CreateBundle application={name} primary={!hasBundle && !(lacksAccess && mayGrant)} />
             <ConnectApplication tenant={tenant} application={name} hidden={!lacksAccess} />
           </>
         )
@@ -67,7 +73,9 @@ export default function ApplicationScreen() {
       <Loaded query={query}>
         {(application) => (
           <>
-            <DueBundles application={name} />
+            {bundles.data?.map((bundle) => (
+              <NextForOwner key={bundle.name} bundle={bundle} />
+            ))}
             <Section title="What it may use" actions={<GrantAccess application={name} />}>
               <Loaded query={access}>{({ clusters }) => <Grants clusters={clusters ?? []} />}</Loaded>
             </Section>
@@ -120,16 +128,6 @@ function Grants({ clusters }: { clusters: Schemas['ClusterAccess'][] }) {
     </>
   )
   return <Facts facts={Object.fromEntries(clusters.map((access) => [lastId(access.cluster), describe(access)]))} />
-}
-
-function DueBundles({ application }: { application: string }) {
-  const tenant = useTenant()
-  const { data } = useList(api.listBundles, tenant, {
-    query: { application: lastId(application) },
-    follows: [`${tenant}/clusters`],
-    enabled: useHolds(tenant)(api.listBundles),
-  })
-  return data?.map((bundle) => <NextForOwner key={bundle.name} bundle={bundle} />)
 }
 
 function Certificates({ application }: { application: Application }) {

@@ -21,16 +21,32 @@ function useKeyspaces({ cluster }: Values) {
   return useRead(api.getKeyspaces, name, { enabled }).data?.names ?? []
 }
 
-/** Registers the application unless it exists, so that a failed attempt can be repeated. */
-async function register(tenant: string, id: string, owners: string[]) {
+/** Returns the application, or nothing if the name is free. */
+async function findApplication(name: string) {
   try {
-    const existing = await call(api.getApplication, `${tenant}/applications/${id}`)
-    if (owners.some((owner) => !existing.owners?.includes(owner)))
-      announce(`${id} was registered already, so its owners stay as they are`, 'warn')
+    return await call(api.getApplication, name)
   } catch (error) {
     if (!(error instanceof Problem && error.status === 404)) throw error
-    await call(api.createApplication, tenant, { body: { id, owners } })
   }
+}
+
+/** A second bundle is refused anyway. By then, the one in use would have the new keyspaces. */
+async function refuseConnected(tenant: string, id: string, cluster: string) {
+  const { items } = await call(api.listBundles, tenant, { query: { application: id, pageSize: 1000 } })
+  if (items?.some((bundle) => bundle.cluster === cluster && bundle.state === 'active'))
+    throw new Error(
+      `The application ${id} is already connected to ${lastId(cluster)}. Choose another name, or use “Grant access” on its page.`,
+    )
+}
+
+/** Says why a refused grant needs a superuser, if it does. */
+function whySuperuser(error: unknown) {
+  if (!(error instanceof Problem)) return undefined
+  if (error.reason === 'database-not-connected')
+    return 'CSM has no login to this cluster. If the cluster has no logins, secure it first. Otherwise enter a superuser’s password below.'
+  // A missing keyspace has the same reason, and released reasons stay.
+  if (error.reason === 'role-impossible' && error.remedy?.includes('csm db connect'))
+    return 'CSM may not grant these keyspaces yet. To allow that, enter a superuser’s password below.'
 }
 
 interface Props {
@@ -52,16 +68,21 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
 
   const idOf = ({ id = '' }: Values) => (application ? lastId(application) : id)
   function askForSuperuser(error: unknown) {
-    if (!(error instanceof Problem && error.remedy?.includes('csm db connect'))) throw error
+    const why = whySuperuser(error)
+    if (!why) throw error
     setNeedsSuperuser(true)
-    throw new Error('CSM may not grant these keyspaces yet. To allow that, enter a superuser’s password below.')
+    throw new Error(why)
   }
 
   async function connect(values: Values) {
     const [id, permissions] = [idOf(values), splitList(values.rights)]
     const { superuser, password } = values
     const [name, keyspaces] = [`${tenant}/clusters/${values.cluster}`, splitList(values.keyspaces)]
-    await register(tenant, id, splitLines(values.owners).map(subjectOf))
+    const body = { id, owners: splitLines(values.owners).map(subjectOf) }
+
+    const existing = await findApplication(`${tenant}/applications/${id}`)
+    if (existing) await refuseConnected(tenant, id, name)
+    else await call(api.createApplication, tenant, { body, query: { validateOnly: true } })
 
     if (password) await call(api.setUpDatabase, name, { body: { superuser, password, keyspaces } })
     if (keyspaces.length > 0)
@@ -70,6 +91,11 @@ export function ConnectApplication({ tenant, cluster, application, hidden }: Pro
         id,
         keyspaces.map((keyspace) => ({ keyspace, permissions })),
       ).catch(askForSuperuser)
+
+    // After the grant, so that a refused one leaves no application behind.
+    if (!existing) await call(api.createApplication, tenant, { body })
+    else if (body.owners.some((owner) => !existing.owners?.includes(owner)))
+      announce(`${id} was registered already, so its owners stay as they are`, 'warn')
 
     const bundle = await call(api.createBundle, tenant, { body: { application: id, cluster: values.cluster ?? '' } })
     for (const warning of bundle.warnings ?? []) announce(warning, 'warn')

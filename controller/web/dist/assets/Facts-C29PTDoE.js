@@ -1,0 +1,1 @@
+import{Ic as e,_l as t,pt as n,ul as r}from"./index-DvPKwcKR.js";var i=t(r(),1),a=e();function o({facts:e}){return a.jsx(`dl`,{className:n.facts,children:Object.entries(e).filter(([,e])=>e||e===0).map(([e,t])=>a.jsxs(i.Fragment,{children:[a.jsx(`dt`,{children:e}),a.jsx(`dd`,{children:t})]},e))})}export{o as t};
