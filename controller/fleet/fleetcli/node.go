@@ -153,7 +153,7 @@ func printNode(s *cli.Session, n api.Node, raw json.RawMessage) error {
 	}
 	fmt.Fprintln(s.Out)
 	t := &ui.Table{Columns: []ui.Column{{Name: "STORE"}, {Name: "FORMAT"}, {Name: "STATE", Style: cli.StateStyle},
-		{Name: "LEAF"}, {Name: "PROVED"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
+		{Name: "LEAF"}, {Name: "PROVEN"}, {Name: "EXPIRES", Style: cli.Expiry}, {Name: "RENEWS"},
 		{Name: "GENERATION"}, {Name: "KEYSTORE"}, {Name: "TRUSTSTORE", Wide: true}, {Name: "DETAIL", Wide: true}}}
 	for _, st := range n.Stores {
 		gen := fmt.Sprint(st.Installed)

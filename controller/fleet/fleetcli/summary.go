@@ -41,7 +41,7 @@ func ReadSummaries(ctx context.Context, s *cli.Session, cluster string) []api.Cl
 
 // SummaryTable has one line for each cluster. People get its verdict. Scripts read the status in that column.
 func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
-	styles, forPeople := map[string]ui.Style{}, ui.Terminal(s.Out) && s.Format() == "table"
+	styles, forPeople := map[string]ui.Style{}, isForPeople(s)
 	answer := ui.Column{Name: "STATUS", Style: statusStyle}
 	if forPeople {
 		answer = ui.Column{Name: "VERDICT", Style: func(title string) ui.Style { return styles[title] }}
@@ -60,6 +60,8 @@ func SummaryTable(s *cli.Session, all []api.ClusterSummary) *ui.Table {
 	}
 	return t
 }
+
+func isForPeople(s *cli.Session) bool { return ui.Terminal(s.Out) && s.Format() == "table" }
 
 // verdictOf falls back to the status, which is all that a controller of an earlier release sends.
 func verdictOf(c api.ClusterSummary) api.ClusterVerdict {
@@ -85,6 +87,13 @@ func VerdictLines(all []api.ClusterSummary) (text string) {
 		text += "`csm doctor` says what to do.\n"
 	}
 	return text
+}
+
+func describeSafety(v *api.SafetyVerdict) string {
+	if len(v.Unknown) == 0 || len(v.Failed) > 0 {
+		return v.Text
+	}
+	return v.Text + " Unknown: " + strings.Join(v.Unknown, ", ")
 }
 
 // hidesWeakness reports whether the verdict is about something more urgent than a known weakness.
@@ -144,8 +153,8 @@ func summaryPairs(s *cli.Session, c api.Cluster, sum api.ClusterSummary) (p ui.P
 	if sum.Verdict != nil {
 		p.Add("verdict", "%s\n%s", sum.Verdict.Title, ui.OneLine(sum.Verdict.Text))
 	}
-	if hidesWeakness(sum) {
-		p.Add("safety", "%s", sum.Safety.Text)
+	if hidesWeakness(sum) || sum.Safety != nil && !isForPeople(s) { // scripts read this line
+		p.Add("safety", "%s", describeSafety(sum.Safety))
 	}
 	p.Add("status", "%s", sum.Status)
 	if c.Frozen != nil {
