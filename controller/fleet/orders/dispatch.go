@@ -204,12 +204,14 @@ func (s *Service) forwardRevocation(ctx context.Context, settings Settings, o Or
 		err = ca.Revoke(ctx, chain[0], ledger.Reason(o.Revoked).String())
 	}
 
-	c := &clusterv1.NoteSignerRevocation{Name: o.Name}
+	// The list of the audit log shows an entry's reason but not its details, so a failure would read as a bare "ok".
+	c, reason := &clusterv1.NoteSignerRevocation{Name: o.Name}, ""
 	if err != nil {
 		c.Problem = clip.Ellipsis(fault.From(err).Message, maxText)
+		reason = clip.Ellipsis("not forwarded: "+c.Problem, 200)
 	}
 	if fault.Is(err, fault.Unavailable) || fault.Is(err, fault.Exhausted) {
 		c.DelayMs = callBackoff.Pause(o.Attempts).Milliseconds()
 	}
-	return s.Propose(ctx, o.Name, actor, "", c)
+	return s.Propose(ctx, o.Name, actor, reason, c)
 }

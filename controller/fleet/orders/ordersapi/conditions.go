@@ -2,6 +2,7 @@ package ordersapi
 
 import (
 	"context"
+	"encoding/hex"
 	"maps"
 	"slices"
 	"time"
@@ -144,7 +145,8 @@ func judgeRevocations(all []orders.Order) (out []health.Condition) {
 			out = append(out, notRevoked.On(ledger.Name(resource.Segment(o.Name, "tenants"), o.Leaf),
 				"the certificate of %s is revoked in CSM, but CSM has not revoked it at %s: %s", resource.Short(o.Node),
 				resource.Last(o.Authority), o.Problem).
-				Do("revoke it at that CA. This notice ends when it expires, at "+o.NotAfter.UTC().Format(time.RFC3339)))
+				Fix("revoke it at that CA; {} shows its serial number. This notice ends when it expires, at "+o.NotAfter.UTC().Format(time.RFC3339),
+					"csm certificate get "+hex.EncodeToString(o.Leaf)))
 		}
 	}
 	return out
