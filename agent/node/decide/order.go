@@ -17,7 +17,7 @@ func withOrders(v View) Action {
 	if want.Do == Install && replacesLeaf(want.Move) && !hasLeaf {
 		if want = due(v); want.Do != Reprove {
 			want = Action{Do: Wait, Reason: "order-open", Again: want.Again,
-				Message: "the store waits for a certificate from another CA; see `csm ca orders`"}
+				Message: "the store waits for a certificate from another CA; see `csm ca orders CA`"}
 		}
 	}
 

@@ -275,6 +275,8 @@ func (a *Authority) errNoIssuer(now time.Time) error {
 		return f.Do("start all controllers, and they replace the system CA within a minute; see docs/runbooks/ca-expired.md")
 	case root == nil || root.Certificate.NotAfter.Sub(now) < minRemaining:
 		return f.Do("its root has ended too: %s", ReplacementRemedy(a.Name))
+	case a.HasNoKey():
+		return f.Do("use one of CSM's own CAs: CSM has no key of this one, which signs only for CQL ports")
 	}
 	return f.Do("make one with `csm ca create-issuer`, or with `csm ca csr` under your own root")
 }

@@ -154,10 +154,10 @@ func (v *Verdict) findPath(pool []*x509.Certificate, t Terms) {
 	case top.Equal(t.Root):
 		v.refuse("correct the CA's certificates, and sign with SHA-256 or better", "the chain does not verify: %v", err)
 	case certificate.SelfSigned(top):
-		v.refuse("have the CA sign under the pinned root. To move to the other root, pin it as a new CA with `csm ca set-signer`",
+		v.refuse("have the CA sign under the pinned root. To move to the other root, see docs/guides/signers.md#change-the-root",
 			"the chain leads to the root %.200s (SHA-256 %.16s), which is not the pinned one", certificate.Subject(top), sumOf(top))
 	default:
-		v.refuse("return that certificate too. If it is under a new root, pin that as a new CA with `csm ca set-signer`",
+		v.refuse("return the node's certificate together with that one. If it is under a new root, see docs/guides/signers.md#change-the-root",
 			"the chain does not reach the pinned root: the certificate of %.200s is missing", top.Issuer)
 	}
 }

@@ -157,7 +157,7 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 
 	leaf := n.issuing.Sign(csr, n.w.Log.Clock.Now(), nil)
 	n.file("requests/n1.cer", string(leaf.Raw))
-	n.prints(3, "ca answer corp ~/requests", "CN=Servers is missing")
+	n.prints(3, "ca answer corp ~/requests", "CN=Servers is missing", "together with that one")
 	n.wantCondition("order-stopped", "critical")
 	n.prints(0, "audit search --action order.stop -o json", leaf.SerialNumber.Text(16))
 	if _, err := n.order(); !fault.HasReason(err, "order-stopped") {
@@ -179,6 +179,8 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 	n.prints(0, "certificate revoke "+certificate.Describe(leaf).SHA256+" --reason test --yes", "Another CA")
 	n.w.RunLoop(sendOrders)
 	n.wantCondition("revocation-not-forwarded", "warning")
+	n.prints(10, "doctor", "csm certificate get "+certificate.Describe(leaf).SHA256)
+	n.prints(0, "audit search --action order.revoke", "not forwarded")
 	if g := n.signing(); len(g.Chain) > 0 || g.OwnLeaf || g.OrderAt.AsTime().After(n.w.Log.Clock.Now()) {
 		t.Errorf("after the revocation: got %v, want only an order now", g)
 	}
@@ -264,6 +266,7 @@ func TestAPinnedRootIsNoAnchorAndNeverChanges(t *testing.T) {
 	n.prints(3, "ca set-signer internal --signer person", "holds keys")
 	n.prints(2, "ca set-signer corp --signer vault:pki/../sign/x", "vault:MOUNT/sign/ROLE")
 	n.prints(3, "cluster create other --ca corp", "no key")
+	n.prints(5, "certificate issue --ca corp --server-key P-384 --dns app.example --out ~/app.pem --key-out ~/app.key", "CSM's own CAs")
 
 	n.prints(0, "ca set-signer same --signer person --root "+n.file("own.pem", n.prints(0, "ca chain internal --anchors")))
 	n.prints(3, "cluster set-cql-ca prod --ca same --reason test --yes", "opens their CQL ports")

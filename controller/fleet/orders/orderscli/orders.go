@@ -193,5 +193,5 @@ func printReceipts(s *cli.Session, all api.OrderReceipts) error {
 		code = fault.Refused
 	}
 	return fault.New(code, "answer-refused", "%d of %d certificates were refused", refused, len(all.Receipts)).
-		Do("have those requests signed again, and return the new certificates")
+		Do("correct what is listed for each, and run this command again")
 }

@@ -128,7 +128,8 @@ func cqlAuthorityView(_ *cli.Session, v api.CQLAuthority) ui.View {
 	case v.Announced != "":
 		return ui.View{Table: t, Note: "give the root to all clients, renew the bundles, then run this again without --announce"}
 	case len(v.Unable) > 0:
-		return ui.View{Table: t, Note: "the nodes order once `csm cluster secure " + resource.Last(v.Cluster) + " --add nodes-only` has finished"}
+		return ui.View{Table: t, Note: "a node orders once its CQL port has a keystore of its own: run `csm cluster secure " +
+			resource.Last(v.Cluster) + "`, with --add nodes-only if the cluster has TLS already"}
 	case v.Authority != "":
 		return ui.View{Table: t, Note: "`csm ca orders " + resource.Last(v.Authority) + "` shows the progress"}
 	}
