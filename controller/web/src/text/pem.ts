@@ -18,8 +18,11 @@ export function publicParts(file: Uint8Array): string {
     return at + 2 + (length > 0x80 ? length - 0x80 : 0)
   }
   // A certificate begins with two sequences and its version, and PKCS#7 with a sequence and an object identifier.
+  // Version 1, which OpenSSL 3.0 writes by default, has its serial number there. A request has the integer 0.
   const first = header(0)
-  const isCertificate = file[first] === 0x30 && file[header(first)] === 0xa0
+  const [tag, length, value] = file.subarray(header(first))
+  const isSerial = tag === 0x02 && !(length === 1 && value === 0)
+  const isCertificate = file[first] === 0x30 && (tag === 0xa0 || isSerial)
   if (file[0] === 0x30 && (isCertificate || file[first] === 0x06)) {
     const kind = isCertificate ? 'CERTIFICATE' : 'PKCS7'
     const base64 = btoa(Array.from(file, (byte) => String.fromCharCode(byte)).join(''))

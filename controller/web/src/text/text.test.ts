@@ -47,6 +47,9 @@ test('codes become words', () => {
 test('publicParts sends certificates and PKCS#7, and never a key', () => {
   const der = (...bytes: number[]) => publicParts(Uint8Array.from([0x30, 0x82, 1, 0, ...bytes]))
   expect(der(0x30, 0x82, 0, 9, 0xa0)).toContain('BEGIN CERTIFICATE')
+  expect(der(0x30, 0x82, 0, 9, 0x02, 20, 7)).toContain('BEGIN CERTIFICATE') // version 1
+  expect(der(0x30, 0x82, 0, 9, 0x02, 1, 0)).toBe('') // a request
+  expect(der(0x30, 0x57, 0x06, 9)).toBe('') // an encrypted key
   expect(der(0x06, 9)).toContain('BEGIN PKCS7')
   expect(der(0x02, 1, 0)).toBe('')
 

@@ -128,7 +128,9 @@ function Problems({ title, problems }: { title: string; problems?: Schemas['Sign
   return (
     <Notice tone={problems?.length ? 'warn' : 'ok'} title={title}>
       {problems?.map(({ message, remedy }) => (
-        <Prose key={message} text={`${message}: ${remedy}`} />
+        <Text key={message} inherit mt="xs">
+          <Prose text={`${message}: ${remedy}`} />
+        </Text>
       ))}
     </Notice>
   )

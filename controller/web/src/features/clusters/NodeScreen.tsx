@@ -98,7 +98,7 @@ function Stores({ node }: { node: Node }) {
             (state === 'foreign' ? (
               <span title={leafSha256}>From another CA</span>
             ) : (
-              <NameLink name={`${tenant}/certificates/${leafSha256}`}>Issued by CSM</NameLink>
+              <NameLink name={`${tenant}/certificates/${leafSha256}`}>Installed by CSM</NameLink>
             )),
           Renews: ({ renewAt }) => <Time value={renewAt} />,
           Expires: ({ notAfter }) => <Time value={notAfter} />,
