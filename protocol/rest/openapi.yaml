@@ -34911,41 +34911,6 @@ paths:
       tags:
         - database roles
       x-csm-permission: database:get
-  /v1/tenants/{tenant}/clusters/{cluster}/database/keyspaces:
-    get:
-      operationId: getKeyspaces
-      parameters:
-        - $ref: '#/components/parameters/tenant'
-        - $ref: '#/components/parameters/cluster'
-        - $ref: '#/components/parameters/consistency'
-      responses:
-        "200":
-          content:
-            application/json:
-              schema:
-                $ref: '#/components/schemas/Keyspaces'
-          description: OK
-        "400":
-          $ref: '#/components/responses/Invalid'
-        "401":
-          $ref: '#/components/responses/Unauthenticated'
-        "403":
-          $ref: '#/components/responses/Refused'
-        "404":
-          $ref: '#/components/responses/NotFound'
-        "429":
-          $ref: '#/components/responses/Exhausted'
-        "500":
-          $ref: '#/components/responses/Internal'
-        "503":
-          $ref: '#/components/responses/Unavailable'
-      security:
-        - bearer: []
-        - administrator: []
-      summary: Read from a ring the keyspaces that roles can be granted
-      tags:
-        - database roles
-      x-csm-permission: database:get
   /v1/tenants/{tenant}/clusters/{cluster}/database:apply:
     post:
       operationId: applyDatabase
@@ -36253,6 +36218,41 @@ paths:
       tags:
         - clusters
       x-csm-permission: joinToken:revoke
+  /v1/tenants/{tenant}/clusters/{cluster}/keyspaces:
+    get:
+      operationId: getKeyspaces
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+        - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Keyspaces'
+          description: OK
+        "400":
+          $ref: '#/components/responses/Invalid'
+        "401":
+          $ref: '#/components/responses/Unauthenticated'
+        "403":
+          $ref: '#/components/responses/Refused'
+        "404":
+          $ref: '#/components/responses/NotFound'
+        "429":
+          $ref: '#/components/responses/Exhausted'
+        "500":
+          $ref: '#/components/responses/Internal'
+        "503":
+          $ref: '#/components/responses/Unavailable'
+      security:
+        - bearer: []
+        - administrator: []
+      summary: Read from a ring the keyspaces that roles can be granted
+      tags:
+        - database roles
+      x-csm-permission: database:get
   /v1/tenants/{tenant}/clusters/{cluster}/migrations:
     get:
       description: 'With watch=true: server-sent events, each `{type, revision, object}`; BOOKMARK events say that all changes up to a revision were sent, 410 that `since` is too old and the list must be read again.'

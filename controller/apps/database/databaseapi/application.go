@@ -34,7 +34,7 @@ func (s api) applicationRoutes() {
 		return &rest.Body[ApplicationAccess]{Body: ApplicationAccess{clusters}}, err
 	})
 
-	op = operation("getKeyspaces", http.MethodGet, "/database/keyspaces", "Read from a ring the keyspaces that roles can be granted")
+	op = operation("getKeyspaces", http.MethodGet, "/keyspaces", "Read from a ring the keyspaces that roles can be granted")
 	rest.Handle(s.API, op, "database:get", func(ctx context.Context, in *getRequest) (*rest.Body[Keyspaces], error) {
 		rest.RequestOf(ctx).Leave() // the ring may be slow to answer
 		names, err := s.db.Keyspaces(ctx, in.Name())

@@ -1505,11 +1505,6 @@ func GetDatabase(name string) Request[api.Database] {
 	return request[api.Database]("GET", named(name, "/database", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
-// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
-func GetKeyspaces(name string) Request[api.Keyspaces] {
-	return request[api.Keyspaces]("GET", named(name, "/database/keyspaces", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
-}
-
 // ApplyDatabase: Declare the roles of a ring; the leader then changes it.
 func ApplyDatabase(name string, body api.RolesFile) Request[api.DatabasePlan] {
 	return request[api.DatabasePlan]("POST", named(name, "/database:apply", "tenants/{tenant}/clusters/{cluster}"), body, nil)
@@ -1648,6 +1643,11 @@ func CreateJoinToken(name string, body api.JoinTokenBody) Request[api.JoinToken]
 // RevokeJoinToken: Revoke a join token; nodes that joined with it stay.
 func RevokeJoinToken(name string) Request[api.JoinToken] {
 	return request[api.JoinToken]("POST", named(name, ":revoke", "tenants/{tenant}/clusters/{cluster}/joinTokens/{token}"), nil, nil)
+}
+
+// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
+func GetKeyspaces(name string) Request[api.Keyspaces] {
+	return request[api.Keyspaces]("GET", named(name, "/keyspaces", "tenants/{tenant}/clusters/{cluster}"), nil, nil)
 }
 
 // ListMigrations: List the migrations of a cluster; use - as the cluster for all clusters.

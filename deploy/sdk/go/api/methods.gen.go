@@ -1439,11 +1439,6 @@ func (m Methods) GetDatabase(ctx context.Context, tenant, cluster string, opts .
 	return callJSON[Database](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database", tenant, cluster), nil, opts)
 }
 
-// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
-func (m Methods) GetKeyspaces(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Keyspaces, error) {
-	return callJSON[Keyspaces](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/database/keyspaces", tenant, cluster), nil, opts)
-}
-
 // ApplyDatabase: Declare the roles of a ring; the leader then changes it.
 func (m Methods) ApplyDatabase(ctx context.Context, tenant, cluster string, body RolesFile, opts ...option.Option) (*DatabasePlan, error) {
 	return callJSON[DatabasePlan](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/database:apply", tenant, cluster), body, opts)
@@ -1572,6 +1567,11 @@ func (m Methods) CreateJoinToken(ctx context.Context, tenant, cluster string, bo
 // RevokeJoinToken: Revoke a join token; nodes that joined with it stay.
 func (m Methods) RevokeJoinToken(ctx context.Context, tenant, cluster, token string, opts ...option.Option) (*JoinToken, error) {
 	return callJSON[JoinToken](ctx, m, "POST", fillPath("/v1/tenants/%s/clusters/%s/joinTokens/%s:revoke", tenant, cluster, token), nil, opts)
+}
+
+// GetKeyspaces: Read from a ring the keyspaces that roles can be granted.
+func (m Methods) GetKeyspaces(ctx context.Context, tenant, cluster string, opts ...option.Option) (*Keyspaces, error) {
+	return callJSON[Keyspaces](ctx, m, "GET", fillPath("/v1/tenants/%s/clusters/%s/keyspaces", tenant, cluster), nil, opts)
 }
 
 // ListMigrations: List the migrations of a cluster; use - as the cluster for all clusters.
