@@ -17,6 +17,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/identity"
@@ -68,24 +69,14 @@ type People struct {
 	read Reader
 	log  state.Log
 
-	mu    sync.Mutex
-	known map[string]known
+	known watched.Map[string, Admin]
 	// used holds the short names of the holders seen since the last FlushUses.
 	used sync.Map
 }
 
-// known is a cached Admin. The watch signals that the entry is stale.
-type known struct {
-	admin Admin
-	watch *state.Watch
-}
-
-// maxKnown limits the cache. Its names come only from verified certificates.
-const maxKnown = 256
-
 // New makes a People.
 func New(read Reader, log state.Log) *People {
-	return &People{read: read, log: log, known: map[string]known{}}
+	return &People{read: read, log: log}
 }
 
 // AddAdmin adds an administrator, or replaces an existing one's certificate. certificateSHA256 is the fingerprint of
@@ -185,31 +176,8 @@ func (p *People) Admin(ctx context.Context, name string) (a Admin, err error) {
 // current is like Admin but uses the cache. The state signals watches before it acknowledges a change, so any call made
 // after this controller acknowledged a revocation sees it.
 func (p *People) current(ctx context.Context, name string) (Admin, error) {
-	p.mu.Lock()
-	k, ok := p.known[name]
-	if ok && k.watch.Version() > 0 {
-		k.watch.Close()
-		delete(p.known, name)
-		ok = false
-	}
-	p.mu.Unlock()
-	if ok {
-		return k.admin, nil
-	}
-	k.watch = p.read.Watch(resource.Admin(name), rest.AccessChanged) // watch before reading, so that no change is missed
-	var err error
-	if k.admin, err = p.Admin(ctx, name); err != nil {
-		k.watch.Close()
-		return Admin{}, err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if _, raced := p.known[name]; raced || len(p.known) >= maxKnown {
-		k.watch.Close() // keep an existing entry: its watch also began before its read
-		return k.admin, nil
-	}
-	p.known[name] = k
-	return k.admin, nil
+	names := []string{resource.Admin(name), rest.AccessChanged}
+	return p.known.Get(p.read, name, names, func(Admin) (Admin, error) { return p.Admin(ctx, name) })
 }
 
 // Admins returns all people, sorted by name.

@@ -12,13 +12,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -93,10 +93,7 @@ type Approvals struct {
 	log   state.Log
 	clock clockwork.Clock
 
-	mu      sync.Mutex
-	watch   *state.Watch
-	version uint64
-	rules   map[string]Rules
+	rules watched.Value[map[string]Rules]
 }
 
 // New returns the approvals of a state.

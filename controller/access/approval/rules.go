@@ -123,21 +123,15 @@ func (s *Approvals) SetRules(ctx context.Context, tenant string, r Rules, approv
 
 // Rules returns a tenant's rules. It serves every request for a certificate, so it reads them only after a change.
 func (s *Approvals) Rules(ctx context.Context, tenant string) (Rules, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.watch == nil {
-		s.watch = s.store.Watch(rulesChanged)
-	}
-	if version := s.watch.Version(); s.rules == nil || version != s.version {
-		all, err := state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) (map[string]Rules, error) {
+	all, err := s.rules.Get(s.store, []string{rulesChanged}, func(map[string]Rules) (map[string]Rules, error) {
+		return state.Read(ctx, s.store, func(ctx context.Context, q state.Querier) (map[string]Rules, error) {
 			return readRules(ctx, q, "")
 		})
-		if err != nil {
-			return Rules{}, err
-		}
-		s.rules, s.version = all, version
+	})
+	if err != nil {
+		return Rules{}, err
 	}
-	return withDefaults(s.rules[tenant]), nil
+	return withDefaults(all[tenant]), nil
 }
 
 func withDefaults(r Rules) Rules {

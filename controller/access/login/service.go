@@ -16,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/feature"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -47,7 +48,7 @@ type Service struct {
 	throttle throttle
 	// locks serialises the attempts for one user and the refreshes of one session.
 	locks   keyedLocks
-	keys    keyCache
+	keys    watched.Value[[]*TokenKey]
 	callers callerCache
 	keyUses sync.Map // IDs of API keys whose use is not recorded yet
 	// changed counts the commands that may have invalidated a cached key or caller.

@@ -41,14 +41,6 @@ type openedKey struct {
 	mac []byte
 }
 
-// keyCache holds the keys as of one version of Service.changed.
-type keyCache = atomic.Pointer[keySet]
-
-type keySet struct {
-	version uint64
-	keys    []*TokenKey
-}
-
 func scanTokenKey(row state.Scanner) (*TokenKey, error) {
 	k := &TokenKey{}
 	var public []byte
@@ -63,20 +55,17 @@ func scanTokenKey(row state.Scanner) (*TokenKey, error) {
 
 // TokenKeys returns the keys whose tokens are accepted, newest first. There is none before the first login.
 func (s *Service) TokenKeys(ctx context.Context) (accepted []*TokenKey, err error) {
-	set, version := s.keys.Load(), s.changed().Version()
-	if set == nil || set.version != version {
+	keys, err := s.keys.Get(s.env.Store, []string{credentialsChanged}, func(old []*TokenKey) ([]*TokenKey, error) {
 		keys, err := state.Select(ctx, s.env.Store, scanTokenKey,
 			`SELECT id, public_key, sealed_key, create_time, retire_time, revision FROM login_token_keys ORDER BY revision DESC`)
-		if err != nil {
-			return nil, err
-		}
-		if set != nil {
-			keepOpened(keys, set.keys)
-		}
-		set = &keySet{version, keys}
-		s.keys.Store(set)
+		keepOpened(keys, old)
+		return keys, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	for _, k := range set.keys {
+
+	for _, k := range keys {
 		if k.RetireTime.IsZero() || s.env.Clock.Now().Before(k.RetireTime) {
 			accepted = append(accepted, k)
 		}

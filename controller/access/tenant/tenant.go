@@ -6,7 +6,6 @@ package tenant
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -58,10 +58,8 @@ type Tenants struct {
 	log   state.Log
 	clock clockwork.Clock
 
-	mu      sync.Mutex
-	watch   *state.Watch
-	version uint64
-	cached  map[string]Tenant
+	// cached is kept apart for before and after schemaTenants, whose alteration adds rows without a signal.
+	cached watched.Map[bool, map[string]Tenant]
 }
 
 // New returns the tenants of a state.
@@ -121,27 +119,15 @@ func (s *Tenants) Find(ctx context.Context, id string) (t Tenant, found bool, er
 
 // recent returns all tenants, and reads them again only after one has changed.
 func (s *Tenants) recent(ctx context.Context) (map[string]Tenant, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.watch == nil {
-		s.watch = s.store.Watch(changed)
-	}
-	version := s.watch.Version() << 1
-	if s.store.InForce(schemaTenants) { // the alteration adds rows without a signal
-		version++
-	}
-	if s.cached != nil && version == s.version {
-		return s.cached, nil
-	}
-	list, err := s.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s.cached, s.version = make(map[string]Tenant, len(list)), version
-	for _, t := range list {
-		s.cached[t.ID] = t
-	}
-	return s.cached, nil
+	return s.cached.Get(s.store, s.store.InForce(schemaTenants), []string{changed}, func(map[string]Tenant) (map[string]Tenant, error) {
+		list, err := s.List(ctx)
+
+		byID := make(map[string]Tenant, len(list))
+		for _, t := range list {
+			byID[t.ID] = t
+		}
+		return byID, err
+	})
 }
 
 // Usage counts what a tenant has.

@@ -8,7 +8,6 @@ package routing
 import (
 	"context"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
@@ -40,34 +40,23 @@ type Router struct {
 	// Forwarded counts the calls that a holder answered, and Unreached those that no holder answered.
 	Forwarded, Unreached atomic.Uint64
 
-	mu      sync.Mutex
-	watch   *state.Watch
-	version uint64
-	cached  map[string]keyring.Binding
+	cached watched.Value[map[string]keyring.Binding]
 
 	peers service
 }
 
 // bindings returns the bindings by tenant. It runs for every request, so it reads them only after a change.
 func (r *Router) bindings(ctx context.Context) (map[string]keyring.Binding, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.watch == nil {
-		r.watch = r.Store.Watch(keyring.BindingsChanged, keyring.DEKs, resource.Controller(""))
-	}
-	version := r.watch.Version()
-	if r.cached != nil && version == r.version {
-		return r.cached, nil
-	}
-	all, err := state.Read(ctx, r.Store, keyring.Bindings)
-	if err != nil {
-		return nil, err
-	}
-	r.cached, r.version = make(map[string]keyring.Binding, len(all)), version
-	for _, b := range all {
-		r.cached[b.Tenant] = b
-	}
-	return r.cached, nil
+	names := []string{keyring.BindingsChanged, keyring.DEKs, resource.Controller("")}
+	return r.cached.Get(r.Store, names, func(map[string]keyring.Binding) (map[string]keyring.Binding, error) {
+		all, err := state.Read(ctx, r.Store, keyring.Bindings)
+
+		byTenant := make(map[string]keyring.Binding, len(all))
+		for _, b := range all {
+			byTenant[b.Tenant] = b
+		}
+		return byTenant, err
+	})
 }
 
 // remoteBinding returns the binding of a tenant whose keys this controller cannot use, or else nil.

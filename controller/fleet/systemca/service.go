@@ -22,6 +22,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/ledger/lookup"
 	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -47,12 +48,10 @@ type Rotations struct {
 	roots Successions
 	machine
 	keyTest atomic.Pointer[keyTest] // nil unless an HSM or Vault holds the key
+	desired watched.Value[DesiredRoots]
 
-	mu      sync.Mutex
-	watch   *state.Watch
-	desired *DesiredRoots
-	version uint64              // version of the watch when desired was read
-	used    map[string]Sighting // by identity, since the last call of Used
+	mu   sync.Mutex
+	used map[string]Sighting // by identity, since the last call of Used
 }
 
 // New returns a Rotations.
@@ -391,20 +390,9 @@ func (w DesiredRoots) Moves(who string) bool {
 
 // DesiredRoots returns the desired state. The result is cached until the state changes.
 func (r *Rotations) DesiredRoots(ctx context.Context) (DesiredRoots, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.watch == nil {
-		r.watch = r.store.Watch(authority.SystemName, authority.SystemName+"/")
-	}
-	version := r.watch.Version()
-	if r.desired != nil && r.version == version {
-		return *r.desired, nil
-	}
-	w, err := state.Read(ctx, r.store, desiredRoots)
-	if err == nil {
-		r.desired, r.version = &w, version
-	}
-	return w, err
+	return r.desired.Get(r.store, []string{authority.SystemName, authority.SystemName + "/"}, func(DesiredRoots) (DesiredRoots, error) {
+		return state.Read(ctx, r.store, desiredRoots)
+	})
 }
 
 func desiredRoots(ctx context.Context, q state.Querier) (DesiredRoots, error) {

@@ -14,7 +14,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -22,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -154,14 +154,7 @@ type Authorities struct {
 	rand    io.Reader
 	options Options
 
-	mu     sync.RWMutex
-	cached map[string]cachedAuthority
-}
-
-type cachedAuthority struct {
-	authority *Authority
-	watch     *state.Watch
-	version   uint64 // the watch's version when authority was read
+	cached watched.Map[string, *Authority]
 }
 
 // New returns Authorities. rand provides serial numbers.
@@ -169,7 +162,7 @@ func New(store Store, log state.Log, keys Keys, clock clockwork.Clock, rand io.R
 	if o.CRLShards == 0 {
 		o.CRLShards = 8
 	}
-	return &Authorities{store: store, log: log, keys: keys, clock: clock, rand: rand, options: o, cached: map[string]cachedAuthority{}}
+	return &Authorities{store: store, log: log, keys: keys, clock: clock, rand: rand, options: o}
 }
 
 // Get reads one authority with its issuers.
@@ -205,45 +198,12 @@ func (s *Authorities) List(ctx context.Context, tenant string) ([]Authority, err
 // getCached is like Get with a cache, which is refreshed when the authority or an issuer changes. A stale entry causes
 // a refusal in Apply and a retry, never a wrong certificate.
 func (s *Authorities) getCached(ctx context.Context, name string) (*Authority, error) {
-	s.mu.RLock()
-	r, known := s.cached[name]
-	s.mu.RUnlock()
-	if known && r.version == r.watch.Version() {
-		return r.authority, nil
-	}
-	return s.refreshCache(ctx, name)
-}
-
-func (s *Authorities) refreshCache(ctx context.Context, name string) (*Authority, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r, known := s.cached[name]
-	if !known {
-		r.watch = s.store.Watch(name, name+"/", ledger.CARevocations)
-	} else if r.version == r.watch.Version() { // another caller has just read it
-		return r.authority, nil
-	}
-	r.version = r.watch.Version()
-	a, err := s.Get(ctx, name)
-	if err != nil {
-		r.watch.Close()
-		delete(s.cached, name)
-		return nil, err
-	}
-	r.authority = a
-	s.cached[name] = r
-	return a, nil
+	names := []string{name, name + "/", ledger.CARevocations}
+	return s.cached.Get(s.store, name, names, func(*Authority) (*Authority, error) { return s.Get(ctx, name) })
 }
 
 // Forget drops an authority from the cache. Issuance calls it when Apply has refused the issuer.
-func (s *Authorities) Forget(name string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if r, known := s.cached[name]; known {
-		r.watch.Close()
-		delete(s.cached, name)
-	}
-}
+func (s *Authorities) Forget(name string) { s.cached.Forget(name) }
 
 // minRemaining is the minimum remaining lifetime of an issuer that can be chosen. It equals the shortest leaf lifetime.
 const minRemaining = 24 * time.Hour

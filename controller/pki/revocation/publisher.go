@@ -49,7 +49,7 @@ type Publisher struct {
 	folder     *listFolder
 	crls       *crlCache
 	responder  *ocsp.Responder
-	ends       watched.Cache[End]
+	ends       watched.Summary[End]
 }
 
 // New returns a Publisher. rand provides the keys and serial numbers of OCSP signers.

@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/jonboulle/clockwork"
@@ -16,6 +15,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/policy"
 	"github.com/cassandra-security-manager/csm/controller/pki/rules/template"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -85,64 +85,21 @@ type Rulebooks struct {
 	clock clockwork.Clock
 	bases template.Bases
 
-	mu     sync.RWMutex
-	cached map[string]cachedBook
-}
-
-type cachedBook struct {
-	book    *Book
-	watch   *state.Watch
-	version uint64 // the watch's version when book was read
+	cached watched.Map[string, *Book]
 }
 
 // New returns a Rulebooks for store. bases looks up the built-in templates.
 func New(store *state.Store, log state.Log, clock clockwork.Clock, bases template.Bases) *Rulebooks {
-	return &Rulebooks{store: store, log: log, clock: clock, bases: bases, cached: map[string]cachedBook{}}
+	return &Rulebooks{store: store, log: log, clock: clock, bases: bases}
 }
 
 // For returns the book of a tenant. It is cached until the tenant's rules change.
 func (r *Rulebooks) For(ctx context.Context, tenant string) (*Book, error) {
-	r.mu.RLock()
-	c, known := r.cached[tenant]
-	r.mu.RUnlock()
-	if known && c.version == c.watch.Version() {
-		return c.book, nil
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if c, known = r.cached[tenant]; !known {
-		r.makeRoom()
-		c.watch = r.watchTenant(tenant)
-	} else if c.version == c.watch.Version() { // another caller has just read it
-		return c.book, nil
-	}
-	c.version = c.watch.Version()
-	book, err := r.readBook(ctx, tenant, c.book)
-	if err != nil {
-		c.watch.Close()
-		delete(r.cached, tenant)
-		return nil, err
-	}
-	c.book = book
-	r.cached[tenant] = c
-	return book, nil
+	return r.cached.Get(r.store, tenant, collectionsOf(tenant), func(old *Book) (*Book, error) { return r.readBook(ctx, tenant, old) })
 }
 
-// maxBooks limits the cache, because a request may name a tenant that does not exist.
-const maxBooks = 10_000
-
-func (r *Rulebooks) makeRoom() {
-	for tenant, c := range r.cached {
-		if len(r.cached) < maxBooks {
-			return
-		}
-		c.watch.Close()
-		delete(r.cached, tenant)
-	}
-}
-
-func (r *Rulebooks) watchTenant(tenant string) *state.Watch {
-	return r.store.Watch(Templates.Resource(tenant, ""), Policies.Resource(tenant, ""))
+func collectionsOf(tenant string) []string {
+	return []string{Templates.Resource(tenant, ""), Policies.Resource(tenant, "")}
 }
 
 // readBook compiles the newest version of each rule. It reuses the compiled rules of old whose version is unchanged.
@@ -275,7 +232,7 @@ const catchUpFor = 3 * time.Second
 // Await waits up to catchUpFor for this controller to have newer rules than revision, so that a lagging controller does
 // not retry with the same rules.
 func (r *Rulebooks) Await(ctx context.Context, tenant string, revision uint64) {
-	w := r.watchTenant(tenant)
+	w := r.store.Watch(collectionsOf(tenant)...)
 	defer w.Close()
 	limit := r.clock.After(catchUpFor)
 	for {

@@ -8,13 +8,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync/atomic"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
@@ -24,40 +24,30 @@ type Log struct {
 	Reader
 	inner state.Log
 
-	changes *state.Watch
-	bound   atomic.Pointer[boundTenants]
-}
-
-// boundTenants saves each proposal a read of the state.
-type boundTenants struct {
-	version uint64
-	ids     []string
+	// bound has the bound tenants. It saves each proposal a read of the state.
+	bound watched.Value[[]string]
 }
 
 // NewLog returns a Log that proposes to inner.
 func NewLog(store *state.Store, inner state.Log) *Log {
-	return &Log{Reader: Reader{Store: store}, inner: inner, changes: store.Watch(keyring.BindingsChanged)}
+	return &Log{Reader: Reader{Store: store}, inner: inner}
 }
 
 func (l *Log) isBound(ctx context.Context, tenant string) (bool, error) {
 	if tenant == "" {
 		return false, nil
 	}
-	known, version := l.bound.Load(), l.changes.Version()
-	if known == nil || known.version != version {
+
+	bound, err := l.bound.Get(l.Store, []string{keyring.BindingsChanged}, func([]string) (tenants []string, _ error) {
 		bindings, err := state.Read(ctx, l.Store, keyring.Bindings)
-		if err != nil {
-			return false, err
-		}
-		known = &boundTenants{version: version}
 		for _, b := range bindings {
 			if len(b.Regions) > 0 {
-				known.ids = append(known.ids, b.Tenant)
+				tenants = append(tenants, b.Tenant)
 			}
 		}
-		l.bound.Store(known)
-	}
-	return slices.Contains(known.ids, tenant), nil
+		return tenants, err
+	})
+	return err == nil && slices.Contains(bound, tenant), err
 }
 
 // Propose implements state.Log. It leaves the caller's command unchanged.

@@ -26,12 +26,12 @@ const permission = "protection:dismiss"
 type service struct {
 	env feature.Env
 	// pending holds the commands that each cluster needs, which take the reports of all its nodes.
-	pending *watched.Cache[*clusterv1.RecordReopening]
+	pending *watched.Summary[*clusterv1.RecordReopening]
 }
 
 // Feature returns the route, the conditions and the loop of reopenings.
 func Feature(env feature.Env) feature.Feature {
-	s := service{env, &watched.Cache[*clusterv1.RecordReopening]{Store: env.Store}}
+	s := service{env, &watched.Summary[*clusterv1.RecordReopening]{Store: env.Store}}
 	return feature.Feature{Permissions: rest.Permissions{permission: rest.SecurityOfficer | rest.Operator}, Events: reopening.Events,
 		Routes: s.routes, Diagnose: s.notices,
 		Loops: []feature.Loop{{Name: "record reopenings", AfterRestore: feature.Local, Leader: true, Every: 5 * time.Second, Sparing: true,

@@ -5,20 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
-	"github.com/cassandra-security-manager/csm/controller/platform/state/statetest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
-	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 )
 
 func TestOnlyChangedAndExpiredValuesAreLoadedAgain(t *testing.T) {
-	log := statetest.New(t, state.Module{Name: "touch", Commands: func(r *state.Registry) {
-		state.Handle(r, func(a *state.Apply, c *clusterv1.TermStart) (*clusterv1.Empty, error) {
-			a.Touch(state.Signalled, c.Leader)
-			return &clusterv1.Empty{}, nil
-		})
-	}})
-	cache := watched.Cache[string]{Store: log.Store, Also: []string{"shared"}}
+	log, touch := newLog(t)
+	cache := watched.Summary[string]{Store: log.Store, Also: []string{"shared"}}
 	names, now := []string{"a", "b"}, log.Clock.Now()
 
 	for i, step := range []struct {
@@ -29,10 +21,7 @@ func TestOnlyChangedAndExpiredValuesAreLoadedAgain(t *testing.T) {
 		{"other", 0, "ab"}, {"other", time.Second, ""}, {"a", 0, "a"}, {"b/child", 0, "b"}, {"shared", 0, "ab"},
 		{"other", time.Minute, "ab"}, {"other", -time.Second, "ab"},
 	} {
-		if _, err := log.Propose(t.Context(), state.Proposal{Actor: "test", Command: &clusterv1.TermStart{Leader: step.touch}}); err != nil {
-			t.Fatal(err)
-		}
-
+		touch(step.touch)
 		now = now.Add(step.wait)
 		loaded := ""
 		got, err := cache.Collect(names, now, func(name string) ([]string, time.Time, error) {
