@@ -123,7 +123,7 @@ func planText(p upgrade.UpgradePlan, now time.Time) string {
 	}
 	fmt.Fprintln(&b)
 	for i, s := range p.Steps {
-		line("%d. %-5s %s", i+1, s.State, s.Title)
+		line("%d. %-5s %s", i+1, s.State, upgrade.NumberReleases(s.Title))
 		if s.State == upgrade.Done {
 			continue
 		}
