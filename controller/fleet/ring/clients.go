@@ -171,13 +171,20 @@ type clientRow struct {
 }
 
 // clientRows groups the rows by node. A driver connects to every node, so there can be hundreds of rows for each.
-var clientRows = derived.List[[]clientRow]{Name: "clients", Read: readClientRows, Child: func(r *[]clientRow) string {
-	return (*r)[0].Node
-},
-	From: map[string]string{"clients_seen": "node"}}
+var (
+	clientRows    = clientRowsWhere("clients", `1`)
+	plaintextRows = clientRowsWhere("plaintext clients", `tls = ''`)
+)
 
-func readClientRows(ctx context.Context, q state.Querier, first, last string) ([][]clientRow, error) {
-	return selectClientRows(ctx, q, first, last, `1`)
+func clientRowsWhere(name, condition string) derived.List[[]clientRow] {
+	return derived.List[[]clientRow]{
+		Name: name,
+		From: map[string]string{"clients_seen": "node"},
+		Read: func(ctx context.Context, q state.Querier, first, last string) ([][]clientRow, error) {
+			return selectClientRows(ctx, q, first, last, condition)
+		},
+		Child: func(rows *[]clientRow) string { return (*rows)[0].Node },
+	}
 }
 
 func selectClientRows(ctx context.Context, q state.Querier, first, last, condition string) (out [][]clientRow, err error) {
@@ -226,7 +233,7 @@ func Clients(ctx context.Context, q state.Querier, cluster string) (SeenClients,
 
 // PlaintextClients is like Clients, but leaves out those with TLS.
 func PlaintextClients(ctx context.Context, q state.Querier, cluster string) (SeenClients, error) {
-	nodes, err := selectClientRows(ctx, q, cluster+"/", cluster+"0", `tls = ''`) // '0' follows '/'
+	nodes, err := plaintextRows.Of(ctx, q, cluster)
 	if err != nil {
 		return SeenClients{}, err
 	}
