@@ -80,8 +80,10 @@ func StartIn(h *netlab.Host, s Spec, bin string) (*Fleet, error) {
 	if h != nil {
 		network = h.Namespace
 	}
+
+	lessGC := []string{"GOGC=400", "GOMEMLIMIT=7GiB"} // two simulators and three controllers fit into 24 GB
 	p, err := process.Start(process.Spec{Name: "fleetsim", Network: network, Path: "nice",
-		Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: []string{"GOGC=400"}, Dir: s.Dir, Log: name + ".log"})
+		Args: []string{"-n", "4", filepath.Join(bin, "fleetsim"), name}, Env: lessGC, Dir: s.Dir, Log: name + ".log"})
 	return &Fleet{s, p, h}, err
 }
 
