@@ -80,17 +80,17 @@ var published = map[string][]row{
 	"faults": {
 		{"Requests answered, of those that a healthy quorum could serve", "requests answered that a healthy quorum could serve"},
 	},
-	"fleet": {
-		{"A freeze reaches all 2,000 agents", "one command to all agents, last"},
-		{"2,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
-	},
 	"large-fleet": {
 		{"Status of 10,000 nodes, median", "status, with 10000 nodes"},
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
 		{"Diagnosis of 10,000 nodes in the browser, median", "web: diagnosis of 10000 nodes shown"},
+		{"A freeze of 10,000 agents is answered", "one command to all agents, its answer"},
+		{"It reaches the last of them", "one command to all agents, last"},
+		{"All are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
 	},
 	"large-ring": {
 		{"Replace the root of 1,000 nodes", "root of 1000 simulated nodes replaced"},
+		{"The controller's processor time for that", "controller's processor time for that"},
 		{"Links closed in that rotation", "links closed in a routine rotation"},
 		{"End every old connection in an emergency", "emergency: every old connection ended"},
 		{"Status after one node has changed", "status after one report"},
