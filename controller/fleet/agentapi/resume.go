@@ -28,7 +28,7 @@ func (p *pusher) connect(ctx context.Context, report *clusterv1.AgentReported) e
 	}
 	p.watches.agent.Close()
 	p.watches.agent = s.Store.Watch(record.AgentSignal(x.UID))
-	return s.Fleet.Connected(ctx, report, s.Controller, x.stream)
+	return s.connects.run(ctx, connectWait, func() error { return s.Fleet.Connected(ctx, report, s.Controller, x.stream) })
 }
 
 // checkQuorum keeps agents off a controller without a quorum, as a command would. After a restart, thousands of streams ask at

@@ -122,6 +122,8 @@ type Server struct {
 	rollbackLog rate.Sometimes
 	quorumCheck singleflight.Group
 
+	connects, reports, disconnects writeSlots
+
 	// roots returns the roots of the system CA. TLSConfig sets it.
 	roots func() []*x509.Certificate
 
@@ -162,7 +164,8 @@ func New(d Deps) *Server {
 		d.Linearize = func(context.Context) error { return nil }
 	}
 	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{}),
-		rollbackLog: rate.Sometimes{Interval: time.Minute}}
+		rollbackLog: rate.Sometimes{Interval: time.Minute},
+		connects:    make(writeSlots, streamWrites), reports: make(writeSlots, streamWrites), disconnects: make(writeSlots, streamWrites)}
 }
 
 // TLSConfig returns the port's TLS configuration. A joining agent has no certificate; every other peer needs an agent

@@ -105,6 +105,13 @@ func (s *Server) closeSession(x *session, connected bool) {
 
 // recordDisconnect records that a stream has ended, unless the node has another one here.
 func (s *Server) recordDisconnect(l fleet.Link) {
+	select {
+	case s.disconnects <- struct{}{}:
+		defer func() { <-s.disconnects }()
+	case <-s.stop:
+		return
+	}
+
 	if _, back := s.LastSeen(l.Node); back {
 		return
 	}

@@ -288,7 +288,7 @@ func (p *pusher) flushReport(ctx context.Context) error {
 		return nil
 	}
 	p.reportedAt = now
-	err := p.s.Fleet.Reported(ctx, p.pending)
+	err := p.s.reports.run(ctx, reportWait, func() error { return p.s.Fleet.Reported(ctx, p.pending) })
 	switch {
 	case err == nil:
 		if bytes.Equal(p.pending.ClientListSha256, p.clientsSum) {

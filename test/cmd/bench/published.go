@@ -80,6 +80,10 @@ var published = map[string][]row{
 	"faults": {
 		{"Requests answered, of those that a healthy quorum could serve", "requests answered that a healthy quorum could serve"},
 	},
+	"fleet": {
+		{"A freeze reaches all 2,000 agents", "one command to all agents, last"},
+		{"2,000 agents are back after all controllers were killed", "restart of all controllers to agents healthy, last"},
+	},
 	"large-fleet": {
 		{"Status of 10,000 nodes, median", "status, with 10000 nodes"},
 		{"Controllers' memory for each of 10,000 agents", "controllers' memory for an agent"},
