@@ -28,6 +28,9 @@ import (
 // A rollback needs the previous entry of each list, so the file keeps a few.
 const maxRoots, maxKeys, maxClients = 32, 4, 6
 
+// ErrDamaged means that the file cannot be decoded. No method overwrites such a file; see SetAside.
+var ErrDamaged = errors.New("the file is damaged")
+
 // File is the path of the file. The empty File has no content. Only the agent's main loop writes it.
 type File string
 
@@ -51,22 +54,32 @@ type client struct {
 	Chain [][]byte `json:"chain"`
 }
 
-// read treats a damaged file as a lost one: the controllers send the roots again, and the agent orders with a new key.
 func (f File) read() (c content, _ error) {
 	if f == "" {
 		return c, nil
 	}
 
 	data, err := os.ReadFile(string(f))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) {
+		return c, nil
+	}
+	if err != nil {
 		return c, fmt.Errorf("read the keys of orders: %w", err)
 	}
 	defer clear(data)
 
 	if json.Unmarshal(data, &c) != nil {
-		return content{}, nil
+		return content{}, fmt.Errorf("read %s: %w", f, ErrDamaged) // the decoder's error could quote a key
 	}
 	return c, nil
+}
+
+// SetAside renames a damaged file, so that an operator can still recover its keys. The File is then empty.
+func (f File) SetAside() error {
+	if err := os.Rename(string(f), string(f)+".damaged"); err != nil {
+		return fmt.Errorf("set the damaged keys of orders aside: %w", err)
+	}
+	return nil
 }
 
 func (f File) write(c content) error {
@@ -173,6 +186,12 @@ func (f File) AddClient(key crypto.Signer, chain []*x509.Certificate) error {
 
 	c.Clients = prepend(c.Clients, client{der, certificate.Raw(chain)}, maxClients)
 	return f.write(c)
+}
+
+// HasClient reports whether the file holds any client certificate.
+func (f File) HasClient() (bool, error) {
+	c, err := f.read()
+	return len(c.Clients) > 0, err
 }
 
 // Client returns the newest client certificate that a port with these anchors accepts, or nil.

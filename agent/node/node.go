@@ -621,6 +621,7 @@ func (n *Node) view(s *cassandra.Store) decide.View {
 		n.placed = ""
 	}
 	v.OrderKeyLost, v.PlacedTicket = n.hasLostOrderKey(s), n.placed
+	v.ClientLost, v.AwaitsCQL = n.hasLostClient(s), n.awaitsCQL(s)
 	v.Store.Password = n.passwordFinding(s.Name)
 	if at, err := n.installer.NextProof(n.site(s)); err == nil {
 		v.NextProof = at

@@ -2,10 +2,13 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"errors"
+	"slices"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -28,9 +31,35 @@ func (n *Node) saveServedRoots() {
 	roots := n.target.GetServedRoots()
 	n.mu.Unlock()
 
-	if err := n.companyFile().AddRoots(roots); err != nil {
+	err := n.companyFile().AddRoots(roots)
+	if errors.Is(err, company.ErrDamaged) {
+		n.log.Error("the keys of open orders are lost; the agent sets their file aside, and orders again", "error", err)
+		err = cmp.Or(n.companyFile().SetAside(), n.companyFile().AddRoots(roots))
+	}
+	if err != nil {
 		n.log.Error("failed to save the roots of the CQL port's CA", "error", err)
 	}
+}
+
+// hasLostClient reports whether the store holds its ordered certificate, but the agent has none to connect to its port.
+func (n *Node) hasLostClient(s *cassandra.Store) bool {
+	served := servedSum(n.targetOf(s.Name))
+	if served == nil || !bytes.Equal(served, n.factsOf(s.Name).LeafSha256) {
+		return false
+	}
+
+	has, err := n.companyFile().HasClient()
+	return !has && err == nil // saveServedRoots logs the error
+}
+
+// awaitsCQL reports whether another store has yet to be taken over with a certificate of another CA.
+func (n *Node) awaitsCQL(s *cassandra.Store) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	return slices.ContainsFunc(n.target.GetStores(), func(t *agentv1.StoreTarget) bool {
+		return t.Store != s.Name && t.TrustOnly && t.Signing != nil
+	})
 }
 
 // orderedKey returns the key with this SHA-256 from the state folder or the keystore, or nil.

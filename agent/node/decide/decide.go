@@ -47,6 +47,10 @@ type View struct {
 	// OrderKeyLost is true if the agent lacks the key of the target's order. PlacedTicket is that of its last order.
 	OrderKeyLost bool
 	PlacedTicket string
+	// ClientLost is true if the agent has no client certificate from CSM for a CQL port that another CA signs for.
+	ClientLost bool
+	// AwaitsCQL is true while another store of the node waits to be taken over with a certificate of another CA.
+	AwaitsCQL bool
 }
 
 // StoreView is the actual state of one keystore and truststore.
@@ -181,8 +185,12 @@ func trustFirst(v View) Action {
 	s, trust := v.Store, agentv1.MoveKind_MOVE_KIND_TRUST
 	t := v.Target
 	raised := t.Generation > s.Generation
+	takesOver := raised && t.Move == agentv1.MoveKind_MOVE_KIND_TAKE_OVER && !missing(v.Anchors, s.Anchors)
 	switch {
-	case raised && t.Move == agentv1.MoveKind_MOVE_KIND_TAKE_OVER && !missing(v.Anchors, s.Anchors):
+	case takesOver && v.AwaitsCQL:
+		// Until Cassandra restarts, its CQL port may read this keystore, whatever cassandra.yaml says. Only a proof rules that out.
+		return Action{Do: Wait, Reason: "cql-first", Message: "the CQL port must first serve its new certificate from a keystore of its own"}
+	case takesOver:
 		return Action{Do: Install, Move: t.Move, Reason: "take-over",
 			Message: "a certificate of our CA takes the place of another CA's (" + t.Reason + ")"}
 	case raised && (t.Move == trust || t.Move == agentv1.MoveKind_MOVE_KIND_SHRINK):
@@ -227,6 +235,8 @@ func move(v View) (agentv1.MoveKind, string, string) {
 		return kind, "renewal-due", "the certificate is due for renewal"
 	case hasOrderedLeaf(v):
 		return kind, "order-issued", "another CA has signed the next certificate"
+	case v.ClientLost:
+		return kind, "client-lost", "the agent's client certificate for the CQL port is lost"
 	case len(s.Leaf) > 0 && left < Floor(s) && (t.Signing == nil || t.Signing.OwnLeaf):
 		return kind, "expires-soon", fmt.Sprintf("the certificate expires on %s", s.NotAfter.UTC().Format(time.DateOnly))
 	}

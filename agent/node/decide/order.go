@@ -11,39 +11,66 @@ const Order Do = "order"
 
 // withOrders is Next for a store whose leaf another CA signs. An order that must wait delays no other action.
 func withOrders(v View) Action {
-	g, want := v.Target.Signing, need(v)
-
-	hasLeaf := len(g.Chain) > 0 && !v.OrderKeyLost || len(g.Chain) == 0 && g.OwnLeaf
-	if want.Do == Install && replacesLeaf(want.Move) && !hasLeaf {
-		if want = due(v); want.Do != Reprove {
-			want = Action{Do: Wait, Reason: "order-open", Again: want.Again,
-				Message: "the store waits for a certificate from another CA; see `csm ca orders CA`"}
-		}
+	want := need(v)
+	needsLeaf := want.Do == Install && replacesLeaf(want.Move)
+	if needsLeaf && !canGetLeaf(v) {
+		want = awaitAnswer(v)
 	}
 
 	next := gated(v, want)
-	stopped := v.Released != "" || v.Store.State == agentv1.InstallState_INSTALL_STATE_CONTESTED
-	if stopped || v.PlacedTicket == g.Ticket || g.OrderAt == nil && !v.OrderKeyLost {
+	isIdle := next.Do == Rest || next.Do == Wait
+	if !isIdle || !plansOrder(v) {
 		return next
 	}
 
-	order := Action{Do: Wait, Again: g.OrderAt.AsTime()}
-	switch {
-	case v.OrderKeyLost:
-		order = gated(v, Action{Do: Order, Reason: "order-key-lost", Message: "the key of the last order is lost"})
-	case !v.Now.Before(order.Again):
-		order = gated(v, Action{Do: Order, Reason: "order-due", Message: "the next certificate is ordered from another CA"})
-	}
-
-	switch idle := next.Do == Rest || next.Do == Wait; {
-	case !idle:
-		return next
-	case order.Wants == Order:
+	order := nextOrder(v)
+	if order.Wants == Order {
 		return order
-	case next.Again.IsZero() || order.Again.Before(next.Again):
+	}
+	if next.Again.IsZero() || order.Again.Before(next.Again) {
 		next.Again = order.Again
 	}
 	return next
+}
+
+// canGetLeaf reports whether a move would have a leaf to install: the other CA's, or CSM's while the store has not left it.
+func canGetLeaf(v View) bool {
+	if len(v.Target.Signing.Chain) == 0 {
+		return v.Target.Signing.OwnLeaf
+	}
+	return !v.OrderKeyLost
+}
+
+// awaitAnswer lets the periodic proofs go on while a move waits for the other CA.
+func awaitAnswer(v View) Action {
+	proof := due(v)
+	if proof.Do == Reprove {
+		return proof
+	}
+	return Action{Do: Wait, Reason: "order-open", Again: proof.Again,
+		Message: "the store waits for a certificate from another CA; see `csm ca orders CA`"}
+}
+
+// plansOrder reports whether the store will order, now or later.
+func plansOrder(v View) bool {
+	isLeftAlone := v.Released != "" || v.Store.State == agentv1.InstallState_INSTALL_STATE_CONTESTED
+	isPlaced := v.PlacedTicket == v.Target.Signing.Ticket
+	if isLeftAlone || isPlaced {
+		return false
+	}
+	return v.Target.Signing.OrderAt != nil || v.OrderKeyLost
+}
+
+// nextOrder returns the order if it is due, and else the wait for its time.
+func nextOrder(v View) Action {
+	at := v.Target.Signing.OrderAt.AsTime()
+	switch {
+	case v.OrderKeyLost:
+		return gated(v, Action{Do: Order, Reason: "order-key-lost", Message: "the key of the last order is lost"})
+	case !v.Now.Before(at):
+		return gated(v, Action{Do: Order, Reason: "order-due", Message: "the next certificate is ordered from another CA"})
+	}
+	return Action{Do: Wait, Again: at}
 }
 
 func replacesLeaf(kind agentv1.MoveKind) bool {

@@ -27,6 +27,7 @@ func TestAStoreOfAnotherCAOrdersFirstAndInstallsAfterwards(t *testing.T) {
 		"its key is lost":                  {func(v *View, g *agentv1.Signing) { g.Chain, v.OrderKeyLost = next, true }, Order},
 		"a rotation reuses the leaf":       {func(v *View, _ *agentv1.Signing) { v.Target.Generation++ }, Install},
 		"a renewal has no answer yet":      {func(v *View, g *agentv1.Signing) { g.Chain = nil; v.Target.Generation++ }, Wait},
+		"the client certificate is lost":   {func(v *View, _ *agentv1.Signing) { v.ClientLost = true }, Install},
 		"it has not left CSM's CA":         {func(_ *View, g *agentv1.Signing) { g.Chain, g.OwnLeaf = nil, true }, Install},
 	} {
 		v := View{Now: now, Mode: agentv1.Mode_MODE_MANAGE, Connected: true, Running: true, Settled: true,
@@ -37,6 +38,18 @@ func TestAStoreOfAnotherCAOrdersFirstAndInstallsAfterwards(t *testing.T) {
 
 		if got := Next(v); got.Do != c.want {
 			t.Errorf("%s: got %s (%s), want %s", name, got.Do, got.Reason, c.want)
+		}
+	}
+}
+
+func TestTheCQLPortIsTakenOverFirst(t *testing.T) {
+	for awaitsCQL, want := range map[bool]Do{true: Wait, false: Install} {
+		v := View{Mode: agentv1.Mode_MODE_MANAGE, Connected: true, Running: true, Settled: true, AwaitsCQL: awaitsCQL,
+			Target: &agentv1.StoreTarget{Generation: 2, TrustOnly: true, Move: agentv1.MoveKind_MOVE_KIND_TAKE_OVER},
+			Store:  StoreView{Manageable: true, State: agentv1.InstallState_INSTALL_STATE_FOREIGN, Generation: 1}}
+
+		if got := Next(v); got.Do != want {
+			t.Errorf("the CQL port waits: %t: got %s (%s), want %s", awaitsCQL, got.Do, got.Reason, want)
 		}
 	}
 }
