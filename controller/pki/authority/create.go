@@ -174,6 +174,9 @@ func (s *Authorities) CheckIssuer(ctx context.Context, authority, region string)
 	if authority == SystemName {
 		return nil, nil, fault.New(fault.Invalid, "system-issuer", "the system authority signs by its root")
 	}
+	if err := s.refusePinned(ctx, authority); err != nil {
+		return nil, nil, err
+	}
 	a, err := s.Get(ctx, authority)
 	if err != nil {
 		return nil, nil, err

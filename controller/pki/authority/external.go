@@ -41,6 +41,9 @@ func (s *Authorities) CheckRequest(ctx context.Context, name, region string, alg
 	if err := resource.CheckID("region", region); err != nil {
 		return 0, "", err
 	}
+	if err := s.refusePinned(ctx, name); err != nil {
+		return 0, "", err
+	}
 	n := 1
 	a, err := s.Get(ctx, name)
 	switch {

@@ -125,6 +125,9 @@ func (s *Authorities) planImport(ctx context.Context, name string, in Import) (*
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
+	if err := s.refusePinned(ctx, name); err != nil {
+		return nil, err
+	}
 	if in.Region != "" {
 		if err := resource.CheckID("region", in.Region); err != nil {
 			return nil, err

@@ -85,6 +85,9 @@ func (s *Authorities) planInstall(ctx context.Context, name string, certs []*x50
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
+	if err := s.refusePinned(ctx, name); err != nil {
+		return nil, err
+	}
 	chain, err := certificate.Order(certs)
 	if err != nil {
 		return nil, err

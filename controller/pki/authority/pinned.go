@@ -8,11 +8,31 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/keys/keyring"
+	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
+
+// SchemaSigners is the migration that creates the table of signers, which package orders owns.
+const SchemaSigners = 10010
+
+// refusePinned keeps keys out of an authority that has a signer. HasNoKey cannot tell: it is also true after an interrupted install.
+func (s *Authorities) refusePinned(ctx context.Context, name string) error {
+	return s.store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		if in, err := state.InForce(ctx, q, SchemaSigners); !in {
+			return err
+		}
+
+		pinned, err := state.Found(q.QueryRowContext(ctx, `SELECT 1 FROM signers WHERE name = ?`, name).Scan(new(int)))
+		if err != nil || !pinned {
+			return err
+		}
+		return fault.New(fault.Refused, "ca-pinned", "%s has a signer for CQL ports, so CSM holds no issuing CA in it", resource.Last(name)).
+			Do("for the requests of nodes, run `csm ca orders %s`; for an issuing CA under the same root, use a new name", resource.Last(name))
+	})
+}
 
 // HasNoKey reports whether the authority only pins the certificates of a CA elsewhere.
 func (a *Authority) HasNoKey() bool {

@@ -14,7 +14,8 @@ func caExport(a *cli.App) *cobra.Command {
 	var file cli.StoreFile
 	c := &cobra.Command{Use: "export CA", Short: "Write the trust anchors of a CA in the format that other software reads",
 		Args: cobra.ExactArgs(1), ValidArgsFunction: a.CompleteWith(a.AuthorityNames),
-		Long: "truststore is PKCS#12, which Java 8u301, 11.0.12 and newer read. der holds the first anchor only.",
+		Long: "truststore is PKCS#12, which Java 8u301, 11.0.12 and newer read. der holds the first anchor only.\n" +
+			"With --cluster, the file also holds the roots of your own CAs that sign for that cluster's CQL ports, or are announced.",
 		Example: "  csm ca export main --out root.pem\n  csm ca export main --format truststore --password-file store.pass --out trust.p12\n" +
 			"  csm ca export main --format truststore-jks --alias corp-root --out trust.jks"}
 	file.Flags(c, keystore.FilePEM, keystore.FileDER, keystore.FilePKCS7, keystore.FileTruststore, keystore.FileTruststoreJKS)
@@ -26,10 +27,28 @@ func caExport(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		anchors, err := certificate.DecodePEM(pem)
+		anchors, err := certificate.DecodePEM(append(pem, cqlRoots(s)...))
 		if err != nil {
 			return err
 		}
 		return file.Write(s, nil, anchors)
 	})
+}
+
+// cqlRoots returns, in PEM, the further roots that the clients of the cluster in --cluster need. The context's cluster does
+// not count, because the file may be a truststore of a server. Earlier releases ignored the flag, so a failure only warns.
+func cqlRoots(s *cli.Session) string {
+	if !s.Cmd.Flags().Changed("cluster") {
+		return ""
+	}
+
+	cluster, err := s.ClusterName("")
+	var v api.CQLAuthority
+	if err == nil {
+		v, _, err = cli.Get(s, op.GetCQLAuthority(cluster))
+	}
+	if err != nil {
+		s.Say("warning: the file may lack the root of the cluster's CQL ports: %v", err)
+	}
+	return v.Roots
 }
