@@ -59,7 +59,7 @@ func (n Node) storeHealthFacts(s Store) nodehealth.Store {
 	return out
 }
 
-func (s Store) times() health.Leaf { return health.Leaf{RenewAt: s.RenewAt, NotAfter: s.NotAfter} }
+func (s Store) times() health.Leaf { return health.Leaf{RenewAt: s.moveAt, NotAfter: s.NotAfter} }
 
 // Obstacles reads the obstacles of the named nodes of a cluster, or of all its nodes, by full name.
 func Obstacles(ctx context.Context, q state.Querier, now time.Time, cluster string, nodes ...string) (map[string][]Obstacle, error) {

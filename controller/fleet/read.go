@@ -246,13 +246,32 @@ func (f *Fleet) markRevoked(ctx context.Context, q state.Querier, stores []Store
 		if stores[i].Revoked, err = f.isRevoked(ctx, q, leaf); err != nil {
 			return err
 		}
-		if s := &stores[i]; s.Installed < s.Generation || !s.RenewAt.IsZero() && s.RenewAt.Before(f.clock.Now()) {
-			if s.ordered, err = orders.AwaitedBy(ctx, q, s.Name); err != nil {
-				return err
-			}
+		if err := f.addOrders(ctx, q, &stores[i]); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// addOrders adds what follows if another CA signs for the store.
+func (f *Fleet) addOrders(ctx context.Context, q state.Querier, s *Store) error {
+	if len(s.Ports) != 1 || s.Ports[0].Kind != record.PortName(agentv1.PortKind_PORT_KIND_CQL) {
+		return nil
+	}
+
+	renewal, err := orders.ReadRenewal(ctx, q, s.Name)
+	if err != nil {
+		return err
+	}
+	if !renewal.IsZero() {
+		s.RenewAt = renewal
+	}
+
+	isDue := !s.RenewAt.IsZero() && s.RenewAt.Before(f.clock.Now())
+	if isDue || s.Installed < s.Generation {
+		s.ordered, err = orders.AwaitedBy(ctx, q, s.Name)
+	}
+	return err
 }
 
 func (f *Fleet) isRevoked(ctx context.Context, q state.Querier, leaf []byte) (bool, error) {
@@ -273,7 +292,7 @@ func storeViews(ctx context.Context, q state.Querier, node string) ([]Store, err
 			return s, err
 		}
 		s.State, s.KeystoreHash, s.TruststoreHash, s.Wanted, s.Leaf, s.Proven = record.StateName(st), record.HexText(ks), record.HexText(ts), record.HexText(wanted), record.HexText(leaf), record.HexText(proven)
-		s.NotAfter, s.RenewAt = state.Time(notAfter), state.Time(renewAt)
+		s.NotAfter, s.RenewAt, s.moveAt = state.Time(notAfter), state.Time(renewAt), state.Time(renewAt)
 		var x agentv1.StoreFacts
 		if err := proto.Unmarshal(facts, &x); err != nil {
 			return s, fault.Wrap(err, fault.Internal, "bad-row", "facts of %s cannot be read", s.Name)

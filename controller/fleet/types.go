@@ -155,11 +155,12 @@ type Store struct {
 	// Unproved is true while a renewal awaits its proof. Other nodes of the cluster wait for that proof.
 	Unproved bool `json:"unproved,omitempty"`
 
-	foreign  bool     // the files hold no leaf that CSM issued for this store
-	rotating bool     // a rotation has named the authority of its next leaf
-	planned  bool     // a rollout requested the newest generation, and decides whether to retry a failed move
-	ordered  string   // the authority without keys whose answer the next move waits for
-	required []string // addresses without which the agent refuses a certificate
+	foreign  bool      // the files hold no leaf that CSM issued for this store
+	rotating bool      // a rotation has named the authority of its next leaf
+	planned  bool      // a rollout requested the newest generation, and decides whether to retry a failed move
+	ordered  string    // the authority without keys whose answer the next move waits for
+	moveAt   time.Time // the next planned move; it differs from RenewAt if it renews only the agent's client certificate
+	required []string  // addresses without which the agent refuses a certificate
 }
 
 // Port is a TLS port of a node.

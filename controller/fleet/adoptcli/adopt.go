@@ -185,7 +185,7 @@ func (a *adoption) waitForNodes() error {
 				return err
 			}
 			// The report and the rotation plan are costly on a large ring. They matter only when the nodes are done.
-			if nodesOnly := (ring{Nodes: r.Nodes, Plan: r.Plan}); progressOf(nodesOnly).over() {
+			if nodesOnly := (ring{Nodes: r.Nodes, Plan: api.RotationPlan{Kind: r.Plan.Kind}}); progressOf(nodesOnly).over() {
 				if r, err = readRing(ctx, a.Session, a.name); err != nil {
 					return err
 				}

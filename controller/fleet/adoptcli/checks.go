@@ -72,6 +72,8 @@ func blockers(r ring) []reason {
 	}
 	if len(out) == 0 && r.takeover() {
 		out = takeoverBlockers(r)
+	} else if len(out) == 0 {
+		out = withCode(planReasons(r.Plan.Blockers), cqlStoreShared)
 	}
 	if len(out) == 0 {
 		return missingFacts(r)

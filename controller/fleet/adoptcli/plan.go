@@ -1,6 +1,7 @@
 package adoptcli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,8 +21,10 @@ const raiseMode = "csm-agent mode manage"
 type plan struct {
 	Cluster   string `json:"cluster"`
 	Authority string `json:"authority"`
-	Nodes     int    `json:"nodes"`
-	Takeover  bool   `json:"takeover"`
+	// CQLCA is the ID of the CA outside CSM that signs for the CQL ports.
+	CQLCA    string `json:"cqlCa,omitempty"`
+	Nodes    int    `json:"nodes"`
+	Takeover bool   `json:"takeover"`
 	// Steps is empty if the ring is managed.
 	Steps []step `json:"steps"`
 	// Names has one line for each node whose certificates get more names.
@@ -47,7 +50,7 @@ func impactOf(r ring) api.PlanImpact {
 		return out
 	}
 
-	out.Clients = "each one that verifies the nodes must first trust the CA " + resource.Last(r.Cluster.Authority)
+	out.Clients = "each one that verifies the nodes must first trust the CA " + cmp.Or(r.CQLCA, resource.Last(r.Cluster.Authority))
 	if n := len(restarts(r)); n > 0 {
 		out.Restarts, out.Outage = fmt.Sprintf("%d, by you, one node at a time", n), "none, if all data has a second replica"
 	}
@@ -58,7 +61,7 @@ func impactOf(r ring) api.PlanImpact {
 }
 
 func makePlan(r ring) plan {
-	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, Nodes: len(r.Nodes), Takeover: r.takeover(),
+	p := plan{Cluster: r.Cluster.Name, Authority: r.Cluster.Authority, CQLCA: r.CQLCA, Nodes: len(r.Nodes), Takeover: r.takeover(),
 		Names: fleetcli.DescribeKeptNames(keptNames(r)), Risks: r.qualify(risks(r)), Blockers: r.qualify(blockers(r)), Steps: []step{},
 		change: cli.Change{Verb: "adopt", Name: r.Cluster.Name, Etag: consent(r), Grave: true}}
 	p.Hash, p.impact = p.change.Hash(), impactOf(r)
@@ -79,6 +82,9 @@ func makePlan(r ring) plan {
 		if len(restarts(r)) > 0 {
 			add(true, "When this command asks for it, restart Cassandra, one node at a time.")
 		}
+		if r.CQLCA != "" {
+			add(false, "Wait until %[1]s has signed for each CQL port. `csm ca orders %[1]s` shows the requests.", r.CQLCA)
+		}
 		add(false, "Replace the key and certificate of %s, reload, and prove each port. A node that fails is rolled back.",
 			nodeList(r, func(n api.Node) bool { return hasStore(n, isForeign) }))
 		if len(r.Nodes) > 1 && len(r.Plan.Clients) > 0 {
@@ -92,6 +98,9 @@ func makePlan(r ring) plan {
 	}
 	if who := nodeList(r, func(n api.Node) bool { return hasStore(n, isAbsent) }); who != "" {
 		add(false, "Create a key on %s, and write the stores with a certificate of the CA %s.", who, ca)
+		if r.CQLCA != "" {
+			add(false, "Give each CQL port a certificate of %[1]s instead. `csm ca orders %[1]s` shows the requests.", r.CQLCA)
+		}
 	}
 	if who := nodeList(r, func(n api.Node) bool { return !n.Instance.Running && lacksProof(n) }); who != "" {
 		add(true, "When this command asks for it, start Cassandra on %s.", who)
@@ -117,6 +126,9 @@ func (p plan) needsConsent() bool { return p.Takeover || len(p.Names) > 0 }
 // Progress is left out, so the same --plan resumes an interrupted run.
 func consent(r ring) string {
 	lines := []string{r.Cluster.UID, r.Cluster.Authority, fmt.Sprint(r.takeover())}
+	if r.CQLCA != "" {
+		lines = append(lines, r.CQLCA)
+	}
 	for i, names := range keptNames(r) {
 		lines = append(lines, fmt.Sprintln(names.Node, r.Nodes[i].Incarnation, names.All))
 	}
@@ -146,7 +158,7 @@ func shorten(names []string) string {
 func (p plan) text(csm func(words string) string) string {
 	var b strings.Builder
 	line := func(format string, args ...any) { b.WriteString(ui.OneLine(fmt.Sprintf(format, args...)) + "\n") }
-	id, ca := cli.Short(p.Cluster), resource.Last(p.Authority)
+	id, ca := cli.Short(p.Cluster), cmp.Or(p.CQLCA, resource.Last(p.Authority))
 	if len(p.Blockers) > 0 {
 		line("%s cannot be adopted yet.", id)
 		writeReasons(line, "blocker", p.Blockers)
@@ -171,7 +183,7 @@ func (p plan) text(csm func(words string) string) string {
 	if p.Takeover {
 		line("")
 		line("Before you go on: a client that verifies the nodes must also trust the CA %s, or its next connection fails.", ca)
-		line("  %s", csm("ca export "+ca+" --out csm-root.pem"))
+		line("  %s", csm("ca export "+ca+" --out "+cmp.Or(p.CQLCA, "csm")+"-root.pem"))
 		for _, c := range p.Clients {
 			line("  client: %s", c)
 		}

@@ -13,6 +13,7 @@ import (
 const (
 	phaseMode    = "mode"
 	phaseTrust   = "trust"
+	phaseSign    = "sign"
 	phaseReplace = "replace"
 	phaseInstall = "install"
 	phaseProve   = "prove"
@@ -69,6 +70,8 @@ func progressOf(r ring) progress {
 	case r.takeover() && waitFor(phaseTrust, lacksTrust, whyNode):
 	case r.takeover() && len(restarts(r)) > 0:
 		p.Phase, p.Waits = phaseTrust, group(restarts(r))
+	case r.takeover() && len(unsigned(r)) > 0:
+		p.Phase, p.Waits = phaseSign, group(unsigned(r))
 	case r.takeover():
 		p.Phase = phaseReplace
 	case waitFor(phaseInstall, func(n api.Node) bool { return hasStore(n, isAbsent) }, whyNode):
@@ -121,6 +124,9 @@ func (p progress) picture(r ring, again string) ringview.View {
 	phases := []string{phaseMode, phaseInstall, phaseProve, phaseManaged}
 	if r.takeover() {
 		phases = []string{phaseMode, phaseTrust, phaseReplace, phaseManaged}
+	}
+	if r.takeover() && r.CQLCA != "" {
+		phases = slices.Insert(phases, slices.Index(phases, phaseReplace), phaseSign)
 	}
 	for i, name := range phases {
 		at := ringview.Later

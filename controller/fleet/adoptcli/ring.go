@@ -18,6 +18,8 @@ type ring struct {
 	Rotation api.Rotation
 	// Plan is that of a rotation to the cluster's own CA. It is read only while no rotation runs.
 	Plan api.RotationPlan
+	// CQLCA is the ID of the CA outside CSM that signs for the CQL ports, or empty.
+	CQLCA string
 }
 
 // reason is something that stops or delays the adoption, or that the operator should know.
@@ -54,6 +56,9 @@ func readRing(ctx context.Context, s *cli.Session, name string) (r ring, err err
 		return r, err
 	}
 	if r.Report, _, err = cli.Do(ctx, s, op.CheckClusterReadiness(name).Linearizable()); err != nil {
+		return r, err
+	}
+	if r.CQLCA, err = readCQLCA(ctx, s, name); err != nil {
 		return r, err
 	}
 	rotations, _, _, err := cli.List(s, op.ListRotations(r.Cluster.TrustDomain), 0)

@@ -84,11 +84,9 @@ func (s *Server) readNeed(ctx context.Context, node, store string) (orders.Need,
 
 // checkServed refuses a claim that would install another leaf than the store's CA has signed.
 func (s *Server) checkServed(ctx context.Context, o move.OpenClaim, leaf []byte) error {
-	need, err := s.readNeed(ctx, o.Node, o.Store)
-	if err != nil {
-		return err
-	}
-	return need.CheckServed(leaf)
+	return s.Store.View(ctx, func(ctx context.Context, q state.Querier) error {
+		return orders.CheckIssue(ctx, q, o.Node, o.Store, leaf, s.Clock.Now())
+	})
 }
 
 // serveOrder lets a claim install the leaf of another CA. It does nothing if leaf is empty.

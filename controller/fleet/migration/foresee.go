@@ -46,6 +46,9 @@ func laterBlockers(ctx context.Context, q state.Querier, s Spec) (out []Reason, 
 	if err != nil {
 		return nil, err
 	}
+	if out, err = sharedStoreBlockers(ctx, q, s, nodes); err != nil {
+		return nil, err
+	}
 	declared, err := protection.Read(ctx, q, s.Cluster)
 
 	for _, n := range nodes {

@@ -125,6 +125,13 @@ func (r *run) securePlan(ctx context.Context, q state.Querier, p *MigrationPlan,
 	p.fitToNodes(f)
 	v.Warnings = append(v.Warnings, r.doorWarnings(cluster)...)
 	v.Warnings = append(v.Warnings, p.scriptWarnings()...)
+
+	ofSigner, err := r.signerWarnings(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	v.Warnings = append(v.Warnings, ofSigner...)
+
 	impact := r.impactOnClients(tlschange.Encrypt, tlschange.Require)
 	for _, c := range f.clients.Clients {
 		if c.Driver != ring.ControllerDriver {

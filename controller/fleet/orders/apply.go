@@ -26,9 +26,13 @@ func applyPlace(a *state.Apply, c *clusterv1.PlaceSignerOrder) (*clusterv1.Empty
 		return nil, err
 	}
 
-	if before, err := selectOrders(a.Context(), a.Querier(), `o.node = ? AND o.key_sha256 = ?`, n.Name, c.KeySha256); err != nil || len(before) > 0 {
+	repeated, err := selectOrders(a.Context(), a.Querier(), `o.node = ? AND o.key_sha256 = ?`, n.Name, c.KeySha256)
+	if err != nil {
+		return nil, err
+	}
+	if len(repeated) > 0 {
 		a.Routine()
-		return &clusterv1.Empty{}, err
+		return &clusterv1.Empty{}, nil
 	}
 
 	need, err := ReadNeed(a.Context(), a.Querier(), n.Name, c.Store, a.Now)
@@ -118,7 +122,8 @@ func applyAdvance(a *state.Apply, c *clusterv1.AdvanceSignerOrder) (*clusterv1.E
 		return nil, err
 	}
 	to := State(c.State)
-	if o.Revision != c.Revision || !o.State.IsUnanswered() || !to.IsUnanswered() {
+	staysUnanswered := o.State.IsUnanswered() && to.IsUnanswered()
+	if o.Revision != c.Revision || !staysUnanswered {
 		return nil, state.Changed(c.Name)
 	}
 
@@ -147,7 +152,10 @@ func applyComplete(a *state.Apply, c *clusterv1.CompleteSignerOrder) (*clusterv1
 		return nil, err
 	}
 	r := c.GetCertificate()
-	if !bytes.Equal(r.GetKeySha256(), o.Key) || resource.Parent(r.Issuer) != o.Authority || r.Node != o.Node || r.Store != o.Store {
+	isForKey := bytes.Equal(r.GetKeySha256(), o.Key)
+	isFromCA := resource.Parent(r.GetIssuer()) == o.Authority
+	isForStore := r.GetNode() == o.Node && r.GetStore() == o.Store
+	if !isForKey || !isFromCA || !isForStore {
 		return nil, fault.New(fault.Invalid, "bad-answer", "the certificate is not for this order")
 	}
 
@@ -219,7 +227,7 @@ func applyServe(a *state.Apply, c *clusterv1.ServeSignerOrder) (*clusterv1.Empty
 	if err != nil {
 		return nil, err
 	}
-	if err := need.CheckServed(c.LeafSha256); err != nil {
+	if err := need.checkServed(c.LeafSha256); err != nil {
 		return nil, err
 	}
 
@@ -231,13 +239,17 @@ func applyServe(a *state.Apply, c *clusterv1.ServeSignerOrder) (*clusterv1.Empty
 	return &clusterv1.Empty{}, err
 }
 
-// CheckServed returns an error unless a move may install this leaf of another CA. An empty leaf stands for one of CSM's.
-func (n Need) CheckServed(leaf []byte) error {
+// checkServed returns an error unless a move may install this leaf of another CA. An empty leaf stands for one of CSM's.
+func (n Need) checkServed(leaf []byte) error {
+	isOfCSM := len(leaf) == 0
+	hasLeftCSM := n.Applies() && !n.OwnLeaf
+	isNext := n.Install != nil && bytes.Equal(n.Install.Leaf, leaf)
+
 	switch {
-	case len(leaf) == 0 && n.Applies() && !n.OwnLeaf:
+	case isOfCSM && hasLeftCSM:
 		return fault.New(fault.Refused, "signed-elsewhere", "%s signs for this store, and CSM does not stand in for it",
 			resource.Last(n.Settings.Authority)).Do("see `csm ca orders %s`; an older agent must be updated", resource.Last(n.Settings.Authority))
-	case len(leaf) > 0 && (n.Install == nil || !bytes.Equal(n.Install.Leaf, leaf)):
+	case !isOfCSM && !isNext:
 		return errOutdated()
 	}
 	return nil

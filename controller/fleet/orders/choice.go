@@ -101,10 +101,17 @@ func Roots(ctx context.Context, q state.Querier, cluster string) ([][]byte, erro
 		ORDER BY i.sha256 LIMIT 16`, resource.Parent(cluster), cluster, c.Authority, c.Announced)
 }
 
-// CheckUnused returns an error while another CA signs for a cluster, or a node has one of its certificates.
+// CheckUnused refuses to take the peer CA from a cluster that uses another CA, if both ports would then share a keystore.
 func CheckUnused(ctx context.Context, q state.Querier, cluster string) error {
 	roots, err := Roots(ctx, q, cluster)
 	if err != nil || len(roots) == 0 {
+		return err
+	}
+
+	var wouldShare bool
+	err = q.QueryRowContext(ctx, `SELECT EXISTS (SELECT 1 FROM stores WHERE `+state.Below("node")+` AND store = ?2)`, cluster, sharedStore).
+		Scan(&wouldShare)
+	if err != nil || !wouldShare {
 		return err
 	}
 	return fault.New(fault.Refused, "cql-ca-in-use", "the internode ports of %s would get the certificates that another CA signs for CQL",

@@ -8,12 +8,13 @@ package orders
 import (
 	"context"
 
+	"github.com/cassandra-security-manager/csm/controller/pki/authority"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // Schema is the migration that creates the tables.
-const Schema = 10010
+const Schema = authority.SchemaSigners
 
 // Signal wakes the leader's loop.
 const Signal = "system/orderSignals"

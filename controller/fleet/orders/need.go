@@ -139,6 +139,25 @@ func readStore(ctx context.Context, q state.Querier, choice Choice, node, store 
 	return v, err
 }
 
+// ReadRenewal returns when a store, given by its full name, asks for the successor of another CA's certificate. It is zero if the
+// store holds none.
+func ReadRenewal(ctx context.Context, q state.Querier, store string) (time.Time, error) {
+	node := resource.Parent(store)
+	choice, err := ReadChoice(ctx, q, resource.Parent(node))
+	if err != nil || choice.Revision == 0 {
+		return time.Time{}, err
+	}
+
+	held, err := selectOrders(ctx, q, `o.node = ? AND o.store = ? AND o.leaf_sha256 = s.leaf_sha256`, node, resource.Last(store))
+	switch {
+	case err != nil || len(held) == 0:
+		return time.Time{}, err
+	case held[0].Authority != choice.Authority:
+		return choice.UpdateTime, nil
+	}
+	return held[0].NextOrder, nil
+}
+
 // NamesFor returns the names that a node orders. column holds its own names as the table of nodes does.
 func NamesFor(ctx context.Context, q state.Querier, s Settings, cluster, column string) (nodenames.Names, error) {
 	names, err := nodenames.FromColumn(column)

@@ -21,6 +21,8 @@ type Standing struct {
 	Nodes, Serving []string
 	// Unable have no store that serves only CQL. Trusting have one of Roots in a truststore.
 	Unable, Trusting []string
+	// Shared is as in Adoption.
+	Shared []string
 	// Weak describes the weakest part of one installed chain, or is empty.
 	Weak string
 }
@@ -41,12 +43,13 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 	type store struct {
 		node, authority, weak string
 		proven                []byte
-		isSeparate            bool
+		isSeparate, isManaged bool
 		facts                 *agentv1.StoreFacts
 	}
 	stores, err := state.Collect(ctx, q, func(r state.Scanner) (x store, _ error) {
-		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.weak, &x.isSeparate)
+		return x, r.Scan(&x.node, state.Proto(&x.facts), &x.proven, &x.authority, &x.weak, &x.isManaged, &x.isSeparate)
 	}, `SELECT s.node, coalesce(s.facts, x''), s.proven_sha256, coalesce(o.authority, ''), coalesce(o.weak, ''),
+		s.wanted_sha256 IS NOT NULL,
 		s.store = 'client' OR o.name IS NOT NULL OR EXISTS (SELECT 1 FROM stores p WHERE p.node = s.node AND p.store = 'peers')
 		FROM stores s LEFT JOIN signer_orders o ON o.node = s.node AND o.store = s.store AND o.leaf_sha256 = s.leaf_sha256
 		WHERE `+state.Below("s.node")+` ORDER BY s.node`, cluster)
@@ -67,17 +70,23 @@ func ReadStanding(ctx context.Context, q state.Querier, cluster string) (s Stand
 		}
 
 		able[x.node] = x.isSeparate && len(x.facts.Ports) == 1
-		if x.authority == s.Authority && len(x.proven) > 0 && bytes.Equal(x.proven, x.facts.LeafSha256) {
+		isProved := len(x.proven) > 0 && bytes.Equal(x.proven, x.facts.LeafSha256)
+		if x.isManaged && isProved && x.authority == s.Authority {
 			s.Serving = append(s.Serving, x.node)
 		}
 		s.Weak = max(s.Weak, x.weak)
 	}
 
 	s.Trusting = slices.Compact(s.Trusting)
-	if s.Authority != "" {
-		s.Unable = slices.DeleteFunc(slices.Clone(s.Nodes), func(node string) bool { return able[node] })
+	if s.Authority == "" {
+		return s, nil
 	}
-	return s, nil
+
+	s.Unable = slices.DeleteFunc(slices.Clone(s.Nodes), func(node string) bool { return able[node] })
+	if len(s.Unable) > 0 {
+		s.Shared, err = sharingNodes(ctx, q, cluster)
+	}
+	return s, err
 }
 
 func isCQL(p *agentv1.Port) bool { return p.Kind == agentv1.PortKind_PORT_KIND_CQL }

@@ -65,11 +65,11 @@ func endlessTakeoverReasons(v View) []Reason {
 			"and start the take-over again"}}
 }
 
-// refuseEndlessTakeover refuses a take-over for which markerBlockers returns a reason. Apply cannot refuse it, because
+// refuseEndlessTakeover refuses a take-over that markerBlockers or planSigners blocks. Apply cannot refuse it, because
 // controllers of earlier releases accept that command.
 func (r *Rotations) refuseEndlessTakeover(ctx context.Context, w Wanted) error {
 	p, err := r.Plan(ctx, w)
-	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == notFinalized }); i >= 0 {
+	if i := slices.IndexFunc(p.Blockers, func(x Reason) bool { return x.Code == notFinalized || x.Code == cqlStoreShared }); i >= 0 {
 		return gateError(p.Blockers[i : i+1])
 	}
 	return err

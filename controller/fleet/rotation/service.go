@@ -119,6 +119,9 @@ func (r *Rotations) Plan(ctx context.Context, w Wanted) (RotationPlan, error) {
 		if err != nil {
 			return p, err
 		}
+		if err := planSigners(ctx, q, &p, r.clock.Now()); err != nil {
+			return p, err
+		}
 		if p.Kind == Takeover {
 			v, err := s.ringView(nil)
 			if err != nil {

@@ -114,19 +114,26 @@ func (n orderingNode) install(leaf *x509.Certificate) {
 		Outcome: agentv1.MoveOutcome_MOVE_OUTCOME_UNPROVEN}))
 }
 
+type doctorFinding struct{ Type, Severity, Subject, Next string }
+
+// finding returns the zero value if the doctor has none of this type.
+func (n orderingNode) finding(kind string) doctorFinding {
+	n.t.Helper()
+	var findings []doctorFinding
+	n.must(json.Unmarshal([]byte(n.run("doctor", "-o", "json").out), &findings))
+
+	for _, f := range findings {
+		if f.Type == kind {
+			return f
+		}
+	}
+	return doctorFinding{}
+}
+
 // wantCondition checks the severity of a condition. The empty severity means that it is absent.
 func (n orderingNode) wantCondition(kind, severity string) {
 	n.t.Helper()
-	var findings []struct{ Type, Severity string }
-	n.must(json.Unmarshal([]byte(n.run("doctor", "-o", "json").out), &findings))
-
-	got := ""
-	for _, f := range findings {
-		if f.Type == kind {
-			got = f.Severity
-		}
-	}
-	if got != severity {
+	if got := n.finding(kind).Severity; got != severity {
 		n.t.Errorf("%s: got the severity %q, want %q", kind, got, severity)
 	}
 }
@@ -180,6 +187,9 @@ func TestAPersonSignsEachRequest(t *testing.T) {
 	n.w.RunLoop(sendOrders)
 	n.wantCondition("revocation-not-forwarded", "warning")
 	n.prints(10, "doctor", "csm certificate get "+certificate.Describe(leaf).SHA256)
+	if got := n.finding("revocation-not-forwarded").Subject; got != "prod/n1" {
+		t.Errorf("got the revocation under %q, want prod/n1", got)
+	}
 	n.prints(0, "audit search --action order.revoke", "not forwarded")
 	if g := n.signing(); len(g.Chain) > 0 || g.OwnLeaf || g.OrderAt.AsTime().After(n.w.Log.Clock.Now()) {
 		t.Errorf("after the revocation: got %v, want only an order now", g)
@@ -267,6 +277,10 @@ func TestAPinnedRootIsNoAnchorAndNeverChanges(t *testing.T) {
 	n.prints(2, "ca set-signer corp --signer vault:pki/../sign/x", "vault:MOUNT/sign/ROLE")
 	n.prints(3, "cluster create other --ca corp", "no key")
 	n.prints(5, "certificate issue --ca corp --server-key P-384 --dns app.example --out ~/app.pem --key-out ~/app.key", "CSM's own CAs")
+	n.prints(3, "rotation plan -c prod --to corp", "no key of corp", "csm cluster set-cql-ca")
+	n.prints(3, "ca csr corp --region eu", "csm ca orders corp")
+	n.prints(3, "ca create-issuer corp --region eu", "csm ca orders corp")
+	n.prints(3, "ca install corp --chain ~/root.pem", "csm ca orders corp")
 
 	n.prints(0, "ca set-signer same --signer person --root "+n.file("own.pem", n.prints(0, "ca chain internal --anchors")))
 	n.prints(3, "cluster set-cql-ca prod --ca same --reason test --yes", "opens their CQL ports")

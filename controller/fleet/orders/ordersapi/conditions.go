@@ -3,14 +3,16 @@ package ordersapi
 import (
 	"context"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
-	"github.com/cassandra-security-manager/csm/controller/ledger"
 	"github.com/cassandra-security-manager/csm/controller/pki/signer"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
@@ -24,8 +26,9 @@ var (
 		Doc: "A CA outside CSM rejected a request, or its answer was wrong or lost. CSM does not send the request again by itself."})
 	signerLate = health.Define(health.Kind{Type: "signer-late", Scope: health.Cluster, Severity: health.Warning, Worst: health.Error,
 		Check: health.CheckExpiry,
-		Doc:   "A CA outside CSM is unreachable, or has not answered for an hour. It is an error once half of the time for that has passed."})
-	notRevoked = health.Define(health.Kind{Type: "revocation-not-forwarded", Scope: health.Tenant, Severity: health.Warning,
+		Doc: "A CA outside CSM is unreachable, or has not answered for an hour, or a restore holds its orders. " +
+			"It is an error once half of the time for that has passed."})
+	notRevoked = health.Define(health.Kind{Type: "revocation-not-forwarded", Scope: health.Node, Severity: health.Warning,
 		Check: health.CheckExpiry, Advice: true, Doc: "A certificate of another CA is revoked in CSM, but CSM could not revoke it at that CA."})
 	cannotServe = health.Define(health.Kind{Type: "cql-ca-unused", Scope: health.Cluster, Severity: health.Warning,
 		Check: health.CheckAgents, Advice: true, Doc: "A cluster names another CA, but the CQL port of a node has no keystore of its own."})
@@ -57,13 +60,18 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 		if err != nil {
 			return nil, err
 		}
+		restore, err := restored.Read(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+
 		byCluster := groupBy(unanswered, func(o orders.Order) string { return o.Cluster })
 		for _, cluster := range slices.Sorted(maps.Keys(byCluster)) {
 			settings, err := orders.ReadSettings(ctx, q, byCluster[cluster][0].Authority)
 			if err != nil {
 				return nil, err
 			}
-			out = append(out, judgeOrders(settings, byCluster[cluster], now)...)
+			out = append(out, judgeOrders(settings, byCluster[cluster], restore.Held, now)...)
 		}
 
 		unforwarded, err := orders.Unforwarded(ctx, q, now)
@@ -73,7 +81,10 @@ func (s service) conditions(ctx context.Context) ([]health.Condition, error) {
 
 func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 	id := resource.Last(cluster)
-	if len(x.Unable) > 0 {
+	if len(x.Shared) > 0 {
+		a := orders.Adoption{Authority: x.Authority, Shared: x.Shared}
+		out = append(out, cannotServe.On(cluster, "%s", a.SharedProblem()).Do(orders.SplitRemedy))
+	} else if len(x.Unable) > 0 {
 		out = append(out, cannotServe.On(cluster, "%s cannot sign for %d of %d nodes, such as %s: the CQL port has no keystore of its own",
 			resource.Last(x.Authority), len(x.Unable), len(x.Nodes), resource.Last(x.Unable[0])).
 			Fix("run {}", "csm cluster secure "+id+" --add nodes-only"))
@@ -90,8 +101,8 @@ func judgeStanding(cluster string, x orders.Standing) (out []health.Condition) {
 	return out
 }
 
-// judgeOrders judges the unanswered orders of one cluster, oldest first. It is pure.
-func judgeOrders(s orders.Settings, all []orders.Order, now time.Time) (out []health.Condition) {
+// judgeOrders judges the unanswered orders of one cluster, oldest first. isHeld is true after a restore. It is pure.
+func judgeOrders(s orders.Settings, all []orders.Order, isHeld bool, now time.Time) (out []health.Condition) {
 	ca := resource.Last(s.Authority)
 	stopped := slices.DeleteFunc(slices.Clone(all), func(o orders.Order) bool { return o.State != orders.Stopped })
 	open := slices.DeleteFunc(slices.Clone(all), func(o orders.Order) bool { return o.State == orders.Stopped })
@@ -114,6 +125,12 @@ func judgeOrders(s orders.Settings, all []orders.Order, now time.Time) (out []he
 		return append(out, ordersWait.On(first.Cluster, "requests that wait to be signed by %s: %d%s", ca, len(open), deadline(open)).
 			From(first.CreateTime).WorstIf(urgent).
 			Fix("run {}, have the requests signed, and return them with `csm ca answer "+ca+" FOLDER`", "csm ca orders "+ca+" --out-dir requests"))
+	}
+
+	if isHeld {
+		return append(out, signerLate.On(first.Cluster, "orders that the restore holds: %d%s; %s may have signed them since the backup",
+			len(open), deadline(open), ca).From(first.CreateTime).WorstIf(urgent).
+			Fix("return such certificates with {}; `csm backup resume` sends the other orders", "csm ca answer "+ca+" FILE"))
 	}
 
 	why := "it has not answered yet"
@@ -139,15 +156,22 @@ func deadline(all []orders.Order) string {
 	return " (the first certificate expires at " + o.StoreExpires.UTC().Format(time.RFC3339) + ")"
 }
 
+// judgeRevocations returns one condition for each node, with all its certificates that the leader has failed to revoke.
 func judgeRevocations(all []orders.Order) (out []health.Condition) {
-	for _, o := range all {
-		if o.Revocation != "" {
-			out = append(out, notRevoked.On(ledger.Name(resource.Segment(o.Name, "tenants"), o.Leaf),
-				"the certificate of %s is revoked in CSM, but CSM has not revoked it at %s: %s", resource.Short(o.Node),
-				resource.Last(o.Authority), o.Problem).
-				Fix("revoke it at that CA; {} shows its serial number. This notice ends when it expires, at "+o.NotAfter.UTC().Format(time.RFC3339),
-					"csm certificate get "+hex.EncodeToString(o.Leaf)))
+	tried := slices.DeleteFunc(slices.Clone(all), func(o orders.Order) bool { return o.Revocation == "" })
+	byNode := groupBy(tried, func(o orders.Order) string { return o.Node })
+
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		var ids []string
+		for _, o := range byNode[node] {
+			ids = append(ids, fmt.Sprintf("%.8x", o.Leaf))
 		}
+
+		last := slices.MaxFunc(byNode[node], func(a, b orders.Order) int { return a.NotAfter.Compare(b.NotAfter) })
+		out = append(out, notRevoked.On(node, "certificates of %s that are revoked in CSM, but not at %s: %s; %s", resource.Short(node),
+			resource.Last(last.Authority), strings.Join(ids, ", "), last.Problem).
+			Fix("revoke them at that CA; {} shows a serial number. This notice ends when the last one expires, at "+
+				last.NotAfter.UTC().Format(time.RFC3339), "csm certificate get "+hex.EncodeToString(last.Leaf)))
 	}
 	return out
 }

@@ -120,7 +120,7 @@ func SetCQLCA(a *cli.App) *cobra.Command {
 }
 
 func cqlAuthorityView(_ *cli.Session, v api.CQLAuthority) ui.View {
-	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "CQL CA"}, {Name: "SERVING"}, {Name: "ANNOUNCED"}}}
+	t := &ui.Table{Columns: []ui.Column{{Name: "CLUSTER"}, {Name: "CQL CA"}, {Name: "SWITCHED"}, {Name: "ANNOUNCED"}}}
 	t.Add(resource.Last(v.Cluster), cmp.Or(resource.Last(v.Authority), "its own"), fmt.Sprintf("%d of %d", v.Serving, v.Nodes),
 		resource.Last(v.Announced))
 
@@ -128,10 +128,13 @@ func cqlAuthorityView(_ *cli.Session, v api.CQLAuthority) ui.View {
 	case v.Announced != "":
 		return ui.View{Table: t, Note: "give the root to all clients, renew the bundles, then run this again without --announce"}
 	case len(v.Unable) > 0:
-		return ui.View{Table: t, Note: "a node orders once its CQL port has a keystore of its own: run `csm cluster secure " +
-			resource.Last(v.Cluster) + "`, with --add nodes-only if the cluster has TLS already"}
+		return ui.View{Table: t, Note: "a node orders once its CQL port has a keystore of its own; `csm doctor -c " +
+			resource.Last(v.Cluster) + "` has the steps"}
 	case v.Authority != "":
 		return ui.View{Table: t, Note: "`csm ca orders " + resource.Last(v.Authority) + "` shows the progress"}
+	case v.Serving < v.Nodes:
+		return ui.View{Table: t, Note: "each node keeps its present certificate until its turn; `csm node list -c " +
+			resource.Last(v.Cluster) + "` shows the progress"}
 	}
 	return ui.View{Table: t}
 }
