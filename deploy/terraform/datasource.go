@@ -111,6 +111,15 @@ var trustBundleLookup = lookup{
 				roots += a.PEM
 			}
 		}
+
+		cql, err := c.GetCQLAuthority(ctx, tenant, name)
+		switch {
+		case isGone(err): // earlier controllers lack the route
+		case err != nil:
+			return nil, err
+		default:
+			roots += cql.Roots
+		}
 		return map[string]any{"id": domain.Name, "pem": roots}, nil
 	},
 }
