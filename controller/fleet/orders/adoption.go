@@ -128,6 +128,6 @@ func checkUnshared(ctx context.Context, q state.Querier, node string) error {
 	if err != nil || !slices.Contains(shared, node) {
 		return err
 	}
-	a := Adoption{Authority: choice.Authority, Shared: []string{node}}
-	return fault.New(fault.Refused, "cql-store-shared", "%s", a.SharedProblem()).Do("%s", SplitRemedy)
+	return fault.New(fault.Refused, "cql-store-shared", "both ports of %s share a keystore, so clients would get a certificate of CSM, not of %s",
+		resource.Last(node), resource.Last(choice.Authority)).Do("%s", SplitRemedy)
 }
