@@ -1,182 +1,30 @@
 //go:build linux
 
-// Package signers_test lets real CAs sign for the CQL ports of a real ring.
 package signers_test
 
 import (
-	"context"
-	"crypto"
 	"crypto/rand"
 	"crypto/tls"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	gocql "github.com/apache/cassandra-gocql-driver/v2"
-
-	"github.com/cassandra-security-manager/csm/agent/probe"
 	"github.com/cassandra-security-manager/csm/controller/apps/database/ringtls"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/algorithm"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
-	"github.com/cassandra-security-manager/csm/test/harness/programs"
-	"github.com/cassandra-security-manager/csm/test/harness/ring"
-	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
-
-const patience = 5 * time.Minute
-
-type system struct {
-	*plainring.System
-	t   *testing.T
-	ctx context.Context
-	// client is an application's certificate from CSM, and trusts the root of every CA that the test has announced.
-	client *tls.Config
-}
-
-func start(t *testing.T, nodes int, config string) *system {
-	began := time.Now()
-	started, err := plainring.Start(t.Context(), plainring.Options{Dir: t.TempDir(), Bin: programs.Dir(t), Cache: "../../../build/cassandra",
-		Nodes: nodes, Controllers: 1, Env: true, Say: func(text string) { t.Logf("%4.0f s %s", time.Since(began).Seconds(), text) }})
-	must(t, err)
-	t.Cleanup(func() {
-		started.Close()
-		for _, a := range started.Agents {
-			if t.Failed() {
-				t.Logf("agent of %s:\n%s", a.Node.Name, a.Process.Tail(20))
-			}
-		}
-	})
-
-	s := &system{System: started, t: t, ctx: t.Context()}
-	must(t, s.Plane.Controllers[0].Configure(config))
-	s.restartController()
-	return s
-}
-
-func (s *system) restartController() {
-	s.Plane.Controllers[0].Kill()
-	must(s.t, s.Plane.Controllers[0].Start())
-	must(s.t, s.Plane.Ready(s.ctx))
-}
-
-// prints runs csm, and requires an exit code and some texts in its output.
-func (s *system) prints(code int, command string, want ...string) string {
-	s.t.Helper()
-	c := s.Command(s.ctx, strings.Fields(command)...)
-	out, _ := c.CombinedOutput()
-	s.t.Logf("$ csm %s\n%s", command, out)
-
-	if got := c.ProcessState.ExitCode(); got != code {
-		s.t.Fatalf("got the exit code %d, want %d", got, code)
-	}
-	for _, text := range want {
-		if !strings.Contains(string(out), text) {
-			s.t.Fatalf("got no %q in the output", text)
-		}
-	}
-	return string(out)
-}
-
-// await repeats a command until its output has a text count times.
-func (s *system) await(command, text string, count int) {
-	s.t.Helper()
-	must(s.t, controllers.Eventually(s.ctx, patience, func() error {
-		out, _ := s.Command(s.ctx, strings.Fields(command)...).CombinedOutput()
-		if got := strings.Count(string(out), text); got < count {
-			time.Sleep(time.Second)
-			return fmt.Errorf("csm %s: got %q %d times, want %d:\n%s", command, text, got, count, out)
-		}
-		return nil
-	}))
-}
-
-func (s *system) driver() *gocql.ClusterConfig {
-	c := s.Driver(s.client)
-	c.SslOpts.EnableHostVerification = !s.client.InsecureSkipVerify
-	return c
-}
-
-func (s *system) trust(file string) {
-	pem, err := os.ReadFile(file)
-	must(s.t, err)
-	s.client.RootCAs.AppendCertsFromPEM(pem)
-}
-
-func (s *system) probeCQL(node int, with *tls.Certificate) probe.Result {
-	return probe.Probe(s.ctx, probe.Request{Kind: agentv1.PortKind_PORT_KIND_CQL, Address: s.Ring.Hosts()[node], Port: ring.NativePort,
-		Certificate: with, Timeout: time.Minute})
-}
-
-func (s *system) served(node int) probe.Result {
-	s.t.Helper()
-	r := s.probeCQL(node, &s.client.Certificates[0])
-	if len(r.Chain) == 0 {
-		s.t.Fatalf("node %d serves nothing: %s", node+1, r.Detail)
-	}
-	return r
-}
-
-func (s *system) wantIssuer(node int, want string) {
-	s.t.Helper()
-	if got := s.served(node).Chain[0].Issuer.String(); !strings.Contains(got, want) {
-		s.t.Fatalf("node %d: got the issuer %s, want %s", node+1, got, want)
-	}
-}
-
-// awaitServing waits until a neighbour has proved that each node serves a certificate of the chosen CA.
-func (s *system) awaitServing(issuer string) {
-	s.t.Helper()
-	must(s.t, controllers.Eventually(s.ctx, patience, func() error {
-		var x struct{ Serving int }
-		if err := s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/tenants/default/clusters/shop/cqlAuthority", nil, &x); err != nil || x.Serving < s.Nodes {
-			return errors.Join(err, fmt.Errorf("got %d serving nodes, want %d", x.Serving, s.Nodes))
-		}
-		return nil
-	}))
-	for node := range s.Nodes {
-		s.wantIssuer(node, issuer)
-	}
-}
-
-func (s *system) pythonQueries(root string) {
-	s.t.Helper()
-	own := s.client.Certificates[0]
-	key, err := certificate.EncodeKeyPEM(own.PrivateKey.(crypto.Signer))
-	must(s.t, err)
-	client := write(s.t, s.Dir, "client.pem", string(key)+string(certificate.EncodeDER(own.Certificate...)))
-
-	python := filepath.Join(thirdparty.Python(s.t, "cqlsh==6.2.2", "cassandra-driver==3.30.1"), "bin", "python")
-	if out := thirdparty.Run(s.t, "testdata", python, append([]string{"query.py", root, client}, s.Ring.Hosts()...)...); !strings.Contains(out, "queried 3") {
-		s.t.Fatalf("the Python driver: got %s, want three nodes", out)
-	}
-}
-
-// resetBudgets lets the test reload more often than the six times an hour that an agent allows.
-func (s *system) resetBudgets() {
-	for _, a := range s.Agents {
-		files, err := filepath.Glob(filepath.Join(a.State, "*", "*reloads.json"))
-		must(s.t, err)
-		for _, file := range files {
-			must(s.t, os.Remove(file))
-		}
-	}
-}
 
 func TestACompanyKeepsItsCA(t *testing.T) {
 	tier.Full(t)
 	vault := startVault(t)
 	lego, pebbleRoot := startPebble(t)
-	s := start(t, 3, vault.Config+fmt.Sprintf("signer: {commands: [{name: lego, path: %q}]}\n", lego))
+	s := startWith(t, plainring.Options{Nodes: 3, Config: vault.Config + fmt.Sprintf("signer: {commands: [{name: lego, path: %q}]}\n", lego)})
 
 	s.securesWith(vault)
 	s.trust(pebbleRoot)
@@ -227,8 +75,8 @@ func (s *system) securesWith(v companyVault) {
 		"client_flag": false, "ttl": "24h"})
 	s.prints(0, "ca test corp -c shop", "passes every check")
 
-	s.prints(0, "cluster set-cql-ca shop --ca corp --reason test --yes", "--add nodes-only")
-	s.prints(0, "cluster secure shop --yes --quiet-period 0s --skip replication,superuser,logins,audit", "every node refused the CA of applications")
+	s.prints(0, "cluster set-cql-ca shop --ca corp --reason test --yes", "keystore of its own")
+	s.prints(0, secureCommand, "every node refused the CA of applications")
 
 	var err error
 	s.client, err = s.ClientTLS(s.ctx)
@@ -304,32 +152,6 @@ func (s *system) renewsThroughVault(v companyVault) {
 	must(s.t, err)
 	if got := len(signed.Data["keys"].([]any)); got != 8 {
 		s.t.Errorf("got %d certificates in Vault, want 8", got)
-	}
-}
-
-func TestCSMsRootRotatesWhileTheCompanysCAIsDown(t *testing.T) {
-	tier.Full(t)
-	vault := startVault(t)
-	s := start(t, 1, vault.Config)
-	s.securesWith(vault)
-	s.awaitServing("Company Servers 1")
-	vault.Kill()
-
-	before := s.served(0).Served
-	s.prints(0, "ca create next --region eu")
-	s.prints(0, "certificate revoke "+certificate.Hex(certificate.Fingerprint(s.client.Certificates[0].Leaf.Raw))+" --why superseded --reason test --yes")
-
-	var plan struct{ Hash string }
-	out, err := s.CSM(s.ctx, "rotation", "plan", "--to", "next", "--emergency", "-o", "json")
-	must(s.t, err)
-	must(s.t, json.Unmarshal([]byte(out), &plan))
-	s.prints(0, "rotation start --to next --emergency --reason test --wait --timeout 8m --plan "+plan.Hash)
-
-	next, err := s.ClientTLSFrom(s.ctx, "next")
-	must(s.t, err)
-	s.client = &tls.Config{RootCAs: s.client.RootCAs, Certificates: next.Certificates}
-	if r := s.served(0); r.Served != before || !r.Accepted {
-		s.t.Errorf("got %x and %s, want the same certificate, and the client accepted", r.Served, r.Verdict)
 	}
 }
 

@@ -53,6 +53,10 @@ type Options struct {
 	RemoteJMX bool
 	// HostNames puts names in place of the addresses in cassandra.yaml. The program must call EnterOwnHosts first.
 	HostNames bool
+	// Equip makes it a ring that has mutual TLS already. It writes a node's stores before the first start.
+	Equip func(*ring.Node)
+	// Config is added to each controller.yaml.
+	Config string
 	// Say prints progress.
 	Say func(string)
 }
@@ -73,7 +77,7 @@ type System struct {
 	failing  string
 }
 
-// Start starts everything, and waits until a migration could begin.
+// Start starts everything, and waits until a migration or an adoption could begin.
 func Start(ctx context.Context, o Options) (*System, error) {
 	s := &System{Options: o}
 	if err := s.start(ctx); err != nil {
@@ -112,8 +116,13 @@ func (s *System) startOn(ctx context.Context, hosts *process.Range) error {
 			return err
 		}
 	}
+
+	ready := []string{"migration", "plan"}
+	if s.Equip != nil {
+		ready = []string{"cluster", "adopt", "shop", "--dry-run"}
+	}
 	return controllers.Eventually(ctx, 2*time.Minute, func() error {
-		_, err := s.CSM(ctx, "migration", "plan")
+		_, err := s.CSM(ctx, ready...)
 		return err
 	})
 }
@@ -130,7 +139,7 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 	if err != nil {
 		return err
 	}
-	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: true, Passwords: s.Passwords,
+	o := ring.Options{Dir: filepath.Join(s.Dir, "ring"), Cluster: "shop", Plaintext: s.Equip == nil, Passwords: s.Passwords,
 		Datacenters: s.Datacenters}
 	for n := range s.Nodes {
 		o.Addresses = append(o.Addresses, hosts.Host(n+1))
@@ -140,6 +149,9 @@ func (s *System) startRing(ctx context.Context, hosts *process.Range) error {
 	}
 	s.stop = append(s.stop, s.Ring.Kill)
 	for _, n := range s.Ring.Nodes {
+		if s.Equip != nil {
+			s.Equip(n)
+		}
 		if s.Env {
 			err = n.WriteEnv()
 		}
@@ -177,7 +189,7 @@ func (s *System) startControllers(ctx context.Context, hosts *process.Range) (er
 	}
 
 	o := controllers.Options{Dir: filepath.Join(s.Dir, "controllers"), Bin: s.Bin, Root: "lab",
-		Extra:   fmt.Sprintf("backup: {to: %q}\n", "file://"+filepath.Join(s.Dir, "backups")),
+		Extra:   fmt.Sprintf("backup: {to: %q}\n", "file://"+filepath.Join(s.Dir, "backups")) + s.Config,
 		Regions: []string{"eu", "us", "ap"}[:s.Controllers], Host: func(n int) netip.Addr { return hosts.Host(s.Nodes + 1 + n) }}
 	if s.Plane, err = controllers.Start(ctx, o); s.Plane != nil {
 		s.stop = append(s.stop, s.Plane.Stop)
