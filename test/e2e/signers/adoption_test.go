@@ -95,7 +95,7 @@ func (s *system) watchHandshakes() (stop func()) {
 			}
 			if err == nil { // other errors come from the restarts
 				accepted++
-				conn.Close()
+				_ = conn.Close()
 			}
 		}
 	}()
