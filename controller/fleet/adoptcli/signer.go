@@ -18,7 +18,7 @@ const (
 
 // readCQLCA returns the ID of the CA outside CSM that signs for the CQL ports, or "".
 func readCQLCA(ctx context.Context, s *cli.Session, cluster string) (string, error) {
-	v, _, err := cli.Do(ctx, s, op.GetCQLAuthority(cluster).Linearizable())
+	v, _, err := cli.Do(ctx, s, op.GetCQLAuthority(cluster))
 	if fault.Is(err, fault.NotFound) { // earlier releases lack the route
 		return "", nil
 	}
