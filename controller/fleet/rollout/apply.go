@@ -408,6 +408,9 @@ func resume(a *state.Apply, r *row) error {
 	if err := withdrawFailed(a, stores); err != nil {
 		return err
 	}
+	if err := postponeSiblings(a, r, stores); err != nil {
+		return err
+	}
 	if _, err := a.Exec(`UPDATE rollout_stores SET state = ?, detail = '', refusals = 0, since_ms = ? WHERE rollout = ? AND state IN (?,?)`,
 		storePending, a.Now.UnixMilli(), r.name, storeFailed, storeBroken); err != nil {
 		return err
