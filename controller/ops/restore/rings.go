@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/ahead"
 	"github.com/cassandra-security-manager/csm/controller/fleet/nodenames"
 	"github.com/cassandra-security-manager/csm/controller/fleet/peers"
+	"github.com/cassandra-security-manager/csm/controller/fleet/orders"
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 	"github.com/cassandra-security-manager/csm/controller/fleet/trust"
@@ -151,9 +152,14 @@ func (c *comparison) compareStores(ctx context.Context, q state.Querier, t trust
 			fmt.Sprintf("on resume, the cluster retires it too and uses the CA %s", resource.Last(t.Authority)))
 	}
 	if changed := nodes(ahead.Store.NeedsRenewal); len(changed) > 0 {
+		signers, err := describeSigners(ctx, q, t.Authority, c.cluster)
+		if err != nil {
+			return err
+		}
+
 		c.follow = follow
 		c.add(health.Warning, "changed their certificate or truststore after the backup", changed,
-			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", resource.Last(t.Authority)))
+			fmt.Sprintf("on resume, they get a certificate of the CA %s, one node at a time", signers))
 	}
 	c.add(health.Warning, "changed after the backup, in which they have another CA's certificate",
 		nodes(func(s ahead.Store) bool { return s.Changed && s.Foreign }), "CSM does not renew them until a rotation takes them over")
@@ -223,4 +229,13 @@ func findSuccessor(ctx context.Context, q state.Querier, cluster string, stores 
 		return "", nil
 	}
 	return trusted[0], nil
+}
+
+// describeSigners names a cluster's own CA, and the CA outside CSM that signs for its CQL ports.
+func describeSigners(ctx context.Context, q state.Querier, own, cluster string) (string, error) {
+	choice, err := orders.ReadChoice(ctx, q, cluster)
+	if err != nil || choice.Authority == "" {
+		return resource.Last(own), err
+	}
+	return fmt.Sprintf("%s (for the CQL port, of %s)", resource.Last(own), resource.Last(choice.Authority)), nil
 }
