@@ -6,12 +6,15 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/plainring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
@@ -45,7 +48,7 @@ func (s *system) awaitLeaf(want *x509.Certificate) {
 		}
 		return nil
 	}))
-	s.awaitServing(deskRoot)
+	s.await("node get shop/n1 -o json", `"provenSha256": "`+certificate.Describe(want).SHA256, 1)
 }
 
 func (s *system) answerByHand(ca deskCA) {
@@ -159,8 +162,7 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 	ca.want("submit", 2)
 
 	s.prints(0, "ca answer corp "+ca.path("last.pem"), "shop/n1: accepted")
-	s.prints(0, "backup resume --reason test --yes")
-	s.await("ca orders corp -o json", `"installed"`, 1)
+	s.resume()
 	s.awaitLeaf(signed)
 	s.awaitSettled()
 	ca.want("submit", 2)
@@ -169,7 +171,7 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 	s.resetBudgets()
 	s.restore(backup)
 	s.prints(0, "backup review --wait-agents")
-	s.prints(0, "backup resume --reason test --yes")
+	s.resume()
 	ca.await("signed", 3)
 	s.awaitLeaf(ca.certificate("last.pem"))
 	s.awaitSettled()
@@ -179,10 +181,23 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 // awaitSettled waits until the node has no move left.
 func (s *system) awaitSettled() {
 	s.t.Helper()
-	s.await("node get shop/n1", "as it should be", 1)
+	must(s.t, controllers.Eventually(s.ctx, patience, func() error {
+		var node struct {
+			Stores []struct{ Installed, Generation uint64 }
+		}
+		err := s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/tenants/default/clusters/shop/nodes/n1", nil, &node)
+		for _, store := range node.Stores {
+			if store.Installed < store.Generation {
+				time.Sleep(time.Second)
+				return fmt.Errorf("got the generation %d, want %d", store.Installed, store.Generation)
+			}
+		}
+		return err
+	}))
 }
 
 func (s *system) createBackup() (file string) {
+	must(s.t, os.MkdirAll(filepath.Join(s.Dir, "backups"), 0o700))
 	out, err := s.CSM(s.ctx, "backup", "create", "--wait", "-o", "json")
 	must(s.t, err)
 
@@ -201,4 +216,10 @@ func (s *system) restore(file string) {
 
 	must(s.t, c.Start())
 	must(s.t, s.Plane.Ready(s.ctx))
+}
+
+func (s *system) resume() {
+	s.t.Helper()
+	plan := regexp.MustCompile(`plan [0-9a-f]{16}`).FindString(s.prints(0, "backup resume --dry-run"))
+	s.prints(0, "backup resume --reason test --"+plan, "has resumed")
 }

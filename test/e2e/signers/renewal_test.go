@@ -4,6 +4,7 @@ package signers_test
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,9 +13,6 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
-
-// past is where the clock of CSM and of the CA begins. They never overtake Cassandra, which would refuse newer certificates.
-const past = -40 * time.Hour
 
 // A timeline lets time pass for the controller, the agent and the CA.
 type timeline struct {
@@ -28,16 +26,14 @@ func newTimeline(t *testing.T, ca deskCA) *timeline {
 	file := filepath.Join(t.TempDir(), "hand")
 	hand, err := clock.NewHand(file)
 	must(t, err)
-	must(t, hand.Set(past))
 	t.Setenv(clock.HandVariable, file)
 
-	ca.setShift(past)
 	return &timeline{t: t, ca: ca, hand: hand}
 }
 
 func (l *timeline) passTo(total time.Duration) {
 	l.passed = total
-	l.ca.setShift(past + total)
+	l.ca.setShift(total)
 	must(l.t, l.hand.Pass(total))
 }
 
@@ -62,8 +58,11 @@ func TestACertificateOfOneDayIsRenewedInTime(t *testing.T) {
 	bin, ca := t.TempDir(), newDeskCA(t)
 	must(t, clock.Build(bin, module+"controller/cmd/csm-controller", module+"controller/cmd/csm", module+"agent/cmd/csm-agent"))
 
+	// Cassandra's clock stays behind, so it would refuse the agent's next client certificate.
+	oneWayCQL := strings.NewReplacer("require_client_auth: true\n  store_type", "require_client_auth: false\n  store_type")
+
 	day := newTimeline(t, ca)
-	s := startWith(t, plainring.Options{Nodes: 1, Bin: bin, Config: ca.config(), Equip: func(n *ring.Node) {
+	s := startWith(t, plainring.Options{Nodes: 1, Bin: bin, Config: ca.config(), Edit: oneWayCQL, Equip: func(n *ring.Node) {
 		ca.equip(n)
 		splitStores(t, n)
 	}})
@@ -87,7 +86,7 @@ func TestACertificateOfOneDayIsRenewedInTime(t *testing.T) {
 
 	t.Log("== the next order waits for a person, who has eight hours")
 	s.prints(0, "ca set-signer corp --signer person")
-	pages, err := s.ConnectPager(s.ctx)
+	pages, err := s.ConnectPager(s.ctx, "alert.update") // the alert begins as a warning
 	must(t, err)
 
 	day.passTo(32 * time.Hour)
@@ -104,5 +103,7 @@ func TestACertificateOfOneDayIsRenewedInTime(t *testing.T) {
 	s.answerByHand(ca)
 	s.awaitLeaf(ca.certificate("last.pem"))
 	ca.want("signed", 3)
+
+	s.client.Time = func() time.Time { return time.Now().Add(day.passed) }
 	must(t, plainring.Connects(s.Driver(s.client)))
 }

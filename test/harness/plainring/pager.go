@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 )
 
@@ -33,11 +34,13 @@ func (p Page) Command() string {
 	return ""
 }
 
-// ConnectPager creates a channel for high alerts, and delivers those that are raised from now on.
-func (s *System) ConnectPager(ctx context.Context) (<-chan Page, error) {
+// ConnectPager creates a channel for high alerts, and delivers those that are raised from now on. It also delivers the
+// messages of further types, such as alert.update.
+func (s *System) ConnectPager(ctx context.Context, types ...string) (<-chan Page, error) {
+	types = append(types, "alert.raise")
 	pages := make(chan Page, 100)
 	server := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if p := (Page{Received: time.Now()}); json.NewDecoder(r.Body).Decode(&p) == nil && p.Type == "alert.raise" {
+		if p := (Page{Received: time.Now()}); json.NewDecoder(r.Body).Decode(&p) == nil && slices.Contains(types, p.Type) {
 			s.Say("PAGE  " + p.Summary)
 			pages <- p
 		}
