@@ -34844,6 +34844,7 @@ paths:
       parameters:
         - $ref: '#/components/parameters/tenant'
         - $ref: '#/components/parameters/cluster'
+        - $ref: '#/components/parameters/consistency'
       responses:
         "200":
           content:

@@ -144,38 +144,43 @@ func TestARestoreHoldsOpenOrders(t *testing.T) {
 	tier.Full(t)
 	s, ca := startWithDesk(t, 1)
 
+	t.Log("== an operator returns the certificate that the CA signed after the backup")
+	s.loseAnAnswer(ca)
+	time.Sleep(15 * time.Second) // three turns of the leader's loop
+	s.prints(0, "ca answer corp "+ca.path("last.pem"), "shop/n1: accepted")
+	s.resume()
+	s.awaitLeaf(ca.certificate("last.pem"))
+	s.awaitSettled()
+	ca.want("submit", 2)
+
+	t.Log("== without that answer, the order is sent again after the resume")
+	s.resetBudgets()
+	s.loseAnAnswer(ca)
+	ca.want("submit", 3)
+	s.resume()
+	ca.await("signed", 4)
+	s.awaitLeaf(ca.certificate("last.pem"))
+	s.awaitSettled()
+	ca.want("submit", 4)
+}
+
+// loseAnAnswer restores a backup that shows an order as open, although the node serves its answer.
+func (s *system) loseAnAnswer(ca deskCA) {
+	s.t.Helper()
+	signed := ca.count("signed")
 	ca.setMode(deskDown)
 	s.prints(0, "node renew shop/n1 --reason test")
 	s.await("doctor -o json", "signer-late", 1)
 	backup := s.createBackup()
 
 	ca.setMode(deskUp)
-	ca.await("signed", 2)
-	signed := ca.certificate("last.pem")
-	s.awaitLeaf(signed)
-
-	t.Log("== the backup shows the order as open, although the node serves its answer")
-	s.restore(backup)
-	s.await("doctor", "orders that the restore holds: 1", 1)
-	s.prints(0, "backup review --wait-agents")
-	time.Sleep(15 * time.Second) // three turns of the leader's loop
-	ca.want("submit", 2)
-
-	s.prints(0, "ca answer corp "+ca.path("last.pem"), "shop/n1: accepted")
-	s.resume()
-	s.awaitLeaf(signed)
-	s.awaitSettled()
-	ca.want("submit", 2)
-
-	t.Log("== without that answer, the order is sent after the resume")
-	s.resetBudgets()
-	s.restore(backup)
-	s.prints(0, "backup review --wait-agents")
-	s.resume()
-	ca.await("signed", 3)
+	ca.await("signed", signed+1)
 	s.awaitLeaf(ca.certificate("last.pem"))
 	s.awaitSettled()
-	ca.want("submit", 3)
+
+	s.restore(backup)
+	s.await("doctor", "orders that the restore holds: 1", 1)
+	s.prints(0, "backup review --wait-agents", "for the CQL port, of corp")
 }
 
 // awaitSettled waits until the node has no move left.

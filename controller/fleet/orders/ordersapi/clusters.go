@@ -42,7 +42,10 @@ func (s service) clusterRoutes(a *rest.API) {
 
 	rest.Handle(a, huma.Operation{OperationID: "getCqlAuthority", Method: http.MethodGet, Path: path + "/cqlAuthority", Tags: tags,
 		Summary: "Get the CA that signs for a cluster's CQL ports"}, "cluster:get",
-		func(ctx context.Context, in *rest.ClusterPath) (*rest.Body[CQLAuthority], error) {
+		func(ctx context.Context, in *struct {
+			rest.ClusterPath
+			rest.Read
+		}) (*rest.Body[CQLAuthority], error) {
 			return s.cqlAuthority(ctx, in.Name())
 		})
 
