@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -46,7 +48,7 @@ func (r *reader) launch() {
 	}
 
 	switch {
-	case !hasHybridLibrary(r.args, r.o.WorkDir):
+	case !r.shipsHybridLibrary():
 		l.NoHybrid = "it needs Cassandra 5.0.4 or later, with its netty-tcnative 2.0.70"
 	case hasOption("-Dcassandra.disable_tcactive_openssl=true"):
 		l.NoHybrid = "remove the option cassandra.disable_tcactive_openssl"
@@ -70,6 +72,16 @@ func (r *reader) limitsSuites(prefix string) bool {
 }
 
 var boringSSL = regexp.MustCompile(`netty-tcnative-boringssl-static-2\.0\.(\d+)`)
+
+// shipsHybridLibrary goes by Cassandra's release if the process is hidden, because JMX leaves the class path out of the options.
+func (r *reader) shipsHybridLibrary() bool {
+	if r.inst.Process.PID != 0 {
+		return hasHybridLibrary(r.args, r.o.WorkDir)
+	}
+
+	version, known := release.Parse(r.inst.Process.Version)
+	return known && !version.Before(podconfig.FirstHybridRelease)
+}
 
 // hasHybridLibrary reports whether the class path has a BoringSSL with X25519MLKEM768.
 func hasHybridLibrary(args []string, work string) bool {

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/cassandra-security-manager/csm/internal/podconfig"
 )
 
 // JMXRecordSuffix ends the name of a file beside cassandra-env.sh. It stands in for CSM's line where JMX is closed without that
@@ -20,17 +22,20 @@ var (
 	jmxSwitch = regexp.MustCompile(`-Dcassandra\.jmx\.remote\.port=|-Dcom\.sun\.management\.jmxremote\.authenticate=\w*`)
 )
 
-// judgeOwnJMX counts JMX as guarded if the record exists and the node's own options keep it closed. script lacks CSM's lines.
+// judgeOwnJMX counts JMX as guarded if the record exists and the node's own options keep it closed. In a pod, an option from the manifest
+// is the record. script lacks CSM's lines.
 func (r *reader) judgeOwnJMX(l *Launch, script string) {
 	jmx := r.inst.JMX
 	isMoved := slices.ContainsFunc(r.args, func(arg string) bool { return strings.HasPrefix(arg, "-Dcsm.jmx.moved=") })
 	runsOpen := jmx.seen && !jmx.IsClosed()
 	l.NeedsJMXLine = runsOpen || isMoved || mayOpenJMX(script) || r.optionFilesOpenJMX()
 
-	if _, err := os.Stat(r.inst.EnvFile() + JMXRecordSuffix); err != nil {
+	_, err := os.Stat(r.inst.EnvFile() + JMXRecordSuffix)
+	l.HasJMXRecord = err == nil
+	if !l.HasJMXRecord && !podconfig.HasJMXOption(script) {
 		return
 	}
-	l.HasJMXRecord = true
+
 	l.File.GuardJMX = l.File.GuardJMX || !l.NeedsJMXLine
 	l.Running.GuardJMX = l.Running.GuardJMX || jmx.IsClosed()
 }

@@ -45,7 +45,30 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 	}
 	n.mu.Unlock()
 
-	noEdit := inst.Launch.NoScript
+	noJMX, noHybrid := n.whyNoScriptLines(f.JmxNeedsNoLine)
+	if n.followsManifest() {
+		f.FollowsManifest, f.JmxNeedsNoLine = true, false
+		noJMX, noHybrid = whyNoManifestOptions(inst)
+	}
+
+	f.Doors = []*agentv1.Door{
+		{Name: tlschange.NodesOnly, Obstacle: cmp.Or(whyNoPeerCA(inst), runner.WhyNoPeerStores()),
+			Closed: inst.ChecksPeerIdentity() || inst.Loaded != nil && slices.Contains(inst.Loaded.Protections(), tlschange.NodesOnly)},
+		{Name: tlschange.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), noJMX)},
+		{Name: tlschange.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, noHybrid),
+			Closed: tlschange.ResistsQuantum(f.InternodeGroup) && tlschange.ResistsQuantum(f.CqlGroup)},
+	}
+	for _, d := range f.Doors {
+		d.Obstacle = clip.Bytes(d.Obstacle, maxObstacle)
+	}
+	return f
+}
+
+// whyNoScriptLines says why CSM's lines in cassandra-env.sh cannot close JMX, and turn on the hybrid group.
+func (n *Node) whyNoScriptLines(jmxNeedsNoLine bool) (noJMX, noHybrid string) {
+	runner := n.migration.runner
+
+	noEdit := n.inst.Launch.NoScript
 	if !runner.Site.ManageYAML {
 		noEdit = "the agent may not edit cassandra-env.sh"
 	}
@@ -53,22 +76,11 @@ func (n *Node) doorFacts() *agentv1.DoorFacts {
 		noEdit += "; docs/guides/doors.md has the option"
 	}
 
-	noJMX := noEdit
-	if !f.JmxNeedsNoLine {
+	noJMX = noEdit
+	if !jmxNeedsNoLine {
 		noJMX = cmp.Or(noEdit, runner.WhyNoEnvEdit())
 	}
-
-	f.Doors = []*agentv1.Door{
-		{Name: tlschange.NodesOnly, Obstacle: cmp.Or(whyNoPeerCA(inst), runner.WhyNoPeerStores()),
-			Closed: inst.ChecksPeerIdentity() || inst.Loaded != nil && slices.Contains(inst.Loaded.Protections(), tlschange.NodesOnly)},
-		{Name: tlschange.JMXClosed, Closed: inst.JMX.IsClosed(), Obstacle: cmp.Or(inst.WhyNotLocal(), n.whyNeedsRemoteJMX(), noJMX)},
-		{Name: tlschange.PostQuantum, Obstacle: cmp.Or(inst.Launch.NoHybrid, n.whyNoBoringSSL(), noEdit, runner.WhyNoEnvEdit()),
-			Closed: tlschange.ResistsQuantum(f.InternodeGroup) && tlschange.ResistsQuantum(f.CqlGroup)},
-	}
-	for _, d := range f.Doors {
-		d.Obstacle = clip.Bytes(d.Obstacle, maxObstacle)
-	}
-	return f
+	return cmp.Or(n.whyNeedsRemoteJMX(), noJMX), cmp.Or(n.whyNoBoringSSL(), noEdit, runner.WhyNoEnvEdit())
 }
 
 // libraryCheck is what the memory map of a Cassandra process showed.

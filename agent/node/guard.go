@@ -64,6 +64,7 @@ func (n *Node) tendConfig(ctx context.Context) {
 
 	n.acceptProtections(ctx, target)
 	n.migrate(ctx, target)
+	n.tidyPod()
 
 	before := n.guard.Facts()
 	v := guard.View{Now: n.now(), Held: n.whyHeld(), Listens: !n.presence.Down()}

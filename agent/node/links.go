@@ -118,7 +118,7 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 }
 
 func (n *Node) linkView(ctx context.Context) links.View {
-	v := links.View{Now: n.o.Clock.Now(), Uncuttable: n.links.uncuttable, Busy: n.links.busy, Asked: n.links.asked}
+	v := links.View{Now: n.o.Clock.Now(), Busy: n.links.busy, Asked: n.links.asked}
 	n.mu.Lock()
 	if n.target != nil {
 		v.Request, v.Orders = n.target.Cycle, links.OrdersFrom(n.target.CycleOrders)
@@ -132,6 +132,8 @@ func (n *Node) linkView(ctx context.Context) links.View {
 	v.Called = n.links.called
 
 	n.checkDrain(ctx, v.Request)
+	v.Uncuttable = n.whyUncuttable()
+
 	p, ok := n.internode()
 	if ok {
 		v.MustReset, v.Spacing, v.Settled = n.links.drain.mustReset(), n.inst.RequestTimeout, n.links.settled
@@ -269,8 +271,8 @@ func (n *Node) linkFacts() *agentv1.LinkFacts {
 	if !m.Recorded.IsZero() {
 		f.Recorded = timestamppb.New(m.Recorded)
 	}
-	if n.links.uncuttable != nil {
-		f.Uncuttable = clip.Bytes(fault.From(n.links.uncuttable).Error(), 500)
+	if err := n.whyUncuttable(); err != nil {
+		f.Uncuttable = clip.Bytes(fault.From(err).Error(), 500)
 	}
 	n.addDrainFacts(f)
 	if a := n.links.action; a.Step == links.Wait {

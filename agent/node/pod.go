@@ -8,9 +8,11 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/config"
 	"github.com/cassandra-security-manager/csm/agent/install"
 	"github.com/cassandra-security-manager/csm/agent/join"
+	"github.com/cassandra-security-manager/csm/agent/procfs"
 	"github.com/cassandra-security-manager/csm/agent/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // preparePod does nothing unless the agent joins by a service account token. It makes a new pod join again. In mode
@@ -36,6 +38,45 @@ func preparePod(f *state.Folder, c config.Config, in config.Instance) error {
 }
 
 func (n *Node) inPod() bool { return n.o.Config.JoinFor(n.o.Instance).Method == join.Kubernetes }
+
+// followsManifest reports whether the node's settings change only with a new pod.
+func (n *Node) followsManifest() bool { return n.inPod() && !n.migration.runner.Site.ManageYAML }
+
+// whyNoManifestOptions says why options in the manifest cannot keep JMX closed, and turn on the hybrid group.
+func whyNoManifestOptions(inst *cassandra.Instance) (noJMX, noHybrid string) {
+	if inst.Launch.NoScript != "" {
+		return inst.Launch.NoScript, inst.Launch.NoScript
+	}
+	if inst.Launch.NeedsJMXLine {
+		return "the manifest opens JMX without a login; turn on its login, or remove LOCAL_JMX=no", ""
+	}
+	return "", ""
+}
+
+// tidyPod removes the stores of earlier passes once Cassandra runs without them. A pod takes no step of a migration, which would do that.
+func (n *Node) tidyPod() {
+	if !n.followsManifest() || n.inst == nil || n.mode() != agentv1.Mode_MODE_MANAGE {
+		return
+	}
+
+	runsWithFile := n.presence.Normal() && tlschange.Same(n.inst.Loaded, n.inst.Settings())
+	if runsWithFile && n.whyHeld() == nil && len(n.guard.Lacking()) == 0 {
+		n.removeUnusedPeerStores()
+	}
+}
+
+// whyUncuttable says why the agent can end no connection, or returns nil. A pod has no helper with further rights.
+func (n *Node) whyUncuttable() error {
+	if n.links.uncuttable != nil || !n.inPod() || !n.links.drain.mustReset() {
+		return n.links.uncuttable
+	}
+	if procfs.Host.Process(os.Getpid()).Status().HasCapability(procfs.CapNetAdmin) {
+		return nil
+	}
+
+	return fault.New(fault.Refused, "no-net-admin", "an agent in a pod has no right to close Cassandra's connections").
+		Do("restart the pods one at a time")
+}
 
 // followManifest makes a pod's stores fit its cassandra.yaml. On a host, an operator does that with keytool.
 func (n *Node) followManifest(ctx context.Context, inst *cassandra.Instance) {

@@ -128,6 +128,15 @@ func (s Status) BelongsTo(uid int) bool {
 	return known && effective == uid && s["Uid"][0] == s["Uid"][1]
 }
 
+// CapNetAdmin is the number of CAP_NET_ADMIN (capabilities(7)).
+const CapNetAdmin = 12
+
+// HasCapability reports whether a capability is effective.
+func (s Status) HasCapability(number uint) bool {
+	effective, err := strconv.ParseUint(strings.Join(s["CapEff"], ""), 16, 64)
+	return err == nil && effective&(1<<number) != 0
+}
+
 // Start returns when the process started, and an ID that no other process has. Both are zero if the start is not known.
 func (p Process) Start() (started time.Time, id string) {
 	const startField = 19 // field 22, counted from the one after the program's name

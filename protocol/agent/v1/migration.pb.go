@@ -609,8 +609,10 @@ type DoorFacts struct {
 	StartSeconds int64 `protobuf:"varint,13,opt,name=start_seconds,json=startSeconds,proto3" json:"start_seconds,omitempty"`
 	// cassandra.yaml gives the audit log another retention than CSM would. Absent from older agents.
 	OwnAuditRetention *bool `protobuf:"varint,14,opt,name=own_audit_retention,json=ownAuditRetention,proto3,oneof" json:"own_audit_retention,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The node is a pod whose agent edits no file. Its settings come from a manifest, and change only with a new pod.
+	FollowsManifest bool `protobuf:"varint,15,opt,name=follows_manifest,json=followsManifest,proto3" json:"follows_manifest,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DoorFacts) Reset() {
@@ -737,6 +739,13 @@ func (x *DoorFacts) GetStartSeconds() int64 {
 func (x *DoorFacts) GetOwnAuditRetention() bool {
 	if x != nil && x.OwnAuditRetention != nil {
 		return *x.OwnAuditRetention
+	}
+	return false
+}
+
+func (x *DoorFacts) GetFollowsManifest() bool {
+	if x != nil {
+		return x.FollowsManifest
 	}
 	return false
 }
@@ -1691,7 +1700,7 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\x11client_truststore\x18\v \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\x10clientTruststore\x12/\n" +
 	"\x05guard\x18\xd2\x01 \x01(\v2\x18.csm.agent.v1.GuardFactsR\x05guard\x127\n" +
 	"\x06proofs\x18\xd3\x01 \x01(\v2\x1e.csm.agent.v1.ProtectionProofsR\x06proofs\x12.\n" +
-	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xc1\x05\n" +
+	"\x05doors\x18\xdc\x01 \x01(\v2\x17.csm.agent.v1.DoorFactsR\x05doors\"\xec\x05\n" +
 	"\tDoorFacts\x120\n" +
 	"\x05doors\x18\x01 \x03(\v2\x12.csm.agent.v1.DoorB\x06\xea\xe0\x18\x02\x10\bR\x05doors\x12#\n" +
 	"\bkeystore\x18\x02 \x01(\tB\a\xea\xe0\x18\x03\b\x80\bR\bkeystore\x12'\n" +
@@ -1711,7 +1720,8 @@ const file_agent_v1_migration_proto_rawDesc = "" +
 	"\tlisteners\x18\v \x01(\v2\x1b.csm.agent.v1.ListenerFactsR\tlisteners\x12<\n" +
 	"\toverrides\x18\f \x03(\v2\x16.csm.agent.v1.OverrideB\x06\xea\xe0\x18\x02\x10\x04R\toverrides\x12#\n" +
 	"\rstart_seconds\x18\r \x01(\x03R\fstartSeconds\x123\n" +
-	"\x13own_audit_retention\x18\x0e \x01(\bH\x00R\x11ownAuditRetention\x88\x01\x01B\x16\n" +
+	"\x13own_audit_retention\x18\x0e \x01(\bH\x00R\x11ownAuditRetention\x88\x01\x01\x12)\n" +
+	"\x10follows_manifest\x18\x0f \x01(\bR\x0ffollowsManifestB\x16\n" +
 	"\x14_own_audit_retention\"E\n" +
 	"\bOverride\x12\x18\n" +
 	"\x03key\x18\x01 \x01(\tB\x06\xea\xe0\x18\x02\b@R\x03key\x12\x1f\n" +
