@@ -71,9 +71,33 @@ func (s *viewLoader) planClosing(p *RotationPlan) error {
 	if !upgraded {
 		choice += ", after `csm system finalize-upgrade`"
 	}
+
+	if note, restarts := v.takeRestarting(links); restarts > 0 {
+		p.Notes, p.restarts = append(p.Notes, note), restarts
+	}
+	if len(v.Members) == 0 {
+		return nil
+	}
+
 	p.Notes = slices.Concat(p.Notes, v.stageNotes(links), lossNotes(v, links), []string{choice})
 	p.undrained = v.countUndrained(links)
 	return nil
+}
+
+// takeRestarting removes the members that can end their old connections only by a restart, and says why.
+func (v *View) takeRestarting(links map[string]ring.NodeLinks) (note string, restarts int) {
+	var names []string
+	var why string
+	for _, m := range v.Members {
+		if cause := links[m.Node].Uncuttable; cause != "" {
+			names, why = append(names, m.Name), cause
+		}
+	}
+	v.Members = slices.DeleteFunc(v.Members, func(m Member) bool { return links[m.Node].Uncuttable != "" })
+
+	const text = "before the retire, you must restart %s, one at a time. An old connection could hide that a node cannot dial under the new CA, " +
+		"and CSM cannot close it: %s"
+	return fmt.Sprintf(text, strings.Join(firstOf(names, 5), ", "), why), len(names)
 }
 
 func (v View) countUndrained(links map[string]ring.NodeLinks) (n int) {

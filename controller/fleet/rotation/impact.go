@@ -10,6 +10,10 @@ import (
 // Impact says what the rotation does to a running cluster.
 func (p RotationPlan) Impact() rollout.PlanImpact {
 	out := rollout.NoRestart("a round through all nodes for each phase; it waits for you before the old CA is retired")
+	if p.restarts > 0 {
+		out.Restarts = fmt.Sprintf("%d, by you, before the retire: the agents cannot close old internode connections", p.restarts)
+		out.Outage = "none, if all data has a second replica and drivers know several nodes"
+	}
 	if p.undrained > 0 {
 		const text = "some queries can time out, because %d of %d nodes may reset internode connections without draining them"
 		out.Outage, out.Disrupts = fmt.Sprintf(text, p.undrained, len(p.Members)), true

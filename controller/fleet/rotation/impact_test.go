@@ -1,6 +1,7 @@
 package rotation
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -22,5 +23,21 @@ func TestAPlanPromisesNoOutageOnlyIfEveryNodeDrainsItsConnections(t *testing.T) 
 		if got := p.Impact(); got.Disrupts != tt.want || (got.Outage == "none") == tt.want {
 			t.Errorf("%s: got %+v, want an outage: %t", name, got, tt.want)
 		}
+	}
+}
+
+func TestAPlanNamesTheRestartsOfNodesThatCannotCloseAConnection(t *testing.T) {
+	t.Parallel()
+	v := View{Members: []Member{{Node: "n1", Name: "host"}, {Node: "n2", Name: "pod"}}}
+	links := map[string]ring.NodeLinks{"n1": {Drains: true}, "n2": {Undrainable: "hidden", Uncuttable: "no right"}}
+
+	note, restarts := v.takeRestarting(links)
+	if !strings.Contains(note, "restart pod,") || !strings.HasSuffix(note, "no right") {
+		t.Errorf("note: got %q, want the pod and the cause", note)
+	}
+
+	got := RotationPlan{restarts: restarts, undrained: v.countUndrained(links)}.Impact()
+	if !strings.HasPrefix(got.Restarts, "1, by you") || got.Disrupts {
+		t.Errorf("got %+v, want one restart and no reset", got)
 	}
 }

@@ -45,6 +45,8 @@ type RotationPlan struct {
 	Outgoing []string `json:"-"`
 	// undrained counts the members that are not known to drain a connection before they close it. Apply does not read it.
 	undrained int
+	// restarts counts the members whose agents cannot close a connection at all. Apply does not read it.
+	restarts int
 }
 
 // PlanMember is a member of the ring at the time of planning.
