@@ -1,5 +1,5 @@
 // Package removal proposes to remove the nodes that have left the ring, according to their peers. Only an operator
-// removes a node.
+// removes a host. Package pods removes pods.
 package removal
 
 import (

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -29,6 +30,7 @@ func Feature(env feature.Env) feature.Feature {
 		},
 		Routes:   func(a *rest.API) { routes(a, p) },
 		Diagnose: p.Conditions,
+		Loops:    []feature.Loop{{Name: "remove pods that have left", AfterRestore: feature.Held, Leader: true, Every: time.Minute, Run: p.RemoveLeft}},
 	}
 }
 
