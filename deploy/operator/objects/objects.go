@@ -41,10 +41,13 @@ type ApplicationSpec struct {
 	Authority  string   `json:"authority"`
 	Owners     []string `json:"owners,omitempty"`
 	DNS        []string `json:"dns,omitempty"`
+	IPs        []string `json:"ips,omitempty"`
 	Template   string   `json:"template,omitempty"`
 	Validity   string   `json:"validity,omitempty"`
 	SecretName string   `json:"secretName,omitempty"`
 	Keystores  bool     `json:"keystores,omitempty"`
+
+	ReaperKeystores bool `json:"reaperKeystores,omitempty"`
 }
 
 // BundleSpec describes a Secure Connect Bundle, which the Secret gets.

@@ -21,6 +21,7 @@ type application struct {
 	Authority   string   `json:"authority"`
 	Owners      []string `json:"owners,omitempty"`
 	DNS         []string `json:"dns,omitempty"`
+	IPs         []string `json:"ips,omitempty"`
 	URIs        []string `json:"uris,omitempty"`
 }
 
@@ -31,6 +32,7 @@ type issueRequest struct {
 	Validity  string   `json:"validity,omitempty"`
 	Subject   string   `json:"subject,omitempty"`
 	DNS       []string `json:"dns,omitempty"`
+	IPs       []string `json:"ips,omitempty"`
 	URIs      []string `json:"uris,omitempty"`
 	Renews    string   `json:"renews,omitempty"`
 
@@ -72,7 +74,7 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 		return err
 	}
 	request := issueRequest{Authority: a.Spec.Authority, Template: a.Spec.Template, Validity: a.Spec.Validity, Subject: a.Name,
-		DNS: registered.DNS, URIs: registered.URIs}
+		DNS: registered.DNS, IPs: a.Spec.IPs, URIs: registered.URIs}
 	current, err := o.currentCertificate(ctx, s, request)
 	if err != nil {
 		return err
@@ -88,6 +90,9 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 	if err := addKeystores(data, s.stored.Data, a.Spec.Keystores); err != nil {
 		return err
 	}
+	if err := addReaperKeystores(data, s.stored.Data, a.Spec.ReaperKeystores); err != nil {
+		return err
+	}
 	err = s.write(ctx, data, sum)
 	if err == nil {
 		a.Status.ExpireTime, a.Status.RenewTime = statusTime(current.NotAfter), statusTime(current.RenewTime)
@@ -97,7 +102,7 @@ func (o operator) syncApplication(ctx context.Context, a *objects.Application) e
 
 func (o operator) registerApplication(ctx context.Context, a *objects.Application) (have application, err error) {
 	name := o.csm.name("applications/" + a.Name)
-	want := application{Description: description(a), Authority: a.Spec.Authority, Owners: a.Spec.Owners, DNS: a.Spec.DNS}
+	want := application{Description: description(a), Authority: a.Spec.Authority, Owners: a.Spec.Owners, DNS: a.Spec.DNS, IPs: a.Spec.IPs}
 	switch err = o.csm.get(ctx, name, &have); {
 	case csm.IsNotFound(err):
 		want.ID = a.Name
@@ -105,7 +110,7 @@ func (o operator) registerApplication(ctx context.Context, a *objects.Applicatio
 	case err != nil:
 	case have.Description != want.Description:
 		err = refuse("ApplicationTaken", "the application %s exists in CSM and does not belong to this object; choose another name", a.Name)
-	case path.Base(have.Authority) != want.Authority || !sameSet(have.Owners, want.Owners) || !sameSet(have.DNS, want.DNS):
+	case have.differsFrom(want):
 		want.URIs, have = have.URIs, application{}
 		err = o.csm.post(ctx, name+":update", want, &have)
 	}
@@ -113,6 +118,11 @@ func (o operator) registerApplication(ctx context.Context, a *objects.Applicatio
 		a.Status.Resource = name
 	}
 	return have, err
+}
+
+func (a application) differsFrom(want application) bool {
+	hasNames := sameSet(a.DNS, want.DNS) && sameSet(a.IPs, want.IPs)
+	return path.Base(a.Authority) != want.Authority || !sameSet(a.Owners, want.Owners) || !hasNames
 }
 
 func sameSet(a, b []string) bool {

@@ -45,6 +45,29 @@ func addKeystores(change, stored map[string][]byte, wanted bool) error {
 	return err
 }
 
+// addReaperKeystores is addKeystores with the names and the password that K8ssandra's Reaper demands for the management API.
+// Despite those names, it reads Java's default type, PKCS#12.
+func addReaperKeystores(change, stored map[string][]byte, wanted bool) error {
+	const keystore, truststore, password = "keystore.jks", "truststore.jks", "changeit"
+
+	entries := map[string][]byte{}
+	maps.Copy(entries, stored)
+	if wanted {
+		maps.Copy(entries, change)
+	}
+	entries[storePasswordKey] = []byte(password)
+	keys, anchors, err := encodeKeystores(entries)
+
+	if wanted {
+		change[keystore], change[truststore] = keys, anchors
+		return err
+	}
+	if isOurs := err == nil && bytes.Equal(keys, stored[keystore]); isOurs {
+		change[keystore], change[truststore] = nil, nil
+	}
+	return nil
+}
+
 // encodeKeystores converts a Secret's PEM entries. It derives the salts from the key, the chain and the password, so that
 // unchanged entries give the same bytes and cause no write.
 func encodeKeystores(data map[string][]byte) (keystore, truststore []byte, err error) {

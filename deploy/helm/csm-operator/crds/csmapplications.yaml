@@ -38,10 +38,17 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: set
                   items: {type: string, maxLength: 253, pattern: "^([*][.])?[a-z0-9]([a-z0-9.-]*[a-z0-9])?$"}
+                ips:
+                  description: IP addresses of its certificates.
+                  type: array
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                  items: {type: string, maxLength: 45, pattern: "^[0-9a-f.:]+$"}
                 template: {type: string, maxLength: 63, pattern: "^[a-z0-9]([a-z0-9._-]*[a-z0-9])?$", description: "application (the default), server, or a template of the tenant."}
                 validity: {type: string, maxLength: 32, pattern: "^([0-9]+[smhd])+$", description: "Lifetime of a certificate, such as 7d."}
                 secretName: {type: string, maxLength: 253, pattern: "^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$", description: Secret for a key and certificate. Without it none is issued.}
                 keystores: {type: boolean, description: "Also write keystore.p12, truststore.p12 and keystore-password."}
+                reaperKeystores: {type: boolean, description: "Also write keystore.jks and truststore.jks, as Reaper reads them for the management API."}
             status:
               type: object
               properties:
