@@ -3,7 +3,10 @@
 spec:
   reaper:
     deploymentMode: SINGLE
-    httpManagement: {enabled: true}
+    httpManagement:
+      enabled: true
+      # Leave this out while the management API has no managementApiAuth.
+      keystores: {name: management-api}
     storageType: local
     storageConfig:
       accessModes: [ReadWriteOnce]

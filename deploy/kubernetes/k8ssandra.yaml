@@ -1,28 +1,10 @@
-# A merge patch that adds the agent to a new K8ssandraCluster. See docs/guides/kubernetes.md.
+# A merge patch for a NEW K8ssandraCluster; it would split a running ring. It replaces your lists of containers, volumes and JVM options,
+# so prefer `csm cluster add-agent --new`. See docs/guides/kubernetes.md.
+# Written by `go test ./controller/fleet/pods/manifest -update`.
 spec:
   cassandra:
     serviceAccount: cassandra
-    config:
-      cassandraYaml:
-        server_encryption_options:
-          internode_encryption: all
-          optional: false
-          require_client_auth: true
-          store_type: PKCS12
-          keystore: /var/lib/cassandra/csm/tls/keystore.p12
-          keystore_password: choose-a-password
-          truststore: /var/lib/cassandra/csm/tls/truststore.p12
-          truststore_password: choose-a-password
-        client_encryption_options:
-          enabled: true
-          optional: false
-          store_type: PKCS12
-          keystore: /var/lib/cassandra/csm/tls/keystore.p12
-          keystore_password: choose-a-password
-          truststore: /var/lib/cassandra/csm/tls/truststore.p12
-          truststore_password: choose-a-password
     initContainers:
-      # It writes cassandra.yaml. Unless it is listed here, cass-operator runs it after the agent.
       - name: server-config-init
       - name: csm-agent
         image: localhost/csm/csm-agent:dev
@@ -47,11 +29,48 @@ spec:
           - {name: server-data, mountPath: /var/lib/cassandra/csm, subPath: csm}
           - {name: csm-agent-config, mountPath: /etc/csm, readOnly: true}
           - {name: csm-agent-token, mountPath: /var/run/csm, readOnly: true}
+          - {name: server-logs, mountPath: /var/log/cassandra, readOnly: true}
     extraVolumes:
       volumes:
         - name: csm-agent-config
-          configMap: {name: csm-agent}
+          configMap:
+            name: csm-agent
         - name: csm-agent-token
           projected:
             sources:
               - serviceAccountToken: {path: token, audience: csm-agent, expirationSeconds: 600}
+    config:
+      cassandraYaml:
+        server_encryption_options:
+          internode_encryption: all
+          optional: false
+          require_client_auth: true
+          store_type: PKCS12
+          keystore: /var/lib/cassandra/csm/tls/csm-peers.node-keystore.p12
+          keystore_password: csm-pod-stores
+          truststore: /var/lib/cassandra/csm/tls/csm-peers.node-truststore.p12
+          truststore_password: csm-pod-stores
+        client_encryption_options:
+          enabled: true
+          optional: false
+          require_client_auth: true
+          store_type: PKCS12
+          keystore: /var/lib/cassandra/csm/tls/node-keystore.p12
+          keystore_password: csm-pod-stores
+          truststore: /var/lib/cassandra/csm/tls/node-truststore.p12
+          truststore_password: csm-pod-stores
+        authenticator: PasswordAuthenticator
+        authorizer: CassandraAuthorizer
+        audit_logging_options:
+          enabled: true
+          included_categories: "AUTH,DCL,DDL"
+          roll_cycle: DAILY
+      jvmOptions:
+        additionalOptions:
+          - -Dcsm.jmx=on
+          - -Djdk.tls.namedGroups=X25519MLKEM768,x25519,secp256r1,secp384r1,secp521r1 -Dcsm.post-quantum=on
+    managementApiAuth:
+      manual:
+        clientSecretName: management-api
+        serverSecretName: management-api
+      insecure: null

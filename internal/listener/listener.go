@@ -71,7 +71,7 @@ var descriptions = map[Service]description{
 	Debugger:      {"a Java debugger", "remove the JVM option -agentlib:jdwp or -Xrunjdwp"},
 	Metrics:       {"a metrics exporter", "if its metrics are secret, bind it to loopback or give it a login"},
 	Sidecar:       {"Cassandra Sidecar", "turn on access_control in sidecar.yaml"},
-	ManagementAPI: {"the management API", "make it ask for client certificates (managementApiAuth in cass-operator)"},
+	ManagementAPI: {"the management API", "make it ask for client certificates (managementApiAuth; docs/guides/kubernetes.md#close-the-management-api)"},
 }
 
 // Closing says which setting keeps the service from obeying without a login.

@@ -13697,6 +13697,16 @@ components:
           type: boolean
         node:
           type: string
+        pod:
+          description: the operator patches its manifest, and Kubernetes restarts it
+          type: boolean
+        undo:
+          description: the changes of the way back; only for a pod
+          items:
+            $ref: '#/components/schemas/KeyChange'
+          type:
+            - array
+            - "null"
       required:
         - node
         - manageYaml

@@ -119,6 +119,9 @@ func (r *run) noteReports(f facts) {
 			trouble = fmt.Sprintf("the TLS settings of %s were changed outside of the migration; if configuration management did it, "+
 				"give it the files of `csm migration plan --out` or stop it", name)
 		case m.Done:
+		case r.hasNewPod(f, m):
+			m.Done, r.Progress = true, f.now.UnixMilli()
+			r.requestHealth(f)
 		case phase == agentv1.StepPhase_STEP_PHASE_DONE:
 			m.Done, m.Force, m.Until, r.Progress = true, false, 0, f.now.UnixMilli()
 			r.noteRestart(f, m)
@@ -174,7 +177,7 @@ func (r *run) hasRecentRequest(f facts) bool {
 
 // unrelatedToHealth lists the reasons that a new health check cannot resolve. Requesting one would only delay the next restart.
 var unrelatedToHealth = []string{"preparing", "edit-by-hand", "restart-by-hand", "other-moves", "other-unproved", "window", "frozen",
-	PasswordsNeeded}
+	PasswordsNeeded, applyPatch, podsRestart}
 
 // refreshHealth requests a new health check if the last one is old, or if it is answered and a new one may resolve a reason. It
 // requests none while a node may be restarting. It returns reasons unchanged.

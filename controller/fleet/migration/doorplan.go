@@ -86,6 +86,9 @@ func (c *doorChoice) read(ctx context.Context, q state.Querier, s Spec, now time
 	}
 
 	c.obstacles = map[string]string{StageEndpoints: whyNoEndpoints(c.nodes, slices.Contains(s.Add, StageEndpoints) && !c.plain.usesTLSLinks())}
+	if c.facts.hasPods() && !slices.Contains(s.Add, StageEndpoints) {
+		c.obstacles[StageEndpoints] = noEndpointsInPods
+	}
 	for _, name := range protection.Doors {
 		c.obstacles[name] = c.cluster.Obstacle(name)
 	}

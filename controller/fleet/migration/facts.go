@@ -56,6 +56,8 @@ type facts struct {
 	datacenterSizes map[string]int
 	// sparesRing is true once ring.SchemaChanges is in force.
 	sparesRing bool
+	// patchesPods is true once schemaPatches is in force.
+	patchesPods bool
 }
 
 func readFacts(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
@@ -86,7 +88,7 @@ func (r *run) readFactsToShow(ctx context.Context, q state.Querier, now time.Tim
 func (r *run) mayWeighClients(f facts) bool {
 	staysInPass := func(m *member) bool {
 		n := f.node(m.node)
-		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE
+		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE && !r.hasNewPod(f, m)
 	}
 	return r.Spec.Goal != Restart && (r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass))
 }
@@ -97,6 +99,9 @@ func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now t
 		return f, err
 	}
 	if f.sparesRing, err = state.InForce(ctx, q, ring.SchemaChanges); err != nil {
+		return f, err
+	}
+	if f.patchesPods, err = state.InForce(ctx, q, schemaPatches); err != nil {
 		return f, err
 	}
 	if err := f.readProtections(ctx, q, s.Cluster); err != nil {

@@ -27,7 +27,7 @@ func changesOn(n *move.Standing, changes []tlschange.KeyChange) []tlschange.KeyC
 func (p *MigrationPlan) fitToNodes(f facts) {
 	for _, pass := range p.Passes {
 		for i, n := range pass.Nodes {
-			pass.Nodes[i].Changes = changesOn(f.node(n.Node), n.Changes)
+			pass.Nodes[i].Changes, pass.Nodes[i].Pod = changesOn(f.node(n.Node), n.Changes), f.isPod(n.Node)
 		}
 	}
 }
@@ -35,7 +35,7 @@ func (p *MigrationPlan) fitToNodes(f facts) {
 // scriptWarnings says what an edit of cassandra-env.sh means for upgrades of Cassandra's package.
 func (p *MigrationPlan) scriptWarnings() []string {
 	editsScript := func(n PlannedNode) bool {
-		return slices.ContainsFunc(n.Changes, func(c tlschange.KeyChange) bool { return c.Section == tlschange.EnvFile })
+		return !n.Pod && slices.ContainsFunc(n.Changes, func(c tlschange.KeyChange) bool { return c.Section == tlschange.EnvFile })
 	}
 	if !slices.ContainsFunc(p.Passes, func(pass PlannedPass) bool { return slices.ContainsFunc(pass.Nodes, editsScript) }) {
 		return nil

@@ -50,6 +50,8 @@ type PlannedNode struct {
 	Loads      []tlschange.KeyChange `json:"loads,omitempty" doc:"how the restart changes the running node; only for pass 0 and the goal restart"`
 	Loses      []string              `json:"loses,omitempty" example:"logins" doc:"the protections that the restart turns off"`
 	NoRestart  bool                  `json:"noRestart,omitempty" doc:"only the file changes"`
+	Pod        bool                  `json:"pod,omitempty" doc:"the operator patches its manifest, and Kubernetes restarts it"`
+	Undo       []tlschange.KeyChange `json:"undo,omitempty" doc:"the changes of the way back; only for a pod"`
 }
 
 // safeLoginsRelease is the first release in which a role cannot map its certificate to a superuser (CVE-2026-27314).
@@ -80,6 +82,10 @@ func (m Migrations) Plan(ctx context.Context, s Spec) (MigrationPlan, error) {
 		if p.Secure != nil {
 			p.Secure.HostNames = choice.addedHostNames(s)
 			p.Secure.Warnings = append(p.Secure.Warnings, choice.endpointsWarning(s)...)
+		}
+
+		if err := r.describePods(ctx, q, &p, m.Clock.Now()); err != nil {
+			return p, err
 		}
 
 		later, err := laterBlockers(ctx, q, s)

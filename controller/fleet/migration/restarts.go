@@ -16,6 +16,9 @@ import (
 // restartNext prepares nodes and, if the ring is healthy, lets the next ones restart. It returns what the run waits for.
 func (r *run) restartNext(f facts) []Reason {
 	next := r.nextMembers(f)
+	if len(next) == 0 {
+		return r.awaitPods(f)
+	}
 	if waits := r.accessReasons(f, next[0]); len(waits) > 0 {
 		return r.refreshHealth(f, waits)
 	}
@@ -24,7 +27,7 @@ func (r *run) restartNext(f facts) []Reason {
 	// A node that crashes starts with its edited file. So the file gets logins only when the node's own gate has held.
 	tried = tried && !r.restrictsAccess()
 	for _, m := range r.members {
-		if !m.Done && m.Step == 0 && (tried || slices.Contains(next, m)) {
+		if f.needsStep(m) && m.Step == 0 && (tried || slices.Contains(next, m)) {
 			m.Step = f.index
 		}
 	}
@@ -58,14 +61,14 @@ func (r *run) ringReasons(f facts, next []*member, waits []Reason) []Reason {
 	return r.healthReasons(f, next)
 }
 
-// nextMembers returns the members that restart next: up to f.width nodes of the first unfinished wave.
+// nextMembers returns the members that restart next: up to f.width nodes of the first unfinished wave. It leaves pods to their manifest.
 func (r *run) nextMembers(f facts) (next []*member) {
-	if i := slices.IndexFunc(r.members, func(m *member) bool { return r.isCutOff(f, m) }); i >= 0 {
+	if i := slices.IndexFunc(r.members, func(m *member) bool { return f.needsStep(m) && r.isCutOff(f, m) }); i >= 0 {
 		return []*member{r.members[i]}
 	}
 	for _, w := range rollout.Waves(f.nodes) {
 		for _, n := range w.Nodes {
-			if m := r.member(n.Node); !m.Done && len(next) < f.width {
+			if m := r.member(n.Node); f.needsStep(m) && len(next) < f.width {
 				next = append(next, m)
 			}
 		}

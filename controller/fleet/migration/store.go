@@ -43,7 +43,8 @@ func Module() state.Module {
 		Alterations: []state.Alteration{{Number: schemaPeerGates, Opens: "migrations that go back from the settings that the nodes run"},
 			{Number: schemaSecure, Opens: "securing a running ring (csm cluster secure)"},
 			{Number: schemaLocalLogins, Opens: "logins that survive the loss of one of two nodes (csm cluster secure --add local-logins)"},
-			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"}},
+			{Number: schemaUndoInOrder, Opens: "rollbacks of several migrations, newest first"},
+			{Number: schemaPatches, Opens: "securing a ring in pods by patches of its manifest (csm cluster secure --manifest)"}},
 		Commands: func(r *state.Registry) {
 			state.HandleSince(r, nodetarget.Since, applyStart)
 			state.HandleSince(r, nodetarget.Since, applyAdvance)

@@ -171,6 +171,8 @@ func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
 		v.Phase, v.Detail = "restarting", n.Migration.GetDetail()
 	case m.Done && !r.Turning:
 		v.Phase = "done"
+	case f.isPod(m.node) && r.isReplacing(f, m):
+		v.Phase = "restarting"
 	case m.Step == 0:
 		v.Phase = "pending"
 	case phase == agentv1.StepPhase_STEP_PHASE_FAILED:

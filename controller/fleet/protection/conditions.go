@@ -95,7 +95,16 @@ func (n Node) losses(required []string) []health.Condition {
 		return []health.Condition{c.Fix("its settings are right, so something else overrides them; "+
 			"run {} on the node, correct what it finds, and restart Cassandra", "csm-agent inspect")}
 	}
+	if n.Facts.GetDoors().GetFollowsManifest() {
+		return []health.Condition{n.withPatchRemedy(c)}
+	}
 	return []health.Condition{c.Fix("{} writes the settings again and restarts only such nodes", "csm cluster secure "+n.clusterID())}
+}
+
+// withPatchRemedy is for a pod, whose files CSM cannot repair.
+func (n Node) withPatchRemedy(c health.Condition) health.Condition {
+	return c.Fix("its manifest lacks the settings; {} writes a patch with them",
+		"csm protection export "+n.clusterID()+" --manifest FILE --out-dir patches")
 }
 
 // settingsClaim reports whether both the file and the running settings have these protections. A migration then finds nothing to do.
@@ -147,6 +156,8 @@ func (n Node) fileProblems(required []string, model tlschange.Settings, now time
 	c.Affected = len(changes)
 
 	switch why := n.whyNoRepair(); {
+	case n.Facts.GetDoors().GetFollowsManifest():
+		c = n.withPatchRemedy(c)
 	case guard.GetContested() && why == "":
 		c = c.Fix("another program keeps undoing the repairs; give it the settings from {}", export)
 	case why != "":

@@ -2872,6 +2872,8 @@ type PlannedNode struct {
 	ManageYaml bool        `json:"manageYaml"`         // the agent edits cassandra.yaml; otherwise the operator does
 	NoRestart  bool        `json:"noRestart,omitzero"` // only the file changes
 	Node       string      `json:"node"`
+	Pod        bool        `json:"pod,omitzero"`  // the operator patches its manifest, and Kubernetes restarts it
+	Undo       []KeyChange `json:"undo,omitzero"` // the changes of the way back; only for a pod
 }
 
 type PlannedPass struct {

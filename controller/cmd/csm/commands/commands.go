@@ -69,7 +69,7 @@ func Root() *cobra.Command {
 		under(auditcli.Command, archivecli.Command),
 		tenantcli.Command,
 		approvalcli.Command,
-		under(adoptcli.Cluster, fleetcli.Trust, fleetcli.Reissue, podscli.Command, peerscli.Command, orderscli.SetCQLCA),
+		under(adoptcli.Cluster, fleetcli.Trust, fleetcli.Reissue, podscli.Command, podscli.AddAgent, peerscli.Command, orderscli.SetCQLCA),
 		under(fleetcli.Node, fleetcli.Request, pushcli.Command),
 		fleetcli.Why,
 		accesscli.App(fleetcli.AppClients, refreshcli.Command, holdercli.Command),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods/manifest"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
@@ -46,24 +47,33 @@ func (f format) value(c api.KeyChange) string {
 }
 
 // destination holds the flags that say where and how settings are exported.
-type destination struct{ dir, format string }
+type destination struct {
+	dir, format, manifestFile string
+	// manifest is nil without manifestFile.
+	manifest *manifest.Manifest
+}
 
 func (d *destination) addFlags(c *cobra.Command, what string) {
 	c.Flags().StringVar(&d.dir, "out-dir", "", "write the settings of "+what+" into this folder, for configuration management")
 	c.Flags().StringVar(&d.format, "format", "ansible", "format of those files: ansible (host variables) or puppet (Hiera data)")
+	c.Flags().StringVar(&d.manifestFile, "manifest", "", "write patches for the CassandraDatacenter or K8ssandraCluster in this file instead")
 }
 
-func (d destination) check() error {
+// load checks the flags, and reads the manifest.
+func (d *destination) load(s *cli.Session) error {
 	if _, known := formats[d.format]; !known {
 		return fault.New(fault.Invalid, "bad-format", "--format %.40q is not known", d.format).Do("use ansible or puppet")
 	}
-	return nil
+	return d.readManifest(s)
 }
 
 // writePasses exports a plan if a folder was named.
-func (d destination) writePasses(s *cli.Session, p api.MigrationPlan) error {
+func (d *destination) writePasses(s *cli.Session, p api.MigrationPlan) error {
 	if d.dir == "" {
 		return nil
+	}
+	if d.manifest != nil {
+		return d.writePatches(s, p)
 	}
 
 	p.Passes = slices.DeleteFunc(slices.Clone(p.Passes), func(pass api.PlannedPass) bool { return pass.Number == 0 })
@@ -82,19 +92,16 @@ func (d destination) writePasses(s *cli.Session, p api.MigrationPlan) error {
 	return err
 }
 
-// writeSecured writes DIR/NODE.yaml.
-func (d destination) writeSecured(s *cli.Session, cluster string) (json.RawMessage, error) {
+// writeSecured writes the settings of a secured cluster.
+func (d *destination) writeSecured(s *cli.Session, cluster string) (json.RawMessage, error) {
 	settings, raw, err := cli.Get(s, op.GetSecuredSettings(cluster))
 	if err != nil {
 		return nil, err
 	}
 
-	for _, n := range settings.Nodes {
-		if err := formats[d.format].write(d.dir, n.Node, n.Keys); err != nil {
-			return nil, err
-		}
+	if err := d.writeNodes(s, cluster, settings); err != nil {
+		return nil, err
 	}
-	s.Say("wrote the secured settings into %s, one file for each node (%d)", d.dir, len(settings.Nodes))
 
 	if !settings.InForce {
 		s.Say("warning: %s is not secured yet, and a node that starts with these settings is cut off. "+
@@ -103,18 +110,39 @@ func (d destination) writeSecured(s *cli.Session, cluster string) (json.RawMessa
 	return raw, nil
 }
 
+// writeNodes writes DIR/NODE.yaml, or one patch for all pods of the manifest.
+func (d *destination) writeNodes(s *cli.Session, cluster string, settings api.SecuredSettings) error {
+	if d.manifest != nil {
+		w, err := d.patchWriter(s, cluster)
+		if err != nil {
+			return err
+		}
+		return w.writeSecured(settings)
+	}
+
+	for _, n := range settings.Nodes {
+		if err := formats[d.format].write(d.dir, n.Node, n.Keys); err != nil {
+			return err
+		}
+	}
+	s.Say("wrote the secured settings into %s, one file for each node (%d)", d.dir, len(settings.Nodes))
+	return nil
+}
+
 // Export is the verb export of the noun protection.
 func Export(a *cli.App) *cobra.Command {
 	var d destination
-	c := &cobra.Command{Use: "export", Short: "Write the secured settings of each node as variables for Ansible or Puppet",
-		Long:    "The files hold all keys that securing sets, and no password. The command works before, during and after securing.",
+	c := &cobra.Command{Use: "export", Short: "Write the secured settings of each node for Ansible, Puppet or Kubernetes",
+		Long:    "The files hold all keys that securing sets, and no password from a node. The command works before, during and after securing.",
 		Example: "  csm protection export prod-eu --out-dir host_vars\n  csm protection export prod-eu --out-dir nodes --format puppet"}
 	d.addFlags(c, "each node")
 
 	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		if err := d.load(s); err != nil {
+			return err
+		}
+
 		switch {
-		case d.check() != nil:
-			return d.check()
 		case d.dir == "" && s.Machine():
 			return cli.PrintGet(s, op.GetSecuredSettings(cluster), func(*cli.Session, api.SecuredSettings) ui.View { return ui.View{} })
 		case d.dir == "":
@@ -150,16 +178,23 @@ func export(p api.MigrationPlan, dir string, f format) error {
 // header begins each exported file.
 const header = "# Written by csm"
 
-// write never replaces a file that the operator wrote, such as a host's other variables.
 func (f format) write(dir, node string, changes []api.KeyChange) error {
-	file := filepath.Join(dir, filepath.Base(resource.Last(node))+".yaml")
-	err := os.MkdirAll(dir, 0o755)
+	content := ""
+	if len(changes) > 0 {
+		content = f.render(changes)
+	}
+	return writeOwnFile(filepath.Join(dir, filepath.Base(resource.Last(node))+".yaml"), content, 0o644)
+}
+
+// writeOwnFile never replaces a file that the operator wrote, such as a host's other variables. It writes no empty file.
+func writeOwnFile(file, content string, mode os.FileMode) error {
+	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if present, _ := readSmall(file); len(present) > 0 && !bytes.HasPrefix(present, []byte(header)) { // a missing file is empty
 		err = fmt.Errorf("%s exists, and csm did not write it", file)
 	}
 
-	if err == nil && len(changes) > 0 {
-		err = os.WriteFile(file, []byte(f.render(changes)), 0o644)
+	if err == nil && content != "" {
+		err = os.WriteFile(file, []byte(content), mode)
 	}
 	if err != nil {
 		return fault.New(fault.Invalid, "cannot-write", "cannot write the settings: %v", err).Do("name another folder with --out-dir")

@@ -82,7 +82,7 @@ func planCommand(a *cli.App) *cobra.Command {
 	addFlags(c, &r)
 	out.addFlags(c, "each pass and node")
 	return a.Run(c, func(s *cli.Session, _ []string) error {
-		if err := out.check(); err != nil {
+		if err := out.load(s); err != nil {
 			return err
 		}
 		p, raw, err := readPlan(s, r)
@@ -145,6 +145,9 @@ func nodeText(n api.PlannedNode) string {
 	}
 	if len(n.Changes) > 0 {
 		who = map[bool]string{true: "the agent edits, ", false: "you edit, "}[n.ManageYaml] + who
+	}
+	if n.Pod {
+		who = "you apply a patch"
 	}
 	text := " (" + who + ")\n"
 	for _, c := range n.Changes {

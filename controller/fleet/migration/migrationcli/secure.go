@@ -49,7 +49,8 @@ func Secure(a *cli.App) *cobra.Command {
 			"On a secured cluster it does only what is missing, and tries each protection again.\n\n" +
 			"Exit codes: 0 secured, 1 halted, 3 blocked, not confirmed or a protection is lost, 6 the plan is outdated,\n" +
 			"9 paused or --timeout ended first.",
-		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --quiet-period 168h"}
+		Example: "  csm cluster secure prod-eu --dry-run\n  csm cluster secure prod-eu --app orders --app billing --quiet-period 168h\n" +
+			"  csm cluster secure prod-eu --app orders --manifest dc1.yaml --out-dir patches"}
 	flags := c.Flags()
 	flags.StringSliceVar(&x.body.Skip, "skip", nil, "leave out this stage of the plan, and those that need it")
 	flags.StringSliceVar(&x.body.Add, "add", nil, "add a stage that the plan only offers: nodes-only, endpoints, jmx, post-quantum or local-logins")
@@ -62,7 +63,7 @@ func Secure(a *cli.App) *cobra.Command {
 			return err
 		}
 		x.Session, s.Reason = s, cli.Pick(s.Reason, "csm cluster secure")
-		if err := cmp.Or(x.out.check(), x.load(resource.Last(x.cluster))); err != nil {
+		if err := cmp.Or(x.out.load(s), x.load(resource.Last(x.cluster))); err != nil {
 			return err
 		}
 		return x.run()
@@ -71,7 +72,7 @@ func Secure(a *cli.App) *cobra.Command {
 
 func (x *securing) again() string {
 	words := []string{"csm", "cluster", "secure", resource.Last(x.cluster)}
-	for _, name := range []string{"context", "tenant", "passwords", "superuser", "password-file"} {
+	for _, name := range []string{"context", "tenant", "passwords", "superuser", "password-file", "manifest", "out-dir"} {
 		if f := x.Cmd.Flags().Lookup(name); f.Changed {
 			words = append(words, "--"+name, f.Value.String())
 		}
@@ -90,7 +91,7 @@ func (x *securing) run() error {
 				return err
 			}
 		}
-		if err := follow(x.Session, &x.m, &x.raw, x.again(), needsPasswords); err != nil {
+		if err := follow(x.Session, &x.m, &x.raw, x.again(), needsPasswords, &x.out); err != nil {
 			return err
 		}
 		if x.m.State != "running" {

@@ -9,6 +9,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/fleetcli"
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/podconfig"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/resource"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -149,6 +150,10 @@ func addRestored(out *lines, nodes []api.PlannedNode) {
 
 // whoActs says how much of a pass is left to the operator.
 func whoActs(pass api.PlannedPass) string {
+	if !slices.ContainsFunc(pass.Nodes, func(n api.PlannedNode) bool { return !n.Pod }) {
+		return "when this command asks, you apply " + podconfig.PatchFile(pass.Number, false) + ", and Kubernetes restarts the pods"
+	}
+
 	edits, restarts := 0, 0
 	for _, n := range pass.Nodes {
 		if !n.ManageYaml {

@@ -23,20 +23,20 @@ func show(s *cli.Session, m api.Migration, raw json.RawMessage, verb string) err
 	if !s.Wait || verb == "pause" || verb == "abort" {
 		return s.Print(ui.View{Object: raw, Prose: true, Text: rolloutcli.PictureText(picture(m), s.Now()), Name: func(any) string { return name }})
 	}
-	if err := follow(s, &m, &raw, commandFor(m, "status")+" --wait", func(api.Migration) bool { return false }); err != nil {
+	if err := follow(s, &m, &raw, commandFor(m, "status")+" --wait", func(api.Migration) bool { return false }, &destination{}); err != nil {
 		return err
 	}
 	return outcome(s, m, raw)
 }
 
 // follow shows and updates a migration until it stops running, or until needsUser holds. again is the command that resumes.
-func follow(s *cli.Session, m *api.Migration, raw *json.RawMessage, again string, needsUser func(api.Migration) bool) error {
+func follow(s *cli.Session, m *api.Migration, raw *json.RawMessage, again string, needsUser func(api.Migration) bool, out *destination) error {
 	name := m.Name
 	return s.Show(cli.Followed{Collection: rolloutcli.CollectionOf(name), Again: again,
 		Read: func(ctx context.Context) error { return cli.Refresh(ctx, s, op.GetMigration(name), m, raw) },
 		Raw:  func() json.RawMessage { return *raw },
 		View: func(time.Time) ringview.View {
-			v := picture(*m)
+			v := picture(out.advise(*m))
 			if needsUser(*m) {
 				v.Waits, v.Hands, v.Leave = []ringview.Wait{{Code: "passwords-needed", Text: "this command sends the passwords"}}, nil, ""
 			}

@@ -1,4 +1,4 @@
-// Package podscli is `csm cluster pod-rule`.
+// Package podscli is `csm cluster pod-rule` and `csm cluster add-agent`.
 package podscli
 
 import (

@@ -1,0 +1,141 @@
+package migration_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
+	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
+	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+func (r *ring) makePods(nodes ...*node) {
+	for _, n := range nodes {
+		n.facts.ManageYaml, n.facts.Hook = false, false
+		n.facts.Doors = &agentv1.DoorFacts{FollowsManifest: true, Keystore: "/tls/k.p12", Truststore: "/tls/t.p12"}
+		for _, name := range protection.Doors {
+			n.facts.Doors.Doors = append(n.facts.Doors.Doors, &agentv1.Door{Name: name})
+		}
+	}
+	r.turn()
+}
+
+// patch waits until the migration asks for a file, and then replaces the pods as Kubernetes does.
+func (r *ring) patch(file string, want tlschange.Settings, pods ...*node) {
+	r.t.Helper()
+	r.stuckAt("ready for the patch "+file, "")
+
+	for _, n := range pods {
+		n.file, n.down = want, true
+		r.stuckAt("waiting for Kubernetes to restart", "")
+		n.running, n.down = want, false
+		r.turn()
+
+		if n.facts.Step != 0 {
+			r.t.Errorf("%s got the step %d, want none", n.name, n.facts.Step)
+		}
+	}
+}
+
+func securedAfter(pass int) tlschange.Settings {
+	s := stock.After(pass, false)
+	s.Internode.Peers = tlschange.OnlyPeerCA
+	if pass == tlschange.Require {
+		s.Authenticator, s.Access = tlschange.Passwords, tlschange.Access{Authorizer: tlschange.Permissions, AuditLog: true}
+		s.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: true}
+	}
+	return s
+}
+
+func TestPodsAreSecuredByOnePatchForEachPassAndGoBack(t *testing.T) {
+	r := toSecure(t, 3, stock)
+	r.makePods(r.nodes...)
+	if got := fmt.Sprint(r.plan().Secure.Warnings); !strings.Contains(got, "--add endpoints") || strings.Contains(got, "package upgrade") {
+		t.Errorf("warnings: got %s, want the stage endpoints left out, and nothing on packages", got)
+	}
+
+	r.start()
+	r.patch("pass-1.yaml", securedAfter(1), r.nodes...)
+	r.answer()
+
+	r.nodes[1].handshakeError = "unknown CA"
+	r.stuckAt("failed a mutual handshake", "")
+	r.nodes[1].handshakeError = ""
+	r.nodes[0].clients = sessions("anonymous", 1)
+	r.patch("pass-2.yaml", securedAfter(2), r.nodes...)
+
+	r.stuckAt("pods have no canary", "")
+	r.must(r.set(migration.Resume, []string{"10.4.0.17"}, nil))
+	r.patch("pass-3.yaml", securedAfter(3), r.nodes...)
+	r.nodes[0].clients = nil
+	r.answer()
+	r.until(migration.Done)
+
+	r.must(r.set(migration.Back, nil, nil))
+	r.patch("undo-3.yaml", securedAfter(2), r.nodes...)
+	r.patch("undo-2.yaml", securedAfter(1), r.nodes...)
+	r.patch("undo-1.yaml", stock, r.nodes...)
+	r.until(migration.RolledBack)
+}
+
+func TestPodsWithTLSTakeOneStepTowardsThePeerCAInEachPatch(t *testing.T) {
+	origin := securedAfter(3)
+	origin.Internode.Peers = tlschange.NoPeerCA
+	r := toSecure(t, 3, origin)
+	r.spec.Add = []string{tlschange.NodesOnly}
+	r.makePods(r.nodes...)
+
+	r.start()
+	r.answer()
+	for pass := 1; pass <= 3; pass++ {
+		origin.Internode.Peers = tlschange.PeerTrust(pass)
+		r.patch(fmt.Sprintf("pass-%d.yaml", pass), origin, r.nodes...)
+	}
+	r.answer()
+	r.until(migration.Done)
+}
+
+func TestNoPatchIsAskedForWhileAPodIsDown(t *testing.T) {
+	r := newRing(t, 3, plaintext)
+	r.makePods(r.nodes...)
+	r.start()
+	r.until("ready for the patch")
+
+	r.nodes[2].down = true
+	r.stuckAt("Cassandra is not running", "")
+	if got := r.status().Awaits; slices.ContainsFunc(got, func(x migration.Reason) bool { return x.Code == "apply-patch" }) {
+		t.Errorf("got %+v, want no request for a patch", got)
+	}
+}
+
+func TestAPatchThatComesTooEarlyHaltsTheMigration(t *testing.T) {
+	r := toSecure(t, 2, stock)
+	r.makePods(r.nodes...)
+	r.start()
+	r.patch("pass-1.yaml", securedAfter(1), r.nodes...)
+
+	r.nodes[1].file = securedAfter(2)
+	r.until(migration.Halted)
+}
+
+func TestTheHostsOfARingRestartBeforeItsPods(t *testing.T) {
+	r := newRing(t, 3, plaintext)
+	r.makePods(r.nodes[0], r.nodes[1])
+	r.start()
+
+	r.stuckAt("ready for the patch pass-1.yaml", "n3")
+	r.patch("pass-1.yaml", plaintext.After(1, false), r.nodes[0], r.nodes[1])
+	r.stuckAt("ready for the patch pass-2.yaml", "n3")
+}
+
+func TestAPlainRestartOfPodsStaysOneAtATime(t *testing.T) {
+	r := newRing(t, 2, plaintext)
+	r.spec.Goal = migration.Restart
+	r.makePods(r.nodes...)
+
+	r.start()
+	r.stuckAt("n1 is ready for its restart", "")
+}

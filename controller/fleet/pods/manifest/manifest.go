@@ -1,0 +1,191 @@
+// Package manifest computes merge patches (RFC 7386) for the resources of cass-operator and K8ssandra.
+//
+// A merge patch replaces a list as a whole, so each patch is made from the user's own manifest. The package refuses a manifest in which
+// another setting would override the patch. It is pure: it never talks to Kubernetes.
+package manifest
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// A layout holds the paths at which a kind of resource keeps what CSM changes.
+type layout struct {
+	cassandraYAML, jvmOptions, initContainers, volumes, serviceAccount, managementAPI, version string
+	// overriding are the settings with which the operator would ignore or undo a patch.
+	overriding []string
+}
+
+const (
+	datacenterKind = "CassandraDatacenter"
+	k8ssandraKind  = "K8ssandraCluster"
+)
+
+var layouts = map[string]layout{
+	datacenterKind: {
+		cassandraYAML:  "spec.config.cassandra-yaml",
+		jvmOptions:     "spec.config.cassandra-env-sh.additional-jvm-opts",
+		initContainers: "spec.podTemplateSpec.spec.initContainers",
+		volumes:        "spec.podTemplateSpec.spec.volumes",
+		serviceAccount: "spec.serviceAccountName",
+		managementAPI:  "spec.managementApiAuth",
+		version:        "spec.serverVersion",
+		overriding:     []string{"spec.configSecret"},
+	},
+	k8ssandraKind: {
+		cassandraYAML:  "spec.cassandra.config.cassandraYaml",
+		jvmOptions:     "spec.cassandra.config.jvmOptions.additionalOptions",
+		initContainers: "spec.cassandra.initContainers",
+		volumes:        "spec.cassandra.extraVolumes.volumes",
+		serviceAccount: "spec.cassandra.serviceAccount",
+		managementAPI:  "spec.cassandra.managementApiAuth",
+		version:        "spec.cassandra.serverVersion",
+		overriding:     []string{"spec.cassandra.serverEncryptionStores", "spec.cassandra.clientEncryptionStores"},
+	},
+}
+
+// Manifest is a file of Kubernetes objects, of which one is a resource of the operators.
+type Manifest struct {
+	// Kind, Name and Namespace are the resource's. Namespace may be empty.
+	Kind, Name, Namespace string
+
+	layout
+	resource  *yaml.Node
+	documents []*yaml.Node
+}
+
+func errManifest(remedy, format string, args ...any) error {
+	return fault.New(fault.Invalid, "bad-manifest", format, args...).Do("%s", remedy)
+}
+
+// Read parses YAML or JSON.
+func Read(data []byte) (*Manifest, error) {
+	documents, err := readDocuments(data)
+	if err != nil {
+		return nil, errManifest("correct the file", "the manifest is not valid YAML: %v", err)
+	}
+
+	resources := slices.DeleteFunc(slices.Clone(documents), func(d *yaml.Node) bool {
+		_, known := layouts[textAt(d, "kind")]
+		return !known
+	})
+	if len(resources) != 1 {
+		return nil, errManifest("name a file with one of them",
+			"the manifest has %d resources of the kind %s or %s", len(resources), datacenterKind, k8ssandraKind)
+	}
+
+	r := resources[0]
+	m := &Manifest{Kind: textAt(r, "kind"), Name: textAt(r, "metadata.name"), Namespace: textAt(r, "metadata.namespace"),
+		resource: r, documents: documents}
+	m.layout = layouts[m.Kind]
+	return m, m.check()
+}
+
+func readDocuments(data []byte) (documents []*yaml.Node, _ error) {
+	decoder := yaml.NewDecoder(bytes.NewReader(data))
+	for {
+		var document yaml.Node
+		err := decoder.Decode(&document)
+		if errors.Is(err, io.EOF) {
+			return documents, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		// Only a full decoding refuses repeated keys, and aliases that loop or explode.
+		var content any
+		if err := document.Decode(&content); err != nil {
+			return nil, err
+		}
+		if content == nil {
+			continue
+		}
+
+		root := expand(document.Content[0])
+		root.HeadComment = cmp.Or(document.HeadComment, root.HeadComment)
+		documents = append(documents, root)
+	}
+}
+
+func (m *Manifest) check() error {
+	if m.Name == "" {
+		return errManifest("name the whole manifest, not a patch", "the %s has no metadata.name", m.Kind)
+	}
+	if owner := m.k8ssandraOwner(); owner != "" {
+		return errManifest("name the manifest of that K8ssandraCluster", "the K8ssandraCluster %.63q would undo a patch of its data centre", owner)
+	}
+
+	for _, path := range m.overriding {
+		if at(m.resource, path) != nil {
+			return errManifest("see docs/guides/kubernetes-reference.md#manifests-that-csm-refuses", "%s would override CSM's settings", path)
+		}
+	}
+	for _, path := range []string{m.jvmOptions, m.initContainers, m.volumes} {
+		if list := at(m.resource, path); list != nil && list.Kind != yaml.SequenceNode {
+			return errManifest("correct the file", "%s is not a list (line %d)", path, list.Line)
+		}
+	}
+	return nil
+}
+
+func (m *Manifest) k8ssandraOwner() string {
+	name := child(at(m.resource, "metadata.labels"), "k8ssandra.io/cluster-name")
+	if name == nil || m.Kind != datacenterKind {
+		return ""
+	}
+	return name.Value
+}
+
+// Covers reports whether the resource describes the pods of a data centre, by Cassandra's name for it.
+func (m *Manifest) Covers(datacenter string) bool {
+	resources := []*yaml.Node{m.resource}
+	if m.Kind == k8ssandraKind {
+		resources = itemsAt(m.resource, "spec.cassandra.datacenters")
+	}
+
+	return slices.ContainsFunc(resources, func(r *yaml.Node) bool {
+		return datacenter == cmp.Or(textAt(r, "spec.datacenterName"), textAt(r, "datacenterName"), textAt(r, "metadata.name"))
+	})
+}
+
+// PatchCommand returns the words of the command that applies a file with a patch.
+func (m *Manifest) PatchCommand(file string) []string {
+	words := []string{"kubectl"}
+	if m.Namespace != "" {
+		words = append(words, "-n", m.Namespace)
+	}
+	return append(words, "patch", strings.ToLower(m.Kind), m.Name, "--type", "merge", "--patch-file", file)
+}
+
+// With returns a copy whose resource is patched as Kubernetes would patch it.
+func (m *Manifest) With(p Patch) *Manifest {
+	out := *m
+	out.resource, out.documents = expand(m.resource), slices.Clone(m.documents)
+	out.documents[slices.Index(m.documents, m.resource)] = out.resource
+
+	merge(out.resource, p.root)
+	return &out
+}
+
+// YAML returns all objects of the manifest.
+func (m *Manifest) YAML() ([]byte, error) {
+	var out []byte
+	for _, document := range m.documents {
+		text, err := encode(document)
+		if err != nil {
+			return nil, fmt.Errorf("write the %s: %w", textAt(document, "kind"), err)
+		}
+		out = slices.Concat(out, []byte("---\n"), text) // without it, kubectl takes a leading brace for JSON
+	}
+	return out, nil
+}

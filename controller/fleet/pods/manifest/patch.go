@@ -1,0 +1,153 @@
+package manifest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gopkg.in/yaml.v3"
+
+	"github.com/cassandra-security-manager/csm/internal/podconfig"
+	"github.com/cassandra-security-manager/csm/shared/release"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
+)
+
+const (
+	// defaultStorePassword is no secret, as none in a manifest can be. The stores never leave the pod's volume.
+	defaultStorePassword = "csm-pod-stores"
+	// ManagementSecret holds the certificate of the management API and of its clients.
+	ManagementSecret = "management-api"
+)
+
+// Patch is a merge patch for the resource of a manifest.
+type Patch struct{ root *yaml.Node }
+
+// YAML returns the patch for `kubectl patch --type merge`.
+func (p Patch) YAML() ([]byte, error) { return encode(p.root) }
+
+// Settings returns the patch that makes these changes. Of two changes of one key, the later holds.
+func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
+	p := Patch{mapping()}
+	options := itemsAt(m.resource, m.jvmOptions)
+
+	for _, c := range changes {
+		path, value := m.cassandraYAML+"."+c.Path(), text(m.storePassword())
+
+		switch {
+		case c.Section == tlschange.EnvFile:
+			options = withOption(options, podconfig.JVMOptions[c.Key], c.To == "true")
+			path, value = m.jvmOptions, list(options...)
+		case !c.Password:
+			parsed, err := parse(c.To)
+			if err != nil {
+				return p, fmt.Errorf("read the new value of %s: %w", c.Path(), err)
+			}
+			value = parsed
+		}
+
+		if err := m.checkDatacenters(path); err != nil {
+			return p, err
+		}
+		set(p.root, path, value)
+	}
+	return p, nil
+}
+
+func withOption(options []*yaml.Node, option string, on bool) []*yaml.Node {
+	options = slices.DeleteFunc(slices.Clone(options), func(n *yaml.Node) bool { return n.Value == option })
+	if on {
+		options = append(options, text(option))
+	}
+	return options
+}
+
+// storePassword prefers the password of the CQL port's keystore, with which the agent also writes that port's truststore.
+func (m *Manifest) storePassword() string {
+	of := func(section string) string {
+		return textAt(m.resource, m.cassandraYAML+"."+section+".keystore_password")
+	}
+	return cmp.Or(of(tlschange.ClientSection), of(tlschange.InternodeSection), defaultStorePassword)
+}
+
+// checkDatacenters refuses a path for which a data centre of a K8ssandraCluster has its own value.
+func (m *Manifest) checkDatacenters(path string) error {
+	own := strings.TrimPrefix(path, "spec.cassandra.")
+	for _, dc := range itemsAt(m.resource, "spec.cassandra.datacenters") {
+		if at(dc, own) != nil {
+			return errManifest("move that setting up to spec.cassandra",
+				"the data centre %.63q sets %s, which would override the patch", textAt(dc, "metadata.name"), own)
+		}
+	}
+	return nil
+}
+
+// Secured returns a copy for a new ring with all protections. A ring that runs without them would split.
+func (m *Manifest) Secured() (*Manifest, error) {
+	settings, err := m.securedSettings()
+	if err != nil {
+		return nil, err
+	}
+	if m.GuardsManagementAPI() {
+		return m.With(settings), nil
+	}
+
+	management, err := m.ManagementAPI()
+	if err != nil {
+		return nil, err
+	}
+	return m.With(settings).With(management), nil
+}
+
+// securedSettings returns the patch with what securing gives a host.
+func (m *Manifest) securedSettings() (Patch, error) {
+	plain := tlschange.Settings{Authenticator: tlschange.NoLogins, Access: tlschange.Access{Authorizer: tlschange.NoPermissions},
+		Internode: tlschange.Internode{Mode: "none", ClientAuth: "false"}, Client: tlschange.Client{ClientAuth: "false"}}
+
+	secured := plain.After(tlschange.Require, false)
+	secured.Internode.Peers, secured.Access.AuditLog = tlschange.OnlyPeerCA, true
+	if !m.hasOwnClass("authenticator") {
+		secured.Authenticator = tlschange.Passwords
+	}
+	if !m.hasOwnClass("authorizer") {
+		secured.Access.Authorizer = tlschange.Permissions
+	}
+
+	version, known := release.Parse(textAt(m.resource, m.version))
+	secured.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: !known || !version.Before(podconfig.FirstHybridRelease)}
+
+	changes := append(tlschange.Changes(plain, secured, tlschange.Paths{StoreFolder: storeFolder}), tlschange.DailyAuditFiles)
+	return m.Settings(slices.DeleteFunc(changes, m.hasOwnAuditOption))
+}
+
+// hasOwnClass reports whether the user has chosen an authenticator or an authorizer that checks anything.
+func (m *Manifest) hasOwnClass(key string) bool {
+	path := m.cassandraYAML + "." + key
+	class := cmp.Or(textAt(m.resource, path+".class_name"), textAt(m.resource, path))
+	return class != "" && !strings.Contains(class, "AllowAll")
+}
+
+func (m *Manifest) hasOwnAuditOption(c tlschange.KeyChange) bool {
+	return c.Section == tlschange.AuditSection && c.Key != "enabled" && at(m.resource, m.cassandraYAML+"."+c.Path()) != nil
+}
+
+// GuardsManagementAPI reports whether the management API asks for client certificates.
+func (m *Manifest) GuardsManagementAPI() bool {
+	isOpen := func(dc *yaml.Node) bool { return at(dc, "managementApiAuth.manual") == nil }
+	datacenters := itemsAt(m.resource, "spec.cassandra.datacenters")
+
+	return at(m.resource, m.managementAPI+".manual") != nil || len(datacenters) > 0 && !slices.ContainsFunc(datacenters, isOpen)
+}
+
+// ManagementAPI returns the patch that puts the management API behind the CA of ManagementSecret.
+func (m *Manifest) ManagementAPI() (Patch, error) {
+	p := Patch{mapping()}
+	set(p.root, m.managementAPI+".insecure", null())
+	set(p.root, m.managementAPI+".manual.clientSecretName", text(ManagementSecret))
+	set(p.root, m.managementAPI+".manual.serverSecretName", text(ManagementSecret))
+
+	if at(m.resource, "spec.reaper") != nil {
+		set(p.root, "spec.reaper.httpManagement.keystores.name", text(ManagementSecret))
+	}
+	return p, m.checkDatacenters(m.managementAPI)
+}

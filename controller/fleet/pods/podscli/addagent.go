@@ -1,0 +1,78 @@
+package podscli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cassandra-security-manager/csm/controller/fleet/pods/manifest"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
+	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	ui "github.com/cassandra-security-manager/csm/shared/cli"
+	"github.com/cassandra-security-manager/csm/shared/fault"
+)
+
+// AddAgent is the verb add-agent of the noun cluster.
+func AddAgent(a *cli.App) *cobra.Command {
+	var file, image string
+	var isNew bool
+	c := &cobra.Command{Use: "add-agent", Short: "Print a Kubernetes manifest with the agent added to Cassandra's pods",
+		Long: "The manifest holds one CassandraDatacenter or K8ssandraCluster. The command changes nothing; apply what it prints.\n" +
+			"An agent that is already there keeps its settings, and gets the image.\n" +
+			"--new also turns on all protections at once. That would split a running ring; use `csm cluster secure --manifest` for one.",
+		Example: "  csm cluster add-agent prod-eu --manifest dc1.yaml --image registry.example/csm-agent:1.0.0 --new > prod-eu.yaml"}
+
+	flags := c.Flags()
+	flags.StringVar(&file, "manifest", "", "file with your CassandraDatacenter or K8ssandraCluster; - for stdin")
+	flags.StringVar(&image, "image", "", "the agent's image")
+	flags.BoolVar(&isNew, "new", false, "the pods have never run: also add the settings of a secured ring")
+	for _, name := range []string{"manifest", "image"} {
+		_ = c.MarkFlagRequired(name)
+	}
+
+	return a.OnCluster(c, func(s *cli.Session, cluster string) error {
+		data, err := s.ReadInput(file)
+		if err != nil {
+			return err
+		}
+		m, err := manifest.Read(data)
+		if err != nil {
+			return err
+		}
+
+		system, _, err := cli.Get(s, op.GetSystem())
+		if err != nil {
+			return err
+		}
+		if len(system.AgentAddresses) == 0 {
+			return fault.New(fault.Refused, "not-upgraded", "the controllers do not say where agents reach them").Do("upgrade the controllers")
+		}
+
+		agent := manifest.Agent{Image: image, Cluster: cluster, Pin: system.CAPin, Controllers: system.AgentAddresses}
+		if m, err = m.WithAgent(agent); err != nil {
+			return err
+		}
+
+		if isNew {
+			if m, err = m.Secured(); err != nil {
+				return err
+			}
+		}
+		return printManifest(s, m)
+	})
+}
+
+func printManifest(s *cli.Session, m *manifest.Manifest) error {
+	text, err := m.YAML()
+	if err != nil {
+		return err
+	}
+	if s.Machine() && s.Format() != "yaml" {
+		return s.Print(ui.View{Object: map[string]string{"manifest": string(text)}, Name: func(any) string { return m.Name }})
+	}
+
+	if _, err := s.Out.Write(text); err != nil {
+		return fmt.Errorf("print the manifest: %w", err)
+	}
+	return nil
+}
