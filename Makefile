@@ -153,10 +153,10 @@ operator-image: ## the container image of the Kubernetes operator (PACKAGE_ARCH=
 	cd deploy/operator && GOOS=linux GOARCH=$(PACKAGE_ARCH) $(GO) build -ldflags "-s -w" -o ../../build/operator/csm-operator .
 	$(ENGINE) build --file deploy/operator/Containerfile --platform linux/$(PACKAGE_ARCH) --tag $(IMAGE_PREFIX)csm-operator:$(VERSION) build/operator
 
-test-kubernetes: ## the Helm charts, a ring in pods and the operator on a real kubelet (root, micromamba)
+test-kubernetes: ## the Helm charts, securing rings in pods, the operator and cert-manager on a real kubelet (root, micromamba)
 	@test/setup.sh kubernetes
 	cd deploy/operator && $(GO) build -o /dev/null . && $(TEST) ./...
-	CSM_TEST_FULL=1 $(TEST) -timeout 90m -count=1 -v ./test/interop/kubernetes
+	CSM_TEST_FULL=1 $(TEST) -timeout 150m -count=1 -v ./test/interop/kubernetes
 
 .PHONY: sdks install-terraform test-sdks test-terraform test-integrations lint-deploy
 sdks: $(foreach language,python java typescript,build/sdk/$(language)/packed) ## the Go SDK's generated code, and the packages for Python, Java and TypeScript into build/sdk

@@ -73,8 +73,9 @@ var ownWords = map[string]string{
 	"csm certificate":          "issue issue-batch issue-offline keys policy search take-key template",
 	"csm certificate policy":   "diff",
 	"csm certificate template": "diff",
-	"csm cluster": `adopt freeze health join-command join-tokens keep-names onboard pod-rule readiness reissue release
+	"csm cluster": `add-agent adopt freeze health join-command join-tokens keep-names onboard pod-rule readiness reissue release
 		loader-credential revoke-token secure set-cql-ca trust unfreeze`,
+	"csm cluster add-agent":  "--image --new",
 	"csm cluster set-cql-ca": "--announce --break-bundles --own",
 	"csm cluster trust":      "add-anchor remove-anchor",
 	"csm compliance":         "assess attest finding profile settings",
@@ -132,7 +133,7 @@ const otherFlags = `
 	abandon-missing action actor admin admin-out agent-config alert algorithm alias all allow allow-client allow-own
 	allow-unrevocable allow-weak allow-withheld alternative anchors any-source api api-key-file app approval-ttl approvers archive-after
 	as ask at audience automatic backup bake bearer-file before-start bind blackout budget build bundle by-rack ca ca-file
-	add advertise internode join-peers name no-wait seal
+	add advertise internode join-peers manifest name no-wait seal
 	ca-pin canary cassandra cassandra-name cert certificate chain challenge chart checkpoint claim client-cert-file
 	client-key-file cluster code columns config config-map consistent context controller controllers cql-password-file cql-port
 	cql-user cqlsh cqlshrc critical crl cross csr csr-out csv data data-dir datacenter days deep delay delta description disallow

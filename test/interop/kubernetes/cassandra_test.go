@@ -22,30 +22,6 @@ const (
 
 type object = map[string]any
 
-func readYAML(t *testing.T, file string, into any) {
-	text, err := os.ReadFile(file)
-	must(t, err)
-	must(t, yaml.Unmarshal(text, into))
-}
-
-func TestBothPatchesAddTheSameAgent(t *testing.T) {
-	var dc, k8ssandra object
-	readYAML(t, "../../../deploy/kubernetes/cass-operator.yaml", &dc)
-	readYAML(t, "../../../deploy/kubernetes/k8ssandra.yaml", &k8ssandra)
-	at := func(o object, path string) object {
-		for key := range strings.SplitSeq(path, ".") {
-			o = o[key].(object)
-		}
-		return o
-	}
-	spec, options, other := at(dc, "spec.podTemplateSpec.spec"), at(dc, "spec.config.cassandra-yaml"), at(k8ssandra, "spec.cassandra")
-	spec["serviceAccountName"] = at(dc, "spec")["serviceAccountName"]
-	if !reflect.DeepEqual([]any{spec["serviceAccountName"], spec["initContainers"], spec["volumes"], options},
-		[]any{other["serviceAccount"], other["initContainers"], at(other, "extraVolumes")["volumes"], at(other, "config.cassandraYaml")}) {
-		t.Fatal("the patches for cass-operator and K8ssandra differ")
-	}
-}
-
 // addresses returns the addresses of the ring's pods, in the order of their names.
 func (s *scenario) addresses(t *testing.T) []string {
 	return strings.Fields(s.Run(t, "kubectl -n cassandra get pods -o jsonpath='{.items[*].status.podIP}'"))
@@ -70,7 +46,7 @@ func (s *scenario) served(t *testing.T) *x509.Certificate {
 
 func (s *scenario) addRing(t *testing.T) {
 	s.Run(t, s.block(t, "Let the controllers verify pods", "sh", 0))
-	s.Run(t, s.block(t, "Add the agent to Cassandra pods", "sh", 0))
+	s.Run(t, s.block(t, "Without CSM's operator", "sh", 0))
 	s.script("ring.sh")(t)
 	must(t, s.served(t).VerifyHostname(firstPod+".prod-dc1-all-pods-service.cassandra.svc.cluster.local"))
 	eventually(t, func() error {
@@ -83,7 +59,7 @@ func (s *scenario) addRing(t *testing.T) {
 
 func (s *scenario) renew(t *testing.T) {
 	before := s.served(t)
-	s.Run(t, s.block(t, "Add the agent to Cassandra pods", "sh", 1))
+	s.Run(t, s.block(t, "Day to day", "sh", 0))
 	if after := s.served(t); reflect.DeepEqual(after.PublicKey, before.PublicKey) {
 		t.Error("Cassandra still serves the previous key")
 	}

@@ -3,6 +3,7 @@
 package kubernetes_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,6 +41,10 @@ func must(t *testing.T, err error) {
 	}
 }
 
+func readGuide(t *testing.T) manual.Page {
+	return manual.Read(t, "guides/kubernetes.md") + manual.Read(t, "guides/kubernetes-reference.md")
+}
+
 func startCluster(t *testing.T) *cluster {
 	tools := thirdparty.Conda(t, "kubernetes-server=1.34.3", "kubernetes-node=1.34.3", "kubernetes-client=1.34.3", "etcd",
 		"kubernetes-helm=4.2.0", "jq")
@@ -47,14 +52,24 @@ func startCluster(t *testing.T) *cluster {
 	runtime := thirdparty.Folder(t, "containerd", func(dir string) {
 		thirdparty.Run(t, dir, "sh", "-ec", `apt-get download containerd containernetworking-plugins; for d in *.deb; do dpkg -x "$d" .; done`)
 	})
-	lab, err := netlab.New("cluster")
-	must(t, err)
-	t.Cleanup(lab.Close)
-	dir := t.TempDir()
-	c := &cluster{node: lab.Host(1), guide: manual.Read(t, "guides/kubernetes.md")}
+
+	dir := cmp.Or(os.Getenv(keepVariable), t.TempDir())
+	host, isRunning := keptHost(t, dir)
+	if !isRunning {
+		lab, err := netlab.New("cluster")
+		must(t, err)
+		t.Cleanup(lab.Close)
+		host = lab.Host(1)
+	}
+
+	c := &cluster{node: host, guide: readGuide(t)}
 	c.Shell = manual.Shell{Dir: dir, Bin: programs.Dir(t) + ":" + tools + "/bin:" + runtime + "/usr/bin:/usr/sbin", Enter: c.node.Enter(),
 		Env:   []string{"KUBECONFIG=" + dir + "/node/kubeconfig", "CNI_PLUGINS=" + runtime + "/usr/lib/cni", "NO_PROXY=*", "no_proxy=*"},
 		Words: map[string]string{"REGISTRY": "localhost/csm", "VERSION": "dev"}}
+	if isRunning {
+		return c
+	}
+
 	for _, folder := range []string{repository + "/deploy", "testdata"} {
 		target, err := filepath.Abs(folder)
 		must(t, errors.Join(err, os.Symlink(target, filepath.Join(dir, filepath.Base(folder)))))
@@ -64,6 +79,8 @@ func startCluster(t *testing.T) *cluster {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	must(t, node.Settle(ctx, time.Second, func() bool { return strings.Contains(node.Tail(1), "the node is ready") }))
+
+	c.keepIfAsked(t)
 	return c
 }
 
@@ -80,7 +97,13 @@ func saveImages(t *testing.T, archive string) {
 // startScript runs a script of testdata in the administrator's folder, at most until t ends.
 func (c *cluster) startScript(t *testing.T, name string) *process.Process {
 	t.Helper()
-	p, err := process.Start(process.Spec{Name: name, Path: "bash", Args: []string{"testdata/" + name}, Dir: c.Dir, Network: c.node.Namespace,
+	return c.start(t, name, "bash", "testdata/"+name)
+}
+
+// start is startScript for any program. Its log is NAME.log.
+func (c *cluster) start(t *testing.T, name, program string, args ...string) *process.Process {
+	t.Helper()
+	p, err := process.Start(process.Spec{Name: name, Path: program, Args: args, Dir: c.Dir, Network: c.node.Namespace,
 		Env: append([]string{"HOME=" + c.Dir, "PATH=" + c.Bin + ":" + os.Getenv("PATH")}, c.Env...),
 		Log: filepath.Join(c.Dir, filepath.Base(name)+".log")})
 	must(t, err)

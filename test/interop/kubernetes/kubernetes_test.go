@@ -1,7 +1,7 @@
 //go:build linux
 
-// Package kubernetes_test follows docs/guides/kubernetes.md on a real kubelet, with the project's images. testdata/node starts
-// Kubernetes. The steps that only type commands are scripts in testdata.
+// Package kubernetes_test follows docs/guides/kubernetes.md and its reference on a real kubelet, with the project's images.
+// testdata/node starts Kubernetes. The steps that only type commands are scripts in testdata.
 package kubernetes_test
 
 import (
@@ -19,7 +19,7 @@ func TestTheGuideWorksOnARealKubelet(t *testing.T) {
 		return
 	}
 	t.Run("under load", func(t *testing.T) {
-		s.startLoad(t)
+		startLoad(t, s.driver(t, "load", "load"))
 		t.Run("a pod renews without a restart", s.renew)
 		t.Run("a refused pod starts with a new password", s.script("replace-pod.sh"))
 		t.Run("the root is rotated", s.script("rotate.sh"))
@@ -50,13 +50,17 @@ func (s *scenario) installControllers(t *testing.T) {
 		kubectl -n csm create secret generic seal --from-literal=passphrase=$(openssl rand -hex 24)`); strings.Contains(out, "Warning") {
 		t.Fatal(out)
 	}
-	s.await(t, "kubectl -n csm rollout status statefulset/csm", "")
-	s.Words["localhost:9640"] = s.Run(t, "kubectl -n csm get service csm -o jsonpath={.spec.clusterIP}") + ":9640"
-	s.Run(t, s.block(t, "Take the secrets out of the cluster", "sh", 0))
+	s.logIn(t)
 	s.awaitThreeVoters(t)
 	if out := s.Run(t, "find node/volumes -name recovery.key -o -name admin.pem -o -name join.token"); out != "" {
 		t.Errorf("secrets stay on the volumes:\n%s", out)
 	}
+}
+
+func (s *scenario) logIn(t *testing.T) {
+	s.await(t, "kubectl -n csm rollout status statefulset/csm", "")
+	s.Words["localhost:9640"] = s.Run(t, "kubectl -n csm get service csm -o jsonpath={.spec.clusterIP}") + ":9640"
+	s.Run(t, s.block(t, "Take the secrets out of the cluster", "sh", 0))
 }
 
 func (s *scenario) loseFirstVolume(t *testing.T) {

@@ -3,6 +3,7 @@
 package kubernetes_test
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -21,7 +22,11 @@ func (s *scenario) driver(t *testing.T, user, password string) *gocql.ClusterCon
 
 // cql logs in to the ring and runs statements.
 func (s *scenario) cql(t *testing.T, user, password string, statements ...string) error {
-	session, err := s.driver(t, user, password).CreateSession()
+	return execute(s.driver(t, user, password), statements...)
+}
+
+func execute(c *gocql.ClusterConfig, statements ...string) error {
+	session, err := c.CreateSession()
 	if err != nil {
 		return err
 	}
@@ -34,22 +39,28 @@ func (s *scenario) cql(t *testing.T, user, password string, statements ...string
 	return nil
 }
 
-// startLoad writes and reads until t ends, and fails t if a query fails. One replica suffices, because pods restart. A query may be
-// repeated once on the other node, as drivers do for one that was in flight when its node stopped.
-func (s *scenario) startLoad(t *testing.T) {
-	c := s.driver(t, "load", "load")
+// startLoad writes and reads until t ends or stop is called, and fails t if a query fails. One replica suffices, because pods restart.
+// A query may be repeated once on the other node, as drivers do for one that was in flight when its node stopped.
+func startLoad(t *testing.T, c *gocql.ClusterConfig) (stop func()) {
 	c.Consistency, c.DefaultIdempotence, c.RetryPolicy = gocql.LocalOne, true, &gocql.SimpleRetryPolicy{NumRetries: 1}
 	c.ReconnectInterval = 2 * time.Second
 	session, err := c.CreateSession()
 	must(t, err)
+
+	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
-	t.Cleanup(func() { <-ended })
+	stop = func() {
+		cancel()
+		<-ended
+	}
+	t.Cleanup(stop)
+
 	go func() {
 		defer close(ended)
 		defer session.Close()
 		statements := []string{"INSERT INTO load.rows (id) VALUES (?)", "SELECT id FROM load.rows WHERE id = ?"}
 		var sent, repeated, failed int
-		for pace := time.Tick(50 * time.Millisecond); t.Context().Err() == nil; <-pace {
+		for pace := time.Tick(50 * time.Millisecond); ctx.Err() == nil; <-pace {
 			result := session.Query(statements[sent%2], sent/2).Iter()
 			sent, repeated = sent+1, repeated+max(result.Attempts()-1, 0)
 			if err := result.Close(); err != nil {
@@ -60,4 +71,5 @@ func (s *scenario) startLoad(t *testing.T) {
 		}
 		t.Logf("%d queries, %d repeated on the other node, %d failed", sent, repeated, failed)
 	}()
+	return stop
 }

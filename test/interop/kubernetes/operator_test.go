@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 )
 
 type secret struct{ Data map[string][]byte }
@@ -51,8 +49,7 @@ func verify(t *testing.T, chain, key, ca []byte, name string, usage x509.ExtKeyU
 }
 
 func (s *scenario) installOperator(t *testing.T) {
-	module := thirdparty.Run(t, t.TempDir(), "go", "mod", "download", "-json", "github.com/cert-manager/cert-manager@v1.21.3")
-	s.Run(t, `kubectl apply --server-side -f "$(echo '`+module+`' | jq -r .Dir)/deploy/crds/cert-manager.io_certificaterequests.yaml"`)
+	s.installCertManagerCRDs(t)
 	s.Run(t, strings.Replace(s.block(t, "Install the operator", "sh", 0), "\n", "\n"+
 		"kubectl label namespace shop pod-security.kubernetes.io/enforce=restricted\n", 1))
 	s.Run(t, "helm upgrade csm-operator deploy/helm/csm-operator -n shop --reuse-values --set resync=3s")

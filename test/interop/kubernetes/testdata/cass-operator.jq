@@ -1,5 +1,7 @@
 # Stands in for cass-operator: turns a CassandraDatacenter into its Services and the StatefulSet of one rack.
 # As there, an init container writes /config, and Cassandra runs from a copy of it, out of the agent's sight.
+# A resource in Kubernetes gets rolling updates and the management API's port. With one from a file, the test replaces the pods.
+(.metadata.uid != null) as $live |
 .metadata as {name: $dc, $namespace} | .spec as $spec | "\($spec.clusterName)-\($dc)" as $name | {datacenter: $name} as $labels |
 
 def service($suffix; $unready): {
@@ -15,23 +17,40 @@ def cassandra_yaml: {
     parameters: [{seeds: "$(POD_IP),\($name)-service"}]}]
 } + $spec.config["cassandra-yaml"] | to_entries | map("\(.key): \(.value | tojson)") | join("\n");
 
+def cassandra_env: ["-XX:CompileCommandFile=/dev/null"] + $spec.config["cassandra-env-sh"]["additional-jvm-opts"]
+  | map("JVM_OPTS=\"$JVM_OPTS \(.)\"") | join("\n");
+
 def config_init: {
+  name: "server-config-init",
   image: $spec.serverImage,
-  env: [{name: "POD_IP", valueFrom: {fieldRef: {fieldPath: "status.podIP"}}}, {name: "CONFIG_FILE_DATA", value: cassandra_yaml}],
+  env: [{name: "POD_IP", valueFrom: {fieldRef: {fieldPath: "status.podIP"}}}, {name: "YAML", value: cassandra_yaml},
+    {name: "SCRIPT", value: cassandra_env}],
   workingDir: "/config",
-  command: ["sh", "-ec", "printenv CONFIG_FILE_DATA > cassandra.yaml; printf 'dc=\($dc)\nrack=r1\n' > cassandra-rackdc.properties"],
+  command: ["sh", "-ec",
+    "printenv YAML > cassandra.yaml; printenv SCRIPT > cassandra-env.sh; printf 'dc=\($dc)\nrack=r1\n' > cassandra-rackdc.properties"],
   volumeMounts: [{name: "server-config", mountPath: "/config"}]
 };
 
 def cassandra: {
+  name: "cassandra",
   image: $spec.serverImage,
-  env: [{name: "MAX_HEAP_SIZE", value: "512m"}, {name: "CASSANDRA_LOG_DIR", value: "/tmp"}],
-  command: ["sh", "-ec", "cp /config/* /tmp; exec cassandra -f \"$@\"", "sh", "-Dcassandra.config=file:///tmp/cassandra.yaml",
+  env: [{name: "MAX_HEAP_SIZE", value: "512m"}, {name: "CASSANDRA_LOG_DIR", value: "/var/log/cassandra"}],
+  command: ["sh", "-ec",
+    "cp /config/* /tmp; . /tmp/cassandra-env.sh; exec cassandra -f $JVM_OPTS \"$@\" >> $CASSANDRA_LOG_DIR/system.log 2>&1",
+    "sh", "-Dcassandra.config=file:///tmp/cassandra.yaml",
     "-Dcassandra-rackdc.properties=file:///tmp/cassandra-rackdc.properties", "-Dcassandra.ring_delay_ms=5000",
     "-Djava.net.preferIPv4Stack=true", "-Dchronicle.analytics.disable=true"],
-  readinessProbe: {tcpSocket: {port: 9042}, periodSeconds: 3},
-  volumeMounts: [{name: "server-config", mountPath: "/config"}, {name: "server-data", mountPath: "/var/lib/cassandra"}]
+  # Port 9042 listens. A connection would count as a client.
+  readinessProbe: {exec: {command: ["grep", "-q", ":2352 00000000:0000 0A", "/proc/net/tcp"]}, periodSeconds: 3, timeoutSeconds: 20},
+  volumeMounts: [{name: "server-config", mountPath: "/config"}, {name: "server-data", mountPath: "/var/lib/cassandra"},
+    {name: "server-logs", mountPath: "/var/log/cassandra"}]
 };
+
+def with_management_api: {name: "management-api", image: "localhost/test/management-api:1"} as $container
+  | if $spec.managementApiAuth.manual then
+      .containers += [$container + {env: [{name: "CERTIFICATES", value: "/tls"}], volumeMounts: [{name: "management-api", mountPath: "/tls"}]}]
+      | .volumes += [{name: "management-api", secret: {secretName: $spec.managementApiAuth.manual.serverSecretName}}]
+    else .containers += [$container] end;
 
 def pod: $spec.podTemplateSpec.spec
   | .serviceAccountName = $spec.serviceAccountName
@@ -39,12 +58,14 @@ def pod: $spec.podTemplateSpec.spec
   | .terminationGracePeriodSeconds = 120
   | .initContainers[0] += config_init
   | .containers[0] += cassandra
-  | .volumes += [{name: "server-config", emptyDir: {}}];
+  | .volumes += [{name: "server-config", emptyDir: {}}, {name: "server-logs", emptyDir: {}}]
+  | if $live then with_management_api else . end;
 
 service("service"; false), service("all-pods-service"; true), {
   apiVersion: "apps/v1", kind: "StatefulSet", metadata: {name: "\($name)-r1-sts", $namespace},
   spec: {
-    replicas: $spec.size, serviceName: "\($name)-all-pods-service", selector: {matchLabels: $labels}, updateStrategy: {type: "OnDelete"},
+    replicas: (if $spec.stopped then 0 else $spec.size end), serviceName: "\($name)-all-pods-service", selector: {matchLabels: $labels},
+    updateStrategy: {type: (if $live then "RollingUpdate" else "OnDelete" end)}, minReadySeconds: ($spec.minReadySeconds // 0),
     template: {metadata: {$labels}, spec: pod},
     volumeClaimTemplates: [{metadata: {name: "server-data"}, spec: {accessModes: ["ReadWriteOnce"], resources: {requests: {storage: "1Gi"}}}}]
   }

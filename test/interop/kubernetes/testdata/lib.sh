@@ -32,9 +32,9 @@ start_rotation() { csm rotation start "$@" --reason test --plan "$(csm rotation 
 # in_phase PHASE [--system] succeeds if the newest rotation is in that phase.
 in_phase() { csm rotation explain "${@:2}" -o json | jq -e --arg want "$1" '., .phase == $want'; }
 
-# apply_ring [FILTER] merges the guide's patch into the datacenter, changes it with jq, and does cass-operator's work.
+# apply_ring [FILTER] merges the earlier patch into the datacenter, changes it with jq, and does cass-operator's work.
 apply_ring() {
-  kubectl patch --local -f testdata/dc1.yaml --type merge --patch-file deploy/kubernetes/cass-operator.yaml -o json |
+  kubectl patch --local -f testdata/dc1.yaml --type merge --patch-file testdata/earlier-patch.yaml -o json |
     jq "${@:-.}" | jq -f testdata/cass-operator.jq | kubectl apply -f -
 }
 

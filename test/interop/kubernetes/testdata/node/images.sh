@@ -4,7 +4,7 @@ programs=$1 cassandra=$2 archive=$3
 context=$(mktemp -d)
 trap 'rm -r "$context"' EXIT
 
-IMAGE_PREFIX=localhost/csm/ VERSION=dev deploy/images/build.sh "$(go env GOHOSTARCH)" "$programs" csm-controller csm-agent
+IMAGE_PREFIX=localhost/csm/ VERSION=dev deploy/images/build.sh "$(go env GOHOSTARCH)" "$programs" csm csm-controller csm-agent
 if [ -x "$programs/csm-operator" ]; then
   cp "$programs/csm-operator" "$context"
 else
@@ -13,4 +13,8 @@ fi
 podman build --file deploy/operator/Containerfile --tag localhost/csm/csm-operator:dev "$context"
 printf 'FROM %s\nENTRYPOINT ["/bin/sleep", "infinity"]\n' "$BASE_IMAGE" >"$context/Containerfile"
 podman build --tag localhost/test/pause:1 "$context"
-podman save --multi-image-archive --output "$archive" localhost/csm/csm-{controller,agent,operator}:dev localhost/test/pause:1 "$cassandra"
+CGO_ENABLED=0 go build -ldflags='-s -w' -o "$context/managementapi" ./test/interop/kubernetes/managementapi
+printf 'FROM scratch\nCOPY managementapi /\nENTRYPOINT ["/managementapi"]\n' >"$context/Containerfile"
+podman build --tag localhost/test/management-api:1 "$context"
+podman save --multi-image-archive --output "$archive" localhost/csm/csm{,-controller,-agent,-operator}:dev \
+  localhost/test/{pause,management-api}:1 "$cassandra"
