@@ -47,13 +47,13 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer s.conn.Close()
+	defer func() { s.conn.Close() }() // replicate may replace it
 	if err := s.verify(ctx, w.Current); err != nil {
 		return nil, err
 	}
 
 	if w.Replicate {
-		if err := w.db.Replicate(ctx, w.Cluster, w.Actor, s.conn); err != nil {
+		if err := w.replicate(ctx, s); err != nil {
 			return nil, err
 		}
 		if s.actual, err = s.conn.Ring(ctx); err != nil { // before the repair, a replica may have lacked roles
@@ -64,6 +64,22 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 		return covered, err
 	}
 	return covered, w.finish(ctx, s)
+}
+
+// replicate moves the session to another node if its own no longer knows the superuser.
+func (w writer) replicate(ctx context.Context, s *session) error {
+	err := w.db.Replicate(ctx, w.Cluster, w.Actor, s.conn)
+	if !ringdb.Refused(err) {
+		return err
+	}
+
+	conn, err := w.db.ReplicateAs(ctx, w.Cluster, w.Actor, s.login.Role, s.login.Password)
+	if err != nil {
+		return err
+	}
+	s.conn.Close()
+	s.conn = conn
+	return nil
 }
 
 // needsNoSuperuser reports whether only the replication is due, and CSM's own role may change it.
