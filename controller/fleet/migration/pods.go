@@ -140,7 +140,7 @@ func (r *run) podsQuietPeriod() time.Duration {
 	return r.Spec.Quiet
 }
 
-// describePods adds what the patches need to a plan whose hash is fixed.
+// describePods adds what the patches need to a plan whose hash is fixed. It also lets a caller wait for a pod that has just started.
 func (r *run) describePods(ctx context.Context, q state.Querier, p *MigrationPlan, now time.Time) error {
 	if r.Spec.Goal == Restart {
 		return nil
@@ -148,6 +148,13 @@ func (r *run) describePods(ctx context.Context, q state.Querier, p *MigrationPla
 	f, err := readFactsWithoutClients(ctx, q, r.Spec, now)
 	if err != nil {
 		return fmt.Errorf("read the nodes of %s: %w", r.Spec.Cluster, err)
+	}
+
+	for i, b := range p.Blockers {
+		if n := f.node(b.Node); f.isPod(b.Node) && n.Running && n.Version == "" {
+			p.Blockers[i] = Reason{Code: checkingReason.Code, Node: b.Node, Remedy: "if this lasts a minute, check jmx in its agent.yaml",
+				Message: resource.Last(b.Node) + ": its agent has not asked Cassandra over JMX yet"}
+		}
 	}
 
 	for _, pass := range p.Passes {

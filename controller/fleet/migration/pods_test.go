@@ -139,3 +139,16 @@ func TestAPlainRestartOfPodsStaysOneAtATime(t *testing.T) {
 	r.start()
 	r.stuckAt("n1 is ready for its restart", "")
 }
+
+func TestAPlanWaitsForAPodThatHasJustStarted(t *testing.T) {
+	r := toSecure(t, 1, stock)
+	r.makePods(r.nodes...)
+
+	pod := r.nodes[0]
+	pod.Instance.CassandraVersion, pod.facts.Running = "", nil
+	pod.Report()
+
+	if got := r.plan().Blockers; len(got) != 1 || got[0].Code != "checking" {
+		t.Errorf("got %+v, want one blocker with the code checking", got)
+	}
+}
