@@ -68,6 +68,7 @@ spec:
         enabled: true
         included_categories: "AUTH,DCL,DDL"
         roll_cycle: DAILY
+        audit_logs_dir: /var/lib/cassandra/csm/audit
     cassandra-env-sh:
       additional-jvm-opts:
         - -Dcsm.jmx=on

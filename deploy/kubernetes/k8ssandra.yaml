@@ -65,6 +65,7 @@ spec:
           enabled: true
           included_categories: "AUTH,DCL,DDL"
           roll_cycle: DAILY
+          audit_logs_dir: /var/lib/cassandra/csm/audit
       jvmOptions:
         additionalOptions:
           - -Dcsm.jmx=on

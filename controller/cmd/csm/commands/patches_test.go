@@ -61,7 +61,7 @@ func TestSecuringPodsWritesAPatchForEachPassFromTheManifest(t *testing.T) {
 	for name, wants := range map[string][]string{
 		"pass-1.yaml":         {"internode_encryption: none", "optional: true", "/tls/csm-peers.node-keystore.p12", "authenticator: AllowAll"},
 		"pass-2.yaml":         {"internode_encryption: all", "optional: true"},
-		"pass-3.yaml":         {"authenticator: PasswordAuthenticator", "-Dmine=1", "X25519MLKEM768", "roll_cycle: DAILY"},
+		"pass-3.yaml":         {"authenticator: PasswordAuthenticator", "-Dmine=1", "X25519MLKEM768", "roll_cycle: DAILY", "audit_logs_dir"},
 		"undo-3.yaml":         {"internode_encryption: all", "authenticator: AllowAll", "- -Dmine=1\n"},
 		"undo-1.yaml":         {"internode_encryption: none", "enabled: false"},
 		"secured.yaml":        {"authorizer: CassandraAuthorizer", "-Dcsm.jmx=on", "/tls/csm-peers."},

@@ -18,6 +18,7 @@ const (
 	configContainer = "server-config-init"
 	logsVolume      = "server-logs"
 	storeFolder     = "/var/lib/cassandra/csm/tls"
+	auditFolder     = "/var/lib/cassandra/csm/audit"
 	defaultAccount  = "cassandra"
 	// driversBackSeconds is the pause between two pods. Drivers retry a node at least once a minute.
 	driversBackSeconds = "70"

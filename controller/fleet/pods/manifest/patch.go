@@ -31,7 +31,7 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 	p := Patch{mapping()}
 	options := itemsAt(m.resource, m.jvmOptions)
 
-	for _, c := range changes {
+	for _, c := range m.withAuditFolder(changes) {
 		path, value := m.cassandraYAML+"."+c.Path(), text(m.storePassword())
 
 		switch {
@@ -52,6 +52,19 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 		set(p.root, path, value)
 	}
 	return p, nil
+}
+
+// withAuditFolder puts a new audit log on the data volume. Beside Cassandra's other logs, it would end with each pod.
+func (m *Manifest) withAuditFolder(changes []tlschange.KeyChange) []tlschange.KeyChange {
+	turnsOn := func(c tlschange.KeyChange) bool {
+		return c.Section == tlschange.AuditSection && c.Key == "enabled" && c.To == "true"
+	}
+	folder := tlschange.KeyChange{Section: tlschange.AuditSection, Key: "audit_logs_dir", To: auditFolder}
+
+	if !slices.ContainsFunc(changes, turnsOn) || m.hasOwnAuditOption(folder) {
+		return changes
+	}
+	return append(slices.Clone(changes), folder)
 }
 
 func withOption(options []*yaml.Node, option string, on bool) []*yaml.Node {
