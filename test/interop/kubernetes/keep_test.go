@@ -27,7 +27,7 @@ func keptHost(t *testing.T, dir string) (_ *netlab.Host, isRunning bool) {
 
 	namespace, err := os.Open(string(path))
 	must(t, err)
-	t.Cleanup(func() { namespace.Close() })
+	t.Cleanup(func() { must(t, namespace.Close()) })
 	return &netlab.Host{Namespace: namespace}, true
 }
 

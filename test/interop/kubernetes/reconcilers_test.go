@@ -33,7 +33,8 @@ func (c *cluster) startCertManager(t *testing.T) {
 	}
 
 	c.installCertManagerCRDs(t)
-	c.start(t, "cert-manager", program)
+	c.Run(t, "kubectl config view --flatten > flat-kubeconfig") // cert-manager does not resolve relative paths
+	c.start(t, "cert-manager", "env", "KUBECONFIG=flat-kubeconfig", program)
 }
 
 // renewByCertManager asks for a certificate that is due half a minute after it is issued.

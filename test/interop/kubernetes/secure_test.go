@@ -159,7 +159,7 @@ func (r ring) secure(t *testing.T, flags string, beforePatch func(command string
 		printed, err := os.ReadFile(log)
 		must(t, err)
 		if !isAllowed && strings.Contains(string(printed), "[client-unproved]") {
-			r.Run(t, r.block(t, runningSection, "sh", 2))
+			r.Run(t, strings.TrimSpace(r.block(t, runningSection, "sh", 2))+" --yes")
 			isAllowed = true
 		}
 
