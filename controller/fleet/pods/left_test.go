@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/server/resttest"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/fault"
 )
 
 // ringOf returns the facts of the member own, who sees the members with these numbers.
@@ -34,6 +35,10 @@ func (f fixture) visit(name string, facts *agentv1.InstanceFacts) {
 func (f fixture) stateAfterWatch(name string) string {
 	f.want(f.RemoveLeft(f.t.Context()), "")
 	n, err := f.Fleet.GetNode(f.t.Context(), name)
+	if fault.Is(err, fault.NotFound) {
+		return "deleted"
+	}
+
 	f.want(err, "")
 	return n.State
 }
@@ -49,7 +54,7 @@ func TestOnlyAPodThatIsLongAwayAndOutOfTheRingIsRemoved(t *testing.T) {
 		witness *agentv1.InstanceFacts
 		want    string
 	}{
-		"scaled down":                {13 * time.Minute, ringOf(2, 2), "revoked"},
+		"scaled down":                {13 * time.Minute, ringOf(2, 2), "deleted"},
 		"the list may be older":      {5 * time.Minute, ringOf(2, 2), "active"},
 		"down, but still a member":   {13 * time.Minute, ringOf(2, 1, 2), "active"},
 		"the whole ring has stopped": {13 * time.Minute, &agentv1.InstanceFacts{}, "active"},

@@ -199,11 +199,11 @@ func (r ring) scaleDown(t *testing.T) {
 func (r ring) awaitRemoval(t *testing.T) {
 	const states = `csm node list -c prod -o json | jq -c '[.items[].state]'`
 	for end := time.Now().Add(15 * time.Minute); time.Now().Before(end); time.Sleep(10 * time.Second) {
-		if r.Run(t, states) == `["active","revoked"]`+"\n" {
+		if r.Run(t, states) == `["active"]`+"\n" {
 			return
 		}
 	}
-	t.Errorf("got the nodes %s, want the second removed", r.Run(t, states))
+	t.Errorf("got the nodes %s, want only the first", r.Run(t, states))
 }
 
 func (r ring) startFromEarlierPatch(t *testing.T) {
