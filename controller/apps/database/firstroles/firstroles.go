@@ -56,8 +56,8 @@ func (w writer) run(ctx context.Context) (covered []string, err error) {
 		if err := w.replicate(ctx, s); err != nil {
 			return nil, err
 		}
-		if s.actual, err = s.conn.Ring(ctx); err != nil { // before the repair, a replica may have lacked roles
-			return nil, fmt.Errorf("read the repaired roles: %w", err)
+		if err := s.readRepaired(ctx); err != nil {
+			return nil, err
 		}
 	}
 	if covered, err = w.writeRoles(ctx, s); err != nil || !w.Finish {

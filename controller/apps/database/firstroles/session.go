@@ -66,6 +66,20 @@ func (s *session) verify(ctx context.Context, current *migration.RingLogin) erro
 	return nil
 }
 
+// readRepaired reads the ring again, because a replica may have lacked roles before the repair. Its cache may still lack them.
+func (s *session) readRepaired(ctx context.Context) (err error) {
+	s.actual, err = s.conn.Ring(ctx)
+
+	switch {
+	case ringdb.Refused(err):
+		return fault.New(fault.Unavailable, "login-cached", "%s has not loaded the repaired role %q yet", s.conn.Node.Address, s.login.Role).
+			Do("try again after roles_validity")
+	case err != nil:
+		return fmt.Errorf("read the repaired roles: %w", err)
+	}
+	return nil
+}
+
 // checkSuperuser does the check that a node without logins leaves out.
 func checkSuperuser(actual *roles.Ring, l migration.RingLogin) error {
 	role := actual.Roles[l.Role]
