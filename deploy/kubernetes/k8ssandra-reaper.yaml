@@ -1,9 +1,12 @@
-# A merge patch for a K8ssandraCluster with Reaper. See docs/guides/kubernetes.md.
+# A merge patch for a K8ssandraCluster with Reaper. See docs/guides/kubernetes-reference.md.
 # Reaper then uses neither CQL nor JMX: it keeps its schedules on a volume, and repairs through the management API.
 spec:
   reaper:
     deploymentMode: SINGLE
-    httpManagement: {enabled: true}
+    httpManagement:
+      enabled: true
+      # Leave this out while the management API has no managementApiAuth.
+      keystores: {name: management-api}
     storageType: local
     storageConfig:
       accessModes: [ReadWriteOnce]
