@@ -32,6 +32,7 @@ var afterRestore = map[string]restorePolicy{
 	"orders":      {waits: "orders to other CAs"},
 	"outbox":      {waits: "deletions in the ledger's keyspace"},
 	"peers":       {waits: "new peer CAs"},
+	"pods":        {waits: "the removal of pods that have left"},
 	"push":        {waits: "pushes that no renewal needs"},
 	"refresh":     {waits: "self-renewals of applications", refused: "issueSelfRenewal"},
 	"rollout":     {waits: "rollouts", refused: "startRollout resumeRollout rollbackRollout"},
