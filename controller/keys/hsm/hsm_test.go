@@ -67,11 +67,15 @@ func TestNoSignatureIsLostWhileATokenMisbehaves(t *testing.T) {
 	} {
 		t.Run(strings.Fields(rules[0])[1]+" "+rules[0], func(t *testing.T) {
 			token.Rules.Set(rules...)
-			if strings.Contains(rules[0], "times=1") { // a new process would meet the rule again
-				time.AfterFunc(300*time.Millisecond, func() { token.Rules.Set() })
-			}
-			var failed atomic.Int32
 			var wg sync.WaitGroup
+			if strings.Contains(rules[0], "times=1") { // a new process would meet the rule again
+				wg.Go(func() {
+					time.Sleep(300 * time.Millisecond)
+					token.Rules.Set()
+				})
+			}
+
+			var failed atomic.Int32
 			for range 4 {
 				wg.Go(func() {
 					for range 10 {
