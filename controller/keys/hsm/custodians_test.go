@@ -2,6 +2,7 @@ package hsm_test
 
 import (
 	"crypto"
+	"sync"
 	"testing"
 	"time"
 
@@ -44,7 +45,13 @@ func TestCustodiansOpenATokenTogether(t *testing.T) {
 	}
 	// The token is opened again without them after it failed.
 	token.Rules.Set("C_Sign crash times=1")
-	time.AfterFunc(200*time.Millisecond, func() { token.Rules.Set() })
+	var clearing sync.WaitGroup
+	defer clearing.Wait()
+	clearing.Go(func() {
+		time.Sleep(200 * time.Millisecond)
+		token.Rules.Set()
+	})
+
 	if _, err := s.Sign(t.Context(), pub, []byte("1"), digest[:], crypto.SHA384); err != nil {
 		t.Error(err)
 	}
