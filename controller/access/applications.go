@@ -10,6 +10,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/platform/state/derived"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	clusterv1 "github.com/cassandra-security-manager/csm/protocol/cluster/v1"
 	"github.com/cassandra-security-manager/csm/shared/certificate"
 	"github.com/cassandra-security-manager/csm/shared/fault"
@@ -114,7 +115,8 @@ func IndexByTenant(all []Application) map[string]*rbac.Index {
 
 // Applications reads applications from memory.
 type Applications struct {
-	loaded cache[loadedApplications]
+	read   Reader
+	loaded watched.Value[loadedApplications]
 }
 
 type loadedApplications struct {
@@ -124,22 +126,31 @@ type loadedApplications struct {
 
 // NewApplications returns an Applications that follows the state.
 func NewApplications(read Reader) *Applications {
-	a := &Applications{}
-	a.loaded.read = read
-	a.loaded.load = func(ctx context.Context, q state.Querier) (loadedApplications, error) {
-		all, err := ApplicationsIn(ctx, q, rest.SystemScope)
-		byName := make(map[string]*Application, len(all))
-		for i := range all {
-			byName[all[i].Name] = &all[i]
-		}
-		return loadedApplications{byName, IndexByTenant(all)}, err
+	return &Applications{read: read}
+}
+
+func (a *Applications) current(ctx context.Context) (loadedApplications, error) {
+	return a.loaded.Get(a.read, accessChanges, func(loadedApplications) (loadedApplications, error) {
+		return state.Read(ctx, a.read, loadApplications)
+	})
+}
+
+func loadApplications(ctx context.Context, q state.Querier) (loadedApplications, error) {
+	all, err := ApplicationsIn(ctx, q, rest.SystemScope)
+	if err != nil {
+		return loadedApplications{}, err
 	}
-	return a
+
+	byName := make(map[string]*Application, len(all))
+	for i := range all {
+		byName[all[i].Name] = &all[i]
+	}
+	return loadedApplications{byName, IndexByTenant(all)}, nil
 }
 
 // Named returns the applications that are among a Reach's scopes. The caller must not change them.
 func (a *Applications) Named(ctx context.Context, reach rest.Reach) (named []*Application, err error) {
-	loaded, err := a.loaded.get(ctx)
+	loaded, err := a.current(ctx)
 	for _, scope := range reach {
 		if app := loaded.byName[scope]; app != nil {
 			named = append(named, app)
@@ -151,7 +162,7 @@ func (a *Applications) Named(ctx context.Context, reach rest.Reach) (named []*Ap
 // Owning returns the application of a tenant that owns a leaf certificate with these names, or nil.
 func (a *Applications) Owning(ctx context.Context, tenant string, names certificate.Names, cn string) (*Application,
 	error) {
-	loaded, err := a.loaded.get(ctx)
+	loaded, err := a.current(ctx)
 	if app := loaded.byTenant[tenant].Owning(names, cn); app != nil {
 		return loaded.byName[app.Name], nil
 	}

@@ -4,13 +4,16 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/jonboulle/clockwork"
 
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // Authorizer decides from the current state. It keeps the whole policy in memory, so a decision needs no query.
@@ -18,34 +21,66 @@ type Authorizer struct {
 	read      Reader
 	clock     clockwork.Clock
 	catalogue rest.Permissions
-	policy    cache[loadedPolicy]
-	bindings  cache[[]Binding]
+	policy    watched.Value[loadedPolicy]
+	bindings  watched.Value[[]Binding]
+	// alterations counts the changes that are more than an addition.
+	alterations func() *state.Watch
 }
 
 type loadedPolicy struct {
 	*rbac.Policy
 	// newest is the latest create_time that it has seen. The state's clock never goes back.
 	newest int64
+	// alterations is how many of them it includes.
+	alterations uint64
 }
 
 // NewAuthorizer returns an Authorizer. The catalogue must be complete before the first decision.
 func NewAuthorizer(read Reader, clock clockwork.Clock, catalogue rest.Permissions) *Authorizer {
 	a := &Authorizer{read: read, clock: clock, catalogue: catalogue}
-	a.policy.read, a.policy.load, a.policy.extend = read, a.loadPolicy, a.extendPolicy
-	a.policy.outdated = func(p loadedPolicy) bool { return p.Outdated(clock.Now()) }
-	a.bindings.read, a.bindings.load = read, bindingsByName
+	a.policy.IsStale = a.isStale
+	a.alterations = sync.OnceValue(func() *state.Watch { return read.Watch(accessAltered, resource.Admin("")) })
 	return a
 }
 
 // BindingsByName returns all bindings in the order of their names. The caller must not change the list.
 // A name is a hash, so no query can read one page in that order.
 func (a *Authorizer) BindingsByName(ctx context.Context) ([]Binding, error) {
-	return a.bindings.get(ctx)
+	return a.bindings.Get(a.read, accessChanges, func([]Binding) ([]Binding, error) {
+		return state.Read(ctx, a.read, bindingsByName)
+	})
 }
 
 func bindingsByName(ctx context.Context, q state.Querier) ([]Binding, error) {
 	all, err := Bindings(ctx, q)
 	return rest.ByName(all, func(b Binding) string { return b.Name }), err
+}
+
+// isStale reports whether a policy is wrong in more than that it lacks additions.
+func (a *Authorizer) isStale(p loadedPolicy) bool {
+	return p.Policy == nil || p.alterations != a.alterations().Version() || p.Outdated(a.clock.Now())
+}
+
+// currentPolicy reads only the additions, if there was no other change.
+func (a *Authorizer) currentPolicy(ctx context.Context) (loadedPolicy, error) {
+	return a.policy.Get(a.read, accessChanges, func(old loadedPolicy) (loadedPolicy, error) {
+		alterations := a.alterations().Version() // before the read, so that no change is missed
+
+		next, err := state.Read(ctx, a.read, func(ctx context.Context, q state.Querier) (loadedPolicy, error) {
+			if a.isStale(old) {
+				return a.loadPolicy(ctx, q)
+			}
+
+			extended, err := a.extendPolicy(ctx, q, old)
+			if err == nil && a.isStale(old) { // a new binding must not meet a role as it was before
+				return a.loadPolicy(ctx, q)
+			}
+			return extended, err
+		})
+
+		next.alterations = alterations
+		return next, err
+	})
 }
 
 func (a *Authorizer) loadPolicy(ctx context.Context, q state.Querier) (none loadedPolicy, _ error) {
@@ -69,13 +104,13 @@ func (a *Authorizer) loadPolicy(ctx context.Context, q state.Querier) (none load
 		facts.Members[g.Subject()] = g.Members
 	}
 	newest, err := a.readGrants(ctx, q, 0, &facts)
-	return loadedPolicy{rbac.NewPolicy(facts), newest}, err
+	return loadedPolicy{Policy: rbac.NewPolicy(facts), newest: newest}, err
 }
 
 func (a *Authorizer) extendPolicy(ctx context.Context, q state.Querier, old loadedPolicy) (loadedPolicy, error) {
 	var added rbac.Facts
 	newest, err := a.readGrants(ctx, q, old.newest, &added)
-	return loadedPolicy{old.With(added), newest}, err
+	return loadedPolicy{Policy: old.With(added), newest: newest}, err
 }
 
 // readGrants fills in the bindings and the owners of applications that were created at or after a time, in Unix milliseconds.
@@ -105,7 +140,7 @@ func (a *Authorizer) Permissions() []string { return slices.Sorted(maps.Keys(a.c
 
 // RightsOf returns what a principal may do now.
 func (a *Authorizer) RightsOf(ctx context.Context, who *rest.Principal) (*rbac.Rights, error) {
-	policy, err := a.policy.get(ctx)
+	policy, err := a.currentPolicy(ctx)
 	if err != nil {
 		return nil, err
 	}

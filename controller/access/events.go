@@ -7,7 +7,9 @@ import (
 
 	"github.com/cassandra-security-manager/csm/controller/access/rbac"
 	"github.com/cassandra-security-manager/csm/controller/platform/events"
+	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 func security(name string, severity events.Severity, doc string) events.Type {
@@ -29,6 +31,15 @@ var (
 // EventTypes lists the audit events of this package.
 var EventTypes = []events.Type{roleGranted, roleRevoked, roleSet, roleDeleted, groupChanged, applicationSet,
 	applicationDeleted}
+
+// A new binding or application signals accessAdded, and every other change accessAltered.
+const (
+	accessAdded   = rest.AccessChanged + "added"
+	accessAltered = rest.AccessChanged + "altered"
+)
+
+// accessChanges names all that a cache of this package's tables must watch.
+var accessChanges = []string{accessAdded, accessAltered, resource.Admin("")}
 
 // changed records a change of who may do what, and invalidates the cached policy. The change may be a side effect of
 // another package's command.

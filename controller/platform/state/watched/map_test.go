@@ -45,6 +45,17 @@ func TestAValueIsLoadedAgainOnlyAfterItsResourceChanged(t *testing.T) {
 	}
 }
 
+func TestAStaleValueIsLoadedAgainWithoutAChange(t *testing.T) {
+	log, _ := newLog(t)
+	loads := watched.Value[int]{IsStale: func(loads int) bool { return loads < 2 }}
+
+	for call, want := range []int{1, 2, 2} {
+		if got, err := loads.Get(log.Store, []string{"a"}, countLoads); got != want || err != nil {
+			t.Errorf("loads after call %d: got %d, %v, want %d", call+1, got, err, want)
+		}
+	}
+}
+
 func TestAChangeDuringALoadIsNotMissed(t *testing.T) {
 	log, touch := newLog(t)
 	var loads watched.Value[int]

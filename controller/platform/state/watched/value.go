@@ -16,6 +16,9 @@ type Store interface {
 
 // A Value is one cached value. Its zero value is ready, and it is safe for concurrent use.
 type Value[T any] struct {
+	// IsStale, if set, reports whether a value has ended for another reason than a change of its resources, such as the time.
+	IsStale func(T) bool
+
 	started sync.Once
 	watch   *state.Watch
 
@@ -61,5 +64,8 @@ func (v *Value[T]) start(s Store, names []string) {
 }
 
 func (v *Value[T]) isCurrent(l *loaded[T]) bool {
-	return l != nil && l.version == v.watch.Version()
+	if l == nil || l.version != v.watch.Version() {
+		return false
+	}
+	return v.IsStale == nil || !v.IsStale(l.value)
 }
