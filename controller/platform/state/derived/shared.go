@@ -3,6 +3,7 @@ package derived
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/cassandra-security-manager/csm/controller/platform/state/sqlconn"
@@ -22,9 +23,11 @@ type Shared struct {
 	lastWrites map[string]uint64
 	// schema is the newest schema_version that a reader has seen.
 	schema int64
-	// lists has the most recently used list last. tables holds every table that one of them depends on.
-	lists  []*sharedList
-	tables map[string]bool
+	// lists has the most recently used list last.
+	lists    []*sharedList
+	byParent map[string][]*sharedList
+	// columns has, for each table that a list depends on, the columns that name a child or a parent.
+	columns map[string][]int
 }
 
 type sharedList struct {
@@ -62,11 +65,22 @@ func (s *Shared) noteRow(r *row) {
 	}
 	s.lastWrites[r.table], s.isWriting = s.commits+1, true
 
-	if !s.tables[r.table] {
-		return
-	}
+	for _, at := range s.columns[r.table] {
+		name, isKnown := r.text(at)
+		if !isKnown {
+			s.noteIn(s.lists, r)
+			return
+		}
 
-	for _, l := range s.lists {
+		// Only the lists of the name and its ancestors can hold the row, so other clusters add no cost.
+		for end := len(name); end >= 0; end = strings.LastIndexByte(name[:end], '/') {
+			s.noteIn(s.byParent[name[:end]], r)
+		}
+	}
+}
+
+func (s *Shared) noteIn(lists []*sharedList, r *row) {
+	for _, l := range lists {
 		child, isAll := l.affectedBy(r)
 		if isAll || len(l.written) >= maxWritten {
 			l.values, l.floor = nil, s.commits+1
@@ -93,8 +107,9 @@ func (s *Shared) find(schema int64, parent, name string, columns map[string]int)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if schema > s.schema || s.tables == nil {
-		s.schema, s.lists, s.tables = schema, nil, map[string]bool{}
+	if schema > s.schema || s.columns == nil {
+		s.schema, s.lists = schema, nil
+		s.byParent, s.columns = map[string][]*sharedList{}, map[string][]int{}
 	}
 	if schema < s.schema {
 		return nil
@@ -113,15 +128,29 @@ func (s *Shared) find(schema int64, parent, name string, columns map[string]int)
 	if s.isWriting {
 		l.floor++
 	}
-	for table := range columns {
-		s.tables[table] = true
+	for table, at := range columns {
+		if !slices.Contains(s.columns[table], at) {
+			s.columns[table] = append(s.columns[table], at)
+		}
 	}
 
 	if len(s.lists) == maxLists {
-		s.lists = slices.Delete(s.lists, 0, 1)
+		s.evictOldest()
 	}
 	s.lists = append(s.lists, l)
+	s.byParent[parent] = append(s.byParent[parent], l)
 	return l
+}
+
+func (s *Shared) evictOldest() {
+	oldest := s.lists[0]
+	s.lists = slices.Delete(s.lists, 0, 1)
+
+	siblings := slices.DeleteFunc(s.byParent[oldest.parent], func(l *sharedList) bool { return l == oldest })
+	s.byParent[oldest.parent] = siblings
+	if len(siblings) == 0 {
+		delete(s.byParent, oldest.parent)
+	}
 }
 
 // take returns the values for a reader that began after a commit, and the children that it must read itself. values is nil if it
