@@ -122,7 +122,7 @@ type Server struct {
 	rollbackLog rate.Sometimes
 	quorumCheck singleflight.Group
 
-	connects, reports, disconnects writeSlots
+	connects, reports, lists, disconnects writeSlots
 
 	// roots returns the roots of the system CA. TLSConfig sets it.
 	roots func() []*x509.Certificate
@@ -165,7 +165,8 @@ func New(d Deps) *Server {
 	}
 	return &Server{Deps: d, sessions: map[string]*session{}, stop: make(chan struct{}),
 		rollbackLog: rate.Sometimes{Interval: time.Minute},
-		connects:    make(writeSlots, streamWrites), reports: make(writeSlots, streamWrites), disconnects: make(writeSlots, streamWrites)}
+		connects:    make(writeSlots, streamWrites), disconnects: make(writeSlots, streamWrites),
+		reports: make(writeSlots, streamWrites), lists: make(writeSlots, listWrites)}
 }
 
 // TLSConfig returns the port's TLS configuration. A joining agent has no certificate; every other peer needs an agent

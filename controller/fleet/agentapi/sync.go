@@ -288,7 +288,13 @@ func (p *pusher) flushReport(ctx context.Context) error {
 		return nil
 	}
 	p.reportedAt = now
-	err := p.s.reports.run(ctx, reportWait, func() error { return p.s.Fleet.Reported(ctx, p.pending) })
+
+	slots := p.s.reports
+	if len(p.pending.ClientList) > 0 {
+		slots = p.s.lists
+	}
+
+	err := slots.run(ctx, reportWait, func() error { return p.s.Fleet.Reported(ctx, p.pending) })
 	switch {
 	case err == nil:
 		if bytes.Equal(p.pending.ClientListSha256, p.clientsSum) {

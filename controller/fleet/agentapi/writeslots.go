@@ -11,6 +11,8 @@ const (
 	// streamWrites is how many writes of one kind the streams of a controller have in the log's queue. Without a limit, thousands of
 	// agents make that queue longer than a write's timeout. Then every write fails, those of people too, and all are repeated.
 	streamWrites = 64
+	// listWrites is the limit for reports with a new list of clients, each of which writes hundreds of rows.
+	listWrites = 8
 	// connectWait is well within the minute that an agent waits for its first answer. A stream pushes nothing during reportWait.
 	connectWait, reportWait = 20 * time.Second, 2 * time.Second
 )
