@@ -291,6 +291,10 @@ func (n *Node) noQuorum() *fault.Error {
 			Do("wait until it is approved and has caught up (`csm status`); the leader must reach it at %s", n.cfg.Advertise)
 	}
 	need := len(voters)/2 + 1
+	if _, leader := n.raft.LeaderWithID(); leader != "" && len(gone) == 0 {
+		return fault.New(fault.Unavailable, "no-quorum", "the leader did not finish in time; %s reaches all %d voters", n.cfg.Name, len(voters)).
+			Do("it may be overloaded, or a disk slow: try again in a few seconds; if it stays, see `csm status` and the logs of csm-controller")
+	}
 	if len(gone) == 0 {
 		return fault.New(fault.Unavailable, "no-quorum", "the controllers have no leader; %s reaches all %d voters",
 			n.cfg.Name, len(voters)).
