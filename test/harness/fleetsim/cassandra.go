@@ -135,13 +135,12 @@ func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 		h.stop()
 		return cassandra.Presence{CQLExpected: true}
 	}
-	needsNoStores := h.spec.runsPlaintext()
 
 	h.mu.Lock()
 	up, stored, inst, boots := h.up, h.stored, h.inst, h.boots
 	h.mu.Unlock()
 	if !up && inst != nil {
-		if !stored && (needsNoStores || there(inst.Stores[0].KeystorePath)) {
+		if !stored && there(inst.Stores[0].KeystorePath) {
 			h.mu.Lock()
 			h.stored = true
 			h.mu.Unlock()
@@ -153,7 +152,7 @@ func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 			h.boots = boots
 			h.mu.Unlock()
 		}
-		if !boots.IsZero() && !time.Now().Before(boots) && (needsNoStores || h.load() == nil) {
+		if !boots.IsZero() && !time.Now().Before(boots) && (h.spec.runsPlaintext() || h.load() == nil) {
 			h.mu.Lock()
 			up, h.up, h.started, h.starts, h.files = true, true, time.Now(), h.starts+1, ""
 			h.mu.Unlock()

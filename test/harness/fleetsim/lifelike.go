@@ -75,6 +75,12 @@ func (h *host) isUp() bool {
 	return h.up
 }
 
+// runAlready makes Cassandra older than its agent, as an agent that observes finds it.
+func (h *host) runAlready() {
+	h.up, h.stored, h.started, h.starts = true, true, time.Now(), 1
+	h.ring.arrived()
+}
+
 // stop ends Cassandra. It starts again after Pace.Boot.
 func (h *host) stop() {
 	h.mu.Lock()

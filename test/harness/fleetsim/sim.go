@@ -47,6 +47,9 @@ func New(s Spec) *Sim {
 		}
 		for k := range r.Nodes {
 			h := newHost(s, ring, r.First+k)
+			if s.runsPlaintext() {
+				h.runAlready()
+			}
 			ring.hosts[Address(h.number).String()] = h
 			sim.agents = append(sim.agents, &agent{host: h, ear: &ear{stat: Agent{Node: Name(h.number), Cluster: r.Cluster}}})
 		}
