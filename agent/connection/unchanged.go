@@ -31,7 +31,15 @@ func sumOf(m proto.Message) []byte {
 // SameReport reports whether two reports are equal. A ring view lists up to 1,000 members, so it is compared by
 // identity: the sender keeps its view until the content changes.
 func SameReport(a, b *agentv1.Report) bool {
-	return a.GetInstance().GetRing() == b.GetInstance().GetRing() && proto.Equal(withoutRing(a), withoutRing(b))
+	if a.GetInstance().GetRing() != b.GetInstance().GetRing() {
+		return false
+	}
+
+	a, b = withoutRing(a), withoutRing(b)
+	if a.Instance.Clients == b.Instance.Clients { // hundreds of entries, which stay until the next health check
+		a.Instance.Clients, b.Instance.Clients = nil, nil
+	}
+	return proto.Equal(a, b)
 }
 
 // withoutRing returns a report that shares everything with r except the ring view.
