@@ -191,7 +191,7 @@ func (d *drill) reconnect(reasons []rotation.Reason, code string) error {
 			return err
 		}
 	}
-	d.saw("the applications reconnect, for %s", cut(reasons[i].Message, 200))
+	d.saw("the applications reconnect, because a gate says %q", cut(reasons[i].Message, 200))
 	return nil
 }
 
