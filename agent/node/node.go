@@ -105,6 +105,8 @@ type Options struct {
 	// Unwatched turns file notifications off and relies on polling. One kernel can notify hundreds of agents, but not
 	// thousands.
 	Unwatched bool
+	// Tick is how often an idle agent looks at its host; 0 means 15 s.
+	Tick time.Duration
 	// Notify, if set, is called after each action.
 	Notify func(store string, a decide.Action, err error)
 }
@@ -387,7 +389,7 @@ func (n *Node) step(ctx context.Context) time.Time {
 // pause waits for a change, the time again or the next tick, whichever comes first.
 func (n *Node) pause(ctx context.Context, again time.Time) {
 	d := n.pace
-	n.pace = min(n.pace*3/2, tick)
+	n.pace = min(n.pace*3/2, cmp.Or(n.o.Tick, tick))
 	if poll := n.migration.runner.Poll(); poll > 0 {
 		d = min(d, poll)
 	}

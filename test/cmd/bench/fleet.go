@@ -27,6 +27,8 @@ const (
 	fleetRamp, fleetReturn = 25, 45
 	// maxJoining is how many agents of a simulator may wait for their first target.
 	maxJoining = 16
+	// idleTick leaves the machine to the controllers. An agent's look at its own host sends them nothing.
+	idleTick = 5 * time.Minute
 )
 
 // crowd is a control plane with simulated agents.
@@ -125,6 +127,7 @@ func (e *crowd) lay(ctx context.Context, dir string, from, to int) error {
 			return err
 		}
 		s.Mode, s.Lifelike, s.Clients, s.MaxJoining = "observe", true, clientHosts, maxJoining
+		s.Regions, s.Tick = e.p.Regions, idleTick
 		s.Ramp = fleetRamp * float64(len(part)) / float64(len(rings))
 		if err := fleetsim.Lay(ctx, s, fleetsim.TokensOf(e.p)); err != nil {
 			return err

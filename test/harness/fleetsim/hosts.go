@@ -44,6 +44,10 @@ type Spec struct {
 	Lifelike bool `json:"lifelike,omitempty"`
 	// Clients is how many client hosts are connected to each node.
 	Clients int `json:"clients,omitempty"`
+	// Regions are given to the agents in turn. Without them, each agent measures which is nearest.
+	Regions []string `json:"regions,omitempty"`
+	// Tick is node.Options.Tick. At its default, the polling of 10,000 agents takes most of a core.
+	Tick time.Duration `json:"tick,omitempty"`
 }
 
 // Ring is a cluster of Cassandra. Nodes are numbered from First through the whole fleet: the number is name and address.
@@ -182,6 +186,10 @@ func (s Spec) config(r Ring, number int) config.Config {
 	c.Controllers, c.Pin, c.Cluster, c.Mode = s.Controllers, s.Pin, r.Cluster, cmp.Or(s.Mode, "manage")
 	c.Join = config.Join{Method: "token", File: filepath.Join(dir, "token")}
 	c.StateDir, c.HoldFile = filepath.Join(dir, "state"), filepath.Join(s.Dir, "HOLD")
+	if len(s.Regions) > 0 {
+		c.Region = s.Regions[number%len(s.Regions)]
+	}
+
 	// No CQL server runs here, so the agent uses nodetool.
 	c.Cassandra = []config.Instance{{Config: filepath.Join(dir, "cassandra.yaml"),
 		StoreRoots: []string{filepath.Join(dir, "tls")}, CQL: config.CQL{Off: true}}}

@@ -116,7 +116,7 @@ func (s *Sim) run(ctx context.Context, a *agent) error {
 		Logger:  slog.New(&listening{ear: a.ear, to: s.Log.WithAttrs([]slog.Attr{slog.String("node", Name(a.number))})}),
 		Install: install.Options{Probe: a.probe}, Read: a.read, Probe: a.probe, Detect: a.detect, Links: noLinks{}, Survey: a.survey,
 		Machine:   func() (m [32]byte) { binary.BigEndian.PutUint64(m[:], uint64(a.number)); return m },
-		Unwatched: true, Jitter: a.draw,
+		Unwatched: true, Tick: s.spec.Tick, Jitter: a.draw,
 		Dialer: func(ctx context.Context, address string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		},
