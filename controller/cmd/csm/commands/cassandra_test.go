@@ -3,7 +3,6 @@ package commands_test
 import (
 	"bytes"
 	"crypto/tls"
-	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -63,7 +62,7 @@ func (c *cassandra) answer(statement string, level uint16) cqltest.Answer {
 		if l := cql.Consistency(level); l == cql.One || l == cql.LocalQuorum {
 			return cqltest.Answer{Code: 0x2200, Message: "Guardrail read_consistency_levels violated"}
 		}
-		return project(c.rows(m[2]), m[1])
+		return cqltest.Project(c.rows(m[2]), m[1])
 	}
 	if !c.change(statement) {
 		return cqltest.Answer{Code: 0x2000, Message: "the fake does not know this statement: " + statement}
@@ -102,8 +101,7 @@ func (c *cassandra) change(statement string) (known bool) {
 	return true
 }
 
-// row holds the encoded value of each column.
-type row map[string][]byte
+type row = cqltest.Row
 
 // rows returns all rows of a table, whatever the statement's WHERE says.
 func (c *cassandra) rows(table string) (rows []row) {
@@ -139,29 +137,4 @@ func (c *cassandra) rows(table string) (rows []row) {
 		}
 	}
 	return rows
-}
-
-// columnTypes has the columns that are not text.
-var columnTypes = map[string][]byte{"host_id": cqltest.UUID, "rpc_address": cqltest.Inet, "peer": cqltest.Inet,
-	"native_address": cqltest.Inet, "native_port": cqltest.Int, "can_login": cqltest.Boolean, "is_superuser": cqltest.Boolean,
-	"tokens": cqltest.TextSet, "member_of": cqltest.TextSet, "permissions": cqltest.TextSet, "replication": cqltest.TextMap}
-
-// project answers a SELECT of these columns.
-func project(rows []row, columns string) (a cqltest.Answer) {
-	names := strings.Split(columns, ", ")
-	if columns == "*" && len(rows) > 0 {
-		names = slices.Sorted(maps.Keys(rows[0]))
-	}
-	a.Rows = make([][][]byte, len(rows))
-	for _, name := range names {
-		column := cqltest.Column{Name: name, Type: cqltest.Varchar}
-		if t, ok := columnTypes[name]; ok {
-			column.Type = t
-		}
-		a.Columns = append(a.Columns, column)
-		for i, r := range rows {
-			a.Rows[i] = append(a.Rows[i], r[name])
-		}
-	}
-	return a
 }
