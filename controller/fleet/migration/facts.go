@@ -88,9 +88,19 @@ func (r *run) readFactsToShow(ctx context.Context, q state.Querier, now time.Tim
 func (r *run) mayWeighClients(f facts) bool {
 	staysInPass := func(m *member) bool {
 		n := f.node(m.node)
-		return !m.Done && n != nil && phaseOf(m, n) != agentv1.StepPhase_STEP_PHASE_DONE && !r.hasNewPod(f, m)
+		if m.Done || n == nil {
+			return false
+		}
+
+		hasRestarted := phaseOf(m, n) == agentv1.StepPhase_STEP_PHASE_DONE || r.hasNewPod(f, m)
+		return !hasRestarted
 	}
-	return r.Spec.Goal != Restart && (r.Turning || r.restrictsAccess() || !slices.ContainsFunc(r.members, staysInPass))
+
+	if r.Spec.Goal == Restart {
+		return false
+	}
+	mayBeginPass := r.Turning || !slices.ContainsFunc(r.members, staysInPass)
+	return mayBeginPass || r.restrictsAccess()
 }
 
 func readFactsWithoutClients(ctx context.Context, q state.Querier, s Spec, now time.Time) (f facts, err error) {
@@ -197,7 +207,13 @@ func (f *facts) nameMembers(cluster string) {
 // before the restart, so the restart must not wait for its proof.
 func storesOutOfUse(n move.Standing) bool {
 	s := runningSettings(&n)
-	return s != nil && (!(s.Internode.AcceptsTLS() && s.Client.AcceptsTLS()) || uint32(s.Internode.Peers) != n.Migration.GetFile().GetPeerTrust())
+	if s == nil {
+		return false
+	}
+
+	usesBothStores := s.Internode.AcceptsTLS() && s.Client.AcceptsTLS()
+	awaitsPeerStores := uint32(s.Internode.Peers) != n.Migration.GetFile().GetPeerTrust()
+	return !usesBothStores || awaitsPeerStores
 }
 
 func (f facts) node(name string) *move.Standing { return move.StandingOf(f.nodes, name) }

@@ -28,6 +28,16 @@ func (f facts) isPod(node string) bool {
 	return f.patchesPods && n != nil && n.Migration.GetDoors().GetFollowsManifest()
 }
 
+// hasJustStarted reports whether a pod's Cassandra runs, but its agent has not read the version yet.
+func (f facts) hasJustStarted(pod string) bool {
+	if !f.isPod(pod) {
+		return false
+	}
+
+	n := f.node(pod)
+	return n.Running && n.Version == ""
+}
+
 func (f facts) hasPods() bool {
 	for _, n := range f.nodes {
 		if f.isPod(n.Node) {
@@ -50,7 +60,12 @@ func (r *run) isReplacing(f facts, m *member) bool {
 // hasNewPod reports whether such a pod's Cassandra runs with these settings.
 func (r *run) hasNewPod(f facts, m *member) bool {
 	n := f.node(m.node)
-	return r.isReplacing(f, m) && n.Connected && n.Running && tlschange.Same(runningSettings(n), r.settingsAt(m, r.Level))
+	if !r.isReplacing(f, m) {
+		return false
+	}
+
+	isUp := n.Connected && n.Running
+	return isUp && tlschange.Same(runningSettings(n), r.settingsAt(m, r.Level))
 }
 
 // awaitPods asks for the patch of the pass once all gates hold. After that, Kubernetes restarts one pod after the other.
@@ -151,7 +166,7 @@ func (r *run) describePods(ctx context.Context, q state.Querier, p *MigrationPla
 	}
 
 	for i, b := range p.Blockers {
-		if n := f.node(b.Node); f.isPod(b.Node) && n.Running && n.Version == "" {
+		if f.hasJustStarted(b.Node) {
 			p.Blockers[i] = Reason{Code: checkingReason.Code, Node: b.Node, Remedy: "if this lasts a minute, check jmx in its agent.yaml",
 				Message: resource.Last(b.Node) + ": its agent has not asked Cassandra over JMX yet"}
 		}

@@ -27,7 +27,9 @@ func (r *run) restartNext(f facts) []Reason {
 	// A node that crashes starts with its edited file. So the file gets logins only when the node's own gate has held.
 	tried = tried && !r.restrictsAccess()
 	for _, m := range r.members {
-		if f.needsStep(m) && m.Step == 0 && (tried || slices.Contains(next, m)) {
+		lacksStep := f.needsStep(m) && m.Step == 0
+		mayPrepare := tried || slices.Contains(next, m)
+		if lacksStep && mayPrepare {
 			m.Step = f.index
 		}
 	}
