@@ -119,6 +119,37 @@ func TestAPatchThatComesTooEarlyHaltsTheMigration(t *testing.T) {
 
 	r.nodes[1].file = securedAfter(2)
 	r.until(migration.Halted)
+	r.until("pass-2.yaml came too early; apply undo-2.yaml")
+
+	r.nodes[1].file = securedAfter(1)
+	r.until("halted")
+	r.must(r.set(migration.Resume, nil, nil))
+	r.answer()
+	r.until("ready for the patch pass-2.yaml")
+}
+
+func TestPodsThatAreAheadAreLedBackWithoutASplit(t *testing.T) {
+	for _, tt := range []struct {
+		passes [2]int
+		want   string
+	}{
+		{[2]int{0, 3}, "pass-3.yaml came too early; apply undo-2.yaml"},
+		{[2]int{3, 3}, "pass-3.yaml came too early; apply undo-3.yaml"},
+		{[2]int{3, 2}, "pass-3.yaml came too early; apply undo-3.yaml"},
+		{[2]int{2, 2}, "pass-2.yaml came too early; apply undo-2.yaml"},
+	} {
+		r := toSecure(t, 2, stock)
+		r.makePods(r.nodes...)
+		r.start()
+		r.until("ready for the patch pass-1.yaml")
+
+		for i, pass := range tt.passes {
+			if pass > 0 {
+				r.nodes[i].file, r.nodes[i].running = securedAfter(pass), securedAfter(pass)
+			}
+		}
+		r.stuckAt(tt.want, "")
+	}
 }
 
 func TestTheHostsOfARingRestartBeforeItsPods(t *testing.T) {

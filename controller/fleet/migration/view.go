@@ -161,7 +161,9 @@ func (r *run) describeProgress(f facts, v *Migration) {
 			v.PlaintextClients = append(v.PlaintextClients, c)
 		}
 	}
-	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.advance(f))...)
+
+	waits := r.advance(f)
+	v.Awaits = append(v.Awaits, rollout.Worded(r.Spec.Cluster, r.explainEarlyPatch(f, waits))...)
 }
 
 func (r *run) describeNode(f facts, m *member, n *move.Standing) MigrationNode {
