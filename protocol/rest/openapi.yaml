@@ -18359,6 +18359,9 @@ components:
         inForce:
           description: if false, a node must get them only through the passes of a migration
           type: boolean
+        needsPasses:
+          description: no node is known to have the internode settings any more; one restart with them could split the ring
+          type: boolean
         nodes:
           items:
             $ref: '#/components/schemas/NodeSettings'

@@ -20,6 +20,8 @@ import (
 type SecuredSettings struct {
 	InForce bool           `json:"inForce" doc:"if false, a node must get them only through the passes of a migration"`
 	Nodes   []NodeSettings `json:"nodes"`
+
+	NeedsPasses bool `json:"needsPasses,omitempty" doc:"no node is known to have the internode settings any more; one restart with them could split the ring"`
 }
 
 // NodeSettings are all keys in which a secured node's security settings differ from Apache's file.
@@ -66,6 +68,7 @@ func (m Migrations) SecuredSettings(ctx context.Context, cluster string) (Secure
 
 		underWay := r.name != "" && r.Secure != nil && !r.Back && !r.Secure.Finishing
 		out = SecuredSettings{InForce: len(f.required) > 0 && !underWay, Nodes: []NodeSettings{}}
+		out.NeedsPasses = out.InForce && f.needsPasses()
 		for i := range f.nodes {
 			n := &f.nodes[i]
 			want := cmp.Or(runningSettings(n), fileSettings(n), &shipped).Raised(f.required, f.model)

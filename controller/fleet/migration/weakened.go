@@ -19,11 +19,11 @@ const restoringTitle = "restore the required protections"
 // markWeakened gives each weakened member the required protections as its origin, and a step that takes it there.
 // A ring in which no node requires TLS any more must go through the ordinary passes, or it would split.
 func (r *run) markWeakened(f facts) {
-	if len(f.nodes) > 1 && slices.Contains(f.required, tlschange.InternodeTLS) && !slices.ContainsFunc(f.nodes, requiresTLS) {
+	if slices.Contains(f.required, tlschange.InternodeTLS) && f.ringLacks(requiresTLS) {
 		return
 	}
 
-	if len(f.nodes) > 1 && !slices.ContainsFunc(f.nodes, trustsOnlyPeers) { // the same holds for the peer CA
+	if f.ringLacks(trustsOnlyPeers) { // the same holds for the peer CA
 		f.required = slices.DeleteFunc(slices.Clone(f.required), func(name string) bool { return name == tlschange.NodesOnly })
 		f.model.Internode.Peers = tlschange.NoPeerCA
 	}
@@ -43,6 +43,18 @@ func (r *run) markWeakened(f facts) {
 		}
 		m.Weakened = !m.Done
 	}
+}
+
+// ringLacks reports whether no node of a ring with links has a property.
+func (f facts) ringLacks(property func(move.Standing) bool) bool {
+	return len(f.nodes) > 1 && !slices.ContainsFunc(f.nodes, property)
+}
+
+// needsPasses reports whether the whole ring has lost a protection of its links, so that markWeakened does not restore it.
+func (f facts) needsPasses() bool {
+	lostTLS := slices.Contains(f.required, tlschange.InternodeTLS) && f.ringLacks(requiresTLS)
+	lostPeerCA := slices.Contains(f.required, tlschange.NodesOnly) && f.ringLacks(trustsOnlyPeers)
+	return lostTLS || lostPeerCA
 }
 
 func requiresTLS(n move.Standing) bool {

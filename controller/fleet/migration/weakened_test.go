@@ -87,10 +87,16 @@ func TestARepeatedRunRestartsOnlyTheReopenedNodeAndKeepsTheWayBack(t *testing.T)
 
 func TestARingThatReopenedAsAWholeGoesThroughAllPasses(t *testing.T) {
 	r, _ := secured(t, 2)
-	for _, n := range r.nodes {
+	for i, n := range r.nodes {
 		n.file, n.running = stock, stock
+		r.turn()
+
+		export, err := r.SecuredSettings(t.Context(), r.spec.Cluster)
+		r.must(err)
+		if isLast := i == len(r.nodes)-1; export.NeedsPasses != isLast {
+			t.Errorf("after %s reopened, the export needs passes: got %t, want %t", n.name, export.NeedsPasses, isLast)
+		}
 	}
-	r.turn()
 
 	if p := r.plan(); len(p.Passes) != 3 || p.Passes[0].Number != tlschange.Accept {
 		t.Errorf("got the passes %+v, want 1 to 3", p.Passes)

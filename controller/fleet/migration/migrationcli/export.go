@@ -17,6 +17,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/internal/podconfig"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 	"github.com/cassandra-security-manager/csm/shared/resource"
@@ -103,11 +104,27 @@ func (d *destination) writeSecured(s *cli.Session, cluster string) (json.RawMess
 		return nil, err
 	}
 
-	if !settings.InForce {
-		s.Say("warning: %s is not secured yet, and a node that starts with these settings is cut off. "+
-			"`csm cluster secure %[1]s --out-dir DIR` writes the passes that lead there.", resource.Last(cluster))
-	}
+	d.sayNextStep(s, resource.Last(cluster), settings)
 	return raw, nil
+}
+
+// sayNextStep gives the command for a patch only if the ring survives it.
+func (d *destination) sayNextStep(s *cli.Session, cluster string, settings api.SecuredSettings) {
+	passes := "csm cluster secure " + cluster + " --out-dir DIR"
+	if d.manifest != nil {
+		passes += " --manifest " + cli.ShellWords(d.manifestFile)
+	}
+
+	switch {
+	case !settings.InForce:
+		s.Say("warning: %s is not secured yet, and a node that starts with these settings is cut off. "+
+			"`%s` writes the passes that lead there.", cluster, passes)
+	case settings.NeedsPasses:
+		s.Say("warning: no node of %s is known to have these internode settings, so the first that starts with them can be cut off. "+
+			"`%s` writes the passes that lead back.", cluster, passes)
+	case d.manifest != nil:
+		s.Say("to apply the patch: %s", cli.ShellWords(d.manifest.PatchCommand(filepath.Join(d.dir, podconfig.SecuredPatch))...))
+	}
 }
 
 // writeNodes writes DIR/NODE.yaml, or one patch for all pods of the manifest.

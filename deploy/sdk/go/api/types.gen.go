@@ -4070,8 +4070,9 @@ type SecureStart struct {
 }
 
 type SecuredSettings struct {
-	InForce bool           `json:"inForce"` // if false, a node must get them only through the passes of a migration
-	Nodes   []NodeSettings `json:"nodes"`
+	InForce     bool           `json:"inForce"`              // if false, a node must get them only through the passes of a migration
+	NeedsPasses bool           `json:"needsPasses,omitzero"` // no node is known to have the internode settings any more; one restart with them could split the ring
+	Nodes       []NodeSettings `json:"nodes"`
 }
 
 type SelfRenewal struct {
