@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/cassandra-security-manager/csm/controller/access/idtoken/idtokentest"
 	"github.com/cassandra-security-manager/csm/controller/fleet/protection"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
@@ -86,4 +87,22 @@ func TestANewRingsManifestHasEveryProtection(t *testing.T) {
 
 	u.prints(0, "cluster add-agent prod --image agent:1 --new --manifest "+file, "csm-peers.", "X25519MLKEM768", "managementApiAuth")
 	u.omits("cluster add-agent prod --image agent:1 --manifest "+file, "encryption_options")
+}
+
+func TestAddAgentWarnsOfPodsThatCannotJoin(t *testing.T) {
+	t.Parallel()
+	u, issuer := newUser(t), idtokentest.New(t)
+	const add, noRule = "cluster add-agent prod --image agent:1 --manifest ", "prod has no pod rule for the service account "
+	u.prints(0, add+writeManifest(t, datacenterManifest), noRule+`"db/cassandra"`)
+
+	u.w.Cluster("prod")
+	u.prints(0, "pod-rule set dc1 -c prod --namespace db --service-account cassandra --network 10.244.0.0/16 --issuer "+issuer.URL+
+		" --issuer-ca "+u.file("ca.pem", issuer.CA))
+	if got := u.run(u.words(add + writeManifest(t, datacenterManifest))...).err; got != "" {
+		t.Errorf("with a rule: got %q, want no warning", got)
+	}
+
+	u.prints(0, add+writeManifest(t, datacenterManifest+"  serviceAccountName: mine"), noRule+`"db/mine"`)
+	u.prints(0, add+writeManifest(t, "{kind: K8ssandraCluster, metadata: {name: a}, spec: {cassandra: {datacenters: [{k8sContext: west}]}}}"),
+		`run in the context "west"`)
 }

@@ -54,18 +54,21 @@ func (m *Manifest) HasAgent() bool {
 func (m *Manifest) WithAgent(a Agent) (*Manifest, error) {
 	configMap := agentContainer + "-" + strings.ReplaceAll(resource.Last(a.Cluster), "_", "-")
 
-	var objects []*yaml.Node
-	if m.agent() == nil {
-		config, err := a.config()
-		if err != nil {
-			return nil, fmt.Errorf("write agent.yaml: %w", err)
-		}
-
-		objects = append(objects, m.object("ConfigMap", configMap))
-		put(submapping(objects[0], "data"), "agent.yaml", text(string(config)))
+	config, err := a.config()
+	if err != nil {
+		return nil, fmt.Errorf("write agent.yaml: %w", err)
 	}
-	if !m.hasAccount() {
-		objects = append(objects, m.object("ServiceAccount", defaultAccount))
+
+	var objects []*yaml.Node
+	for _, namespace := range m.namespaces() {
+		if m.agent() == nil {
+			o := object("ConfigMap", configMap, namespace)
+			put(submapping(o, "data"), "agent.yaml", text(string(config)))
+			objects = append(objects, o)
+		}
+		if m.account() == "" {
+			objects = append(objects, object("ServiceAccount", defaultAccount, namespace))
+		}
 	}
 
 	out := m.With(m.agentPatch(a.Image, configMap))
@@ -86,26 +89,21 @@ func (a Agent) config() ([]byte, error) {
 	return encode(config)
 }
 
-func (m *Manifest) object(kind, name string) *yaml.Node {
+func object(kind, name, namespace string) *yaml.Node {
 	o := mapping()
 	set(o, "apiVersion", text("v1"))
 	set(o, "kind", text(kind))
 	set(o, "metadata.name", text(name))
 
-	if m.Namespace != "" {
-		set(o, "metadata.namespace", text(m.Namespace))
+	if namespace != "" {
+		set(o, "metadata.namespace", text(namespace))
 	}
 	return o
 }
 
-func (m *Manifest) hasAccount() bool {
-	paths := []string{m.serviceAccount, "spec.serviceAccount", "spec.podTemplateSpec.spec.serviceAccountName"}
-	return slices.ContainsFunc(paths, func(path string) bool { return textAt(m.resource, path) != "" })
-}
-
 func (m *Manifest) agentPatch(image, configMap string) Patch {
 	p := Patch{mapping()}
-	if !m.hasAccount() {
+	if m.account() == "" {
 		set(p.root, m.serviceAccount, text(defaultAccount))
 	}
 	if m.Kind == datacenterKind {

@@ -20,7 +20,7 @@ import (
 
 // A layout holds the paths at which a kind of resource keeps what CSM changes.
 type layout struct {
-	cassandraYAML, jvmOptions, initContainers, volumes, serviceAccount, managementAPI, version string
+	cassandraYAML, jvmOptions, initContainers, volumes, serviceAccount, managementAPI, serverType string
 	// overriding are the settings with which the operator would ignore or undo a patch.
 	overriding []string
 }
@@ -38,7 +38,7 @@ var layouts = map[string]layout{
 		volumes:        "spec.podTemplateSpec.spec.volumes",
 		serviceAccount: "spec.serviceAccountName",
 		managementAPI:  "spec.managementApiAuth",
-		version:        "spec.serverVersion",
+		serverType:     "spec.serverType",
 		overriding:     []string{"spec.configSecret"},
 	},
 	k8ssandraKind: {
@@ -48,7 +48,7 @@ var layouts = map[string]layout{
 		volumes:        "spec.cassandra.extraVolumes.volumes",
 		serviceAccount: "spec.cassandra.serviceAccount",
 		managementAPI:  "spec.cassandra.managementApiAuth",
-		version:        "spec.cassandra.serverVersion",
+		serverType:     "spec.cassandra.serverType",
 		overriding:     []string{"spec.cassandra.serverEncryptionStores", "spec.cassandra.clientEncryptionStores"},
 	},
 }
@@ -61,6 +61,8 @@ type Manifest struct {
 	layout
 	resource  *yaml.Node
 	documents []*yaml.Node
+	// exists is set if the resource was read from Kubernetes.
+	exists bool
 }
 
 func errManifest(remedy, format string, args ...any) error {
@@ -85,12 +87,19 @@ func Read(data []byte) (*Manifest, error) {
 
 	r := resources[0]
 	m := &Manifest{Kind: textAt(r, "kind"), Name: textAt(r, "metadata.name"), Namespace: textAt(r, "metadata.namespace"),
-		resource: r, documents: documents}
+		resource: r, documents: documents, exists: isDump(r)}
 	m.layout = layouts[m.Kind]
+
+	for _, object := range documents {
+		if isDump(object) {
+			removeServerFields(object)
+		}
+	}
 	return m, m.check()
 }
 
 func readDocuments(data []byte) (documents []*yaml.Node, _ error) {
+	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n")) // with CRLF, the parser drops some comments
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	for {
 		var document yaml.Node
@@ -113,7 +122,7 @@ func readDocuments(data []byte) (documents []*yaml.Node, _ error) {
 
 		root := expand(document.Content[0])
 		root.HeadComment = cmp.Or(document.HeadComment, root.HeadComment)
-		documents = append(documents, root)
+		documents = append(documents, objectsOf(root)...)
 	}
 }
 
@@ -144,18 +153,6 @@ func (m *Manifest) k8ssandraOwner() string {
 		return ""
 	}
 	return name.Value
-}
-
-// Covers reports whether the resource describes the pods of a data centre, by Cassandra's name for it.
-func (m *Manifest) Covers(datacenter string) bool {
-	resources := []*yaml.Node{m.resource}
-	if m.Kind == k8ssandraKind {
-		resources = itemsAt(m.resource, "spec.cassandra.datacenters")
-	}
-
-	return slices.ContainsFunc(resources, func(r *yaml.Node) bool {
-		return datacenter == cmp.Or(textAt(r, "spec.datacenterName"), textAt(r, "datacenterName"), textAt(r, "metadata.name"))
-	})
 }
 
 // PatchCommand returns the words of the command that applies a file with a patch.

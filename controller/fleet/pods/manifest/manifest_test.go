@@ -128,6 +128,16 @@ func TestASecondRunChangesNothing(t *testing.T) {
 	}
 }
 
+func TestWindowsLineEndsChangeNothing(t *testing.T) {
+	manifest := "# one\n# two\n" + ownK8ssandra
+	want := must(secure(manifest).YAML())
+	got := must(secure(strings.ReplaceAll(manifest, "\n", "\r\n")).YAML())
+
+	if diff := cmp.Diff(string(want), string(got)); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestAnEarlierAgentGetsTheImageAndTheLog(t *testing.T) {
 	m := must(Read([]byte(strings.Replace(ownDatacenter, "{name: tune}", "{name: csm-agent, image: old, args: [mine]}", 1))))
 	if m.HasAgent() {
@@ -176,6 +186,8 @@ func TestAManifestThatWouldDefeatThePatchIsRefused(t *testing.T) {
 		"spec.configSecret":       ownDatacenter + "  configSecret: mine",
 		"serverEncryptionStores":  ownK8ssandra + "    serverEncryptionStores: {}",
 		"is not a list":           ownK8ssandra + "    initContainers: {name: tune}",
+		"serverType":              ownDatacenter + "  serverType: dse",
+		"before 4.0":              ownDatacenter + "  serverVersion: 3.11.17",
 		"would undo":              strings.Replace(ownDatacenter, "since:", "k8ssandra.io/cluster-name:", 1),
 		"cassandraYaml.authorize": strings.Replace(ownK8ssandra, "num_tokens", "authorizer", 1),
 	} {
@@ -187,6 +199,52 @@ func TestAManifestThatWouldDefeatThePatchIsRefused(t *testing.T) {
 		if !fault.HasReason(err, "bad-manifest") || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a refusal with %q", err, want)
 		}
+	}
+}
+
+func TestTheOutputOfKubectlGetBecomesAManifest(t *testing.T) {
+	const dump = `{"apiVersion": "v1", "kind": "List", "metadata": {"resourceVersion": ""}, "items": [{"kind": "CassandraDatacenter",
+	"metadata": {"name": "dc1", "uid": "1f", "resourceVersion": "7", "generation": 2, "managedFields": [{"manager": "kubectl"}],
+		"annotations": {"team": "db", "` + lastApplied + `": "{}"}},
+	"spec": {"size": 3}, "status": {"cassandraOperatorProgress": "Ready"}}]}`
+	m := must(Read([]byte(dump)))
+
+	var got any
+	if err := yaml.Unmarshal(must(m.YAML()), &got); err != nil {
+		t.Fatal(err)
+	}
+	type object = map[string]any
+	want := object{"kind": datacenterKind, "metadata": object{"name": "dc1", "annotations": object{"team": "db"}}, "spec": object{"size": 3}}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+
+	if _, err := must(m.WithAgent(testAgent)).Secured(); err == nil || !strings.Contains(err.Error(), "would split") {
+		t.Errorf("as a new ring: got %v, want a refusal", err)
+	}
+}
+
+func TestADatacenterOverridesItsCluster(t *testing.T) {
+	m := secure(`kind: K8ssandraCluster
+metadata: {name: prod, namespace: db}
+spec:
+  cassandra:
+    serverVersion: 5.0.8
+    datacenters:
+      - {metadata: {name: dc1}}
+      - {metadata: {name: dc2, namespace: west}, serverVersion: 4.1.10}
+      - {metadata: {name: dc3}, serviceAccount: mine, k8sContext: east}
+`)
+
+	want := []Datacenter{{"dc1", "db", "", defaultAccount, "5.0.8"}, {"dc2", "west", "", defaultAccount, "4.1.10"}, {"dc3", "db", "east", "mine", "5.0.8"}}
+	if got := m.Datacenters(); !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if got, want := valuesOf(m.documents, "metadata.namespace"), []string{"db", "db", "west", "west", "db"}; !slices.Equal(got, want) {
+		t.Errorf("namespaces of the objects: got %q, want %q", got, want)
+	}
+	if got := valuesOf(itemsAt(m.resource, m.jvmOptions), "name"); len(got) != 1 {
+		t.Errorf("options: got %q, want only the one for JMX", got)
 	}
 }
 

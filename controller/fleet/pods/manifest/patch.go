@@ -20,6 +20,9 @@ const (
 	ManagementSecret = "management-api"
 )
 
+// firstSecuredRelease is the first Cassandra with an audit log, and with the key optional for the internode port.
+var firstSecuredRelease = release.Release{Major: 4}
+
 // Patch is a merge patch for the resource of a manifest.
 type Patch struct{ root *yaml.Node }
 
@@ -97,6 +100,10 @@ func (m *Manifest) checkDatacenters(path string) error {
 
 // Secured returns a copy for a new ring with all protections. A ring that runs without them would split.
 func (m *Manifest) Secured() (*Manifest, error) {
+	if err := m.checkNew(); err != nil {
+		return nil, err
+	}
+
 	settings, err := m.securedSettings()
 	if err != nil {
 		return nil, err
@@ -110,6 +117,31 @@ func (m *Manifest) Secured() (*Manifest, error) {
 		return nil, err
 	}
 	return m.With(settings).With(management), nil
+}
+
+// checkNew refuses a ring that Secured would split, or whose server would not start with its settings.
+func (m *Manifest) checkNew() error {
+	if m.exists {
+		return errManifest("leave out --new, and see docs/guides/kubernetes.md#secure-a-running-ring; for a copy, remove metadata.uid and status",
+			"the %s %.63q exists in Kubernetes, and all protections at once would split its ring", m.Kind, m.Name)
+	}
+
+	const remedy = "use Apache Cassandra 4.0 or later"
+	if server := cmp.Or(textAt(m.resource, m.serverType), "cassandra"); server != "cassandra" {
+		return errManifest(remedy, "CSM has no settings for the serverType %.20q", server)
+	}
+	if m.runsBefore(firstSecuredRelease) {
+		return errManifest(remedy, "Cassandra before 4.0 does not start with the secured settings")
+	}
+	return nil
+}
+
+// runsBefore reports whether any data centre names a release before r.
+func (m *Manifest) runsBefore(r release.Release) bool {
+	return slices.ContainsFunc(m.Datacenters(), func(dc Datacenter) bool {
+		version, known := release.Parse(dc.version)
+		return known && version.Before(r)
+	})
 }
 
 // securedSettings returns the patch with what securing gives a host.
@@ -126,8 +158,7 @@ func (m *Manifest) securedSettings() (Patch, error) {
 		secured.Access.Authorizer = tlschange.Permissions
 	}
 
-	version, known := release.Parse(textAt(m.resource, m.version))
-	secured.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: !known || !version.Before(podconfig.FirstHybridRelease)}
+	secured.JVM = tlschange.JVM{GuardJMX: true, PostQuantum: !m.runsBefore(podconfig.FirstHybridRelease)}
 
 	changes := append(tlschange.Changes(plain, secured, tlschange.Paths{StoreFolder: storeFolder}), tlschange.DailyAuditFiles)
 	return m.Settings(slices.DeleteFunc(changes, m.hasOwnAuditOption))

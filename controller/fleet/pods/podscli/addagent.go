@@ -1,15 +1,20 @@
 package podscli
 
 import (
+	"cmp"
 	"fmt"
+	"path"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/pods/manifest"
+	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // AddAgent is the verb add-agent of the noun cluster.
@@ -58,8 +63,31 @@ func AddAgent(a *cli.App) *cobra.Command {
 				return err
 			}
 		}
+
+		warnOfJoins(s, cluster, m)
 		return printManifest(s, m)
 	})
+}
+
+// warnOfJoins names the data centres whose pods could not join. Those of a new ring would never start.
+func warnOfJoins(s *cli.Session, cluster string, m *manifest.Manifest) {
+	rules, _, _, err := cli.List(s, op.ListPodRules(cluster), 0)
+	knowsRules := err == nil || fault.Is(err, fault.NotFound) // the manifest is of use without this check
+
+	for _, dc := range m.Datacenters() {
+		admits := func(r api.PodRule) bool {
+			return r.ServiceAccount == dc.ServiceAccount && r.Namespace == cmp.Or(dc.Namespace, r.Namespace)
+		}
+		if knowsRules && !slices.ContainsFunc(rules, admits) {
+			s.Say("warning: the pods of %q cannot join yet: %s has no pod rule for the service account %q "+
+				"(docs/guides/kubernetes.md#prepare-the-namespace)", dc.Name, resource.Last(cluster), path.Join(dc.Namespace, dc.ServiceAccount))
+		}
+
+		if dc.Context != "" {
+			s.Say("warning: the pods of %q run in the context %q, and do not start until you create the agent's objects there too "+
+				"(docs/guides/kubernetes-reference.md#several-kubernetes-clusters)", dc.Name, dc.Context)
+		}
+	}
 }
 
 func printManifest(s *cli.Session, m *manifest.Manifest) error {
