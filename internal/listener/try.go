@@ -19,6 +19,9 @@ import (
 // jdwpHandshake opens a session of the Java Debug Wire Protocol. The JVM repeats it.
 const jdwpHandshake = "JDWP-Handshake"
 
+// NoConnection is the Detail of a port that is closed or unreachable.
+const NoConnection = "it took no connection"
+
 // Target is a port to try.
 type Target struct {
 	Host string
@@ -59,7 +62,7 @@ func Try(ctx context.Context, t Target) Result {
 	port, err := t.probe(ctx)
 	switch {
 	case err != nil:
-		return unknown("it took no connection")
+		return unknown(NoConnection)
 	case port.Encryption == probe.TLS && port.ClientAuth == "required":
 		return Result{t.Expected, Guarded, "it asks for a client certificate"}
 	case t.Expected == Internode:

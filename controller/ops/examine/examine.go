@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/internal/listener"
 	"github.com/cassandra-security-manager/csm/internal/systemauth"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
@@ -44,6 +45,8 @@ type Options struct {
 	NoPeers bool
 	// InternodePort is zero to use the port that the cluster names.
 	InternodePort, JMXPort uint16
+	// ManagementPort is that of the Management API for Apache Cassandra, or zero to leave it alone.
+	ManagementPort uint16
 	// Timeout bounds each connection of a probe.
 	Timeout time.Duration
 	Login   Login
@@ -72,6 +75,8 @@ type Node struct {
 	// member says that the cluster lists the node.
 	member bool
 	jmx    *agentv1.JMXFacts
+	// management is nil if the management API was not tried.
+	management *listener.Result
 	// otherAddresses are those of the given name that were not contacted.
 	otherAddresses []netip.Addr
 	// ownAddresses and nativePort are where the node says that it serves. tlsOnlyPort is its second CQL port, or zero.
@@ -102,6 +107,7 @@ type Cluster struct {
 	// datacenters counts the members. It is nil if no node listed them.
 	datacenters            map[string]int
 	confined               bool
+	managementPort         uint16
 	anchors                []*x509.Certificate
 	whyNoRoles, whyNoPeers string
 }
@@ -119,7 +125,7 @@ type observer struct {
 
 // Observe examines the targets and their peers. A node that fails does not stop the others.
 func Observe(ctx context.Context, o Options) (*Cluster, error) {
-	c := &Cluster{confined: o.NoPeers, anchors: o.Login.CAs}
+	c := &Cluster{confined: o.NoPeers, managementPort: o.ManagementPort, anchors: o.Login.CAs}
 	x := &observer{Options: o, cluster: c, logins: &logins{Login: o.Login, timeout: sessionFactor * o.Timeout}}
 
 	var given []*Node
@@ -155,6 +161,9 @@ func (x *observer) examineAll(ctx context.Context, peers []*Node) {
 		internode[n], jmx[n] = x.otherPorts(n)
 		nodes = append(nodes, n)
 		targets = append(append(targets, internode[n]...), jmx[n]...)
+		if x.ManagementPort != 0 {
+			targets = append(targets, Target{n.cql.Host, x.ManagementPort})
+		}
 	}
 	x.announce(targets)
 
@@ -167,6 +176,9 @@ func (x *observer) examineAll(ctx context.Context, peers []*Node) {
 		}
 		if len(jmx[n]) > 0 {
 			wg.Go(func() { management, n.jmx, n.whyNoJMX = x.examineJMX(ctx, jmx[n][0]) })
+		}
+		if x.ManagementPort != 0 {
+			wg.Go(func() { n.management = x.examineManagementAPI(ctx, Target{n.cql.Host, x.ManagementPort}) })
 		}
 		if len(n.Ports) == 0 {
 			x.examineCQL(ctx, n)

@@ -65,7 +65,7 @@ func Judge(ctx context.Context, c *Cluster, now time.Time) *Report {
 	}
 	r.CIS = profiles[slices.Index(catalog.BuiltInIDs, cisProfile)].Decide(&verdict.Assessment{Time: now, Rules: r.Rules})
 
-	r.Problems = append(c.groupByCause(failures), append(c.replicationProblems(), c.differences()...)...)
+	r.Problems = append(c.groupByCause(failures), slices.Concat(r.judgeManagementAPI(), c.replicationProblems(), c.differences())...)
 	slices.SortStableFunc(r.Problems, func(a, b *Problem) int {
 		return cmp.Or(Rank(b.Severity)-Rank(a.Severity), len(b.Includes)-len(a.Includes))
 	})

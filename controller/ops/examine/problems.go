@@ -14,7 +14,7 @@ import (
 
 // Problem is one cause, with everything that follows from it.
 type Problem struct {
-	// ID is that of a compliance rule, or auth-replication-weak, or nodes-differ.
+	// ID is that of a compliance rule, or management-api-open, auth-replication-weak or nodes-differ.
 	ID       string `json:"id"`
 	Severity string `json:"severity"`
 	Title    string `json:"title"`

@@ -64,6 +64,7 @@ func Command(a *cli.App) *cobra.Command {
 	f.BoolVar(&o.NoPeers, "no-peers", false, "contact only the given hosts")
 	f.Uint16Var(&o.InternodePort, "internode-port", 0, "internode port (default: as the cluster says, or 7000 and 7001)")
 	f.Uint16Var(&o.JMXPort, "jmx-port", examine.JMXPort, "JMX port")
+	f.Uint16Var(&o.ManagementPort, "management-port", 0, "also try the management API on this port; 8080 under cass-operator and K8ssandra")
 	f.Var(duration.Flag(&o.Timeout, 3*time.Second), "probe-timeout", "time limit of each connection")
 	f.StringVar(&c.out, "out", "", "also write a report with the CIS results: a .pdf, .html or .csv file")
 	f.StringVar(&c.failOn, "fail-on", "", "exit with 10 at a problem of this severity or above: low, medium, high or critical")
@@ -115,10 +116,15 @@ func (c *command) printPlan() error {
 	if user := c.options.Login.User; user != "" {
 		text += " as " + user
 	}
+
+	ports := "internode and JMX ports"
+	if c.options.ManagementPort != 0 {
+		ports = "internode, JMX and management ports"
+	}
 	if c.options.NoPeers {
-		text += ", then the internode and JMX ports of the same hosts.\n"
+		text += ", then the " + ports + " of the same hosts.\n"
 	} else {
-		text += ", then the CQL, internode and JMX ports of all nodes of that cluster.\n"
+		text += ", then the CQL, " + ports + " of all nodes of that cluster.\n"
 	}
 	return c.Print(ui.View{Object: map[string]any{"hosts": hosts, "peers": !c.options.NoPeers}, Text: text})
 }
