@@ -31,9 +31,11 @@ func (s *Service) ReplicateAs(ctx context.Context, cluster, actor, role, passwor
 		return nil, err
 	}
 
+	var refusal error
 	for _, i := range instances {
 		conn, err := ringdb.Dial(contactPoint(i), s.personLogin(cluster, role, password))
 		if ringdb.WrongPassword(err) {
+			refusal = err
 			continue
 		}
 		if err != nil {
@@ -47,8 +49,9 @@ func (s *Service) ReplicateAs(ctx context.Context, cluster, actor, role, passwor
 		if !ringdb.Refused(err) {
 			return nil, err
 		}
+		refusal = err
 	}
-	return nil, fault.New(fault.Refused, "ring-refused", "no node lets %q repair system_auth", role).
+	return nil, fault.Wrap(refusal, fault.Refused, "ring-refused", "no node lets %q repair system_auth", role).
 		Do("run `nodetool repair --full system_auth` on a node, and repeat the command")
 }
 

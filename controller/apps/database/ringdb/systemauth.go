@@ -3,6 +3,7 @@ package ringdb
 import (
 	"context"
 	"errors"
+	"time"
 
 	gocql "github.com/apache/cassandra-gocql-driver/v2"
 
@@ -41,7 +42,7 @@ func (c *Conn) RepairAuth(ctx context.Context) error {
 		return err
 	}
 	for _, table := range tables {
-		if err := c.scan(ctx, gocql.All, `SELECT JSON * FROM system_auth.`+table, func() {}, new(string)); Refused(err) {
+		if err := c.repairTable(ctx, table); Refused(err) {
 			return fault.From(err).Do("the repair of system_auth reads at ALL; `csm cluster secure` does it as a superuser")
 		} else if err != nil {
 			return fault.From(err).Do("the repair of system_auth needs every node; start those that are down")
@@ -50,8 +51,42 @@ func (c *Conn) RepairAuth(ctx context.Context) error {
 	return nil
 }
 
-// AlterAuth sends a statement that changes the replication of system_auth.
+// loginRepairPause is far below the 2 s for which a node caches a role by default.
+const loginRepairPause = 20 * time.Millisecond
+
+// AlterAuth sends a statement that changes the replication of system_auth, and repairs the logins while it runs.
+//
+// At LOCAL_ONE, any node may read a role from the new replica, which is empty. Once this node's cache has expired, the session
+// could no longer repair anything. The statement itself can take longer than that, because it waits for the schema to spread.
 func (c *Conn) AlterAuth(ctx context.Context, cql string) error {
+	done := make(chan error, 1)
+	go func() { done <- c.alterAuth(ctx, cql) }()
+
+	for {
+		select {
+		case err := <-done:
+			if err == nil {
+				c.repairLogins(ctx)
+			}
+			return err
+		case <-time.After(loginRepairPause):
+			c.repairLogins(ctx)
+		}
+	}
+}
+
+// repairLogins reports no failure, because RepairAuth follows and does.
+func (c *Conn) repairLogins(ctx context.Context) {
+	for _, table := range []string{"roles", "role_permissions"} {
+		_ = c.repairTable(ctx, table)
+	}
+}
+
+func (c *Conn) repairTable(ctx context.Context, table string) error {
+	return c.scan(ctx, gocql.All, `SELECT JSON * FROM system_auth.`+table, func() {}, new(string))
+}
+
+func (c *Conn) alterAuth(ctx context.Context, cql string) error {
 	err := c.session.Query(cql).ExecContext(ctx)
 	if answer, answered := errors.AsType[gocql.RequestError](err); answered && answer.Code() == gocql.ErrCodeConfig {
 		return fault.Wrap(err, fault.Conflict, "ring-refused", "%s refused to alter system_auth", c.Node.Address).
