@@ -159,8 +159,8 @@ func (r *largeRing) replaceRoot(ctx context.Context, isEmergency bool) (cost rot
 		}
 
 		fmt.Fprintf(os.Stderr, "  %s took %s\n", phase, time.Since(since).Round(time.Second))
-		if phase == phases.Reissued {
-			cost.closing = time.Since(since)
+		if phase == phases.Reissued || phase == phases.Retire { // an emergency closes most connections after the retire
+			cost.closing += time.Since(since)
 		}
 	}
 
