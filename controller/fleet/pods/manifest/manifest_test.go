@@ -138,6 +138,20 @@ func TestWindowsLineEndsChangeNothing(t *testing.T) {
 	}
 }
 
+func TestARestoredAuditLogTakesEveryQueryOnlyIfTheManifestSaysSo(t *testing.T) {
+	const start = "{kind: CassandraDatacenter, metadata: {name: dc1}, spec: {config: {cassandra-yaml: {"
+	turnOn := []tlschange.KeyChange{{Section: tlschange.AuditSection, Key: "enabled", To: "true"}}
+
+	for own, want := range map[string]string{"": "AUTH,DCL,DDL", "audit_logging_options: {enabled: false}": ""} {
+		m := must(Read([]byte(start + own + "}}}}")))
+		p := must(m.Settings(turnOn))
+
+		if got := textAt(p.root, m.cassandraYAML+".audit_logging_options.included_categories"); got != want {
+			t.Errorf("with %q: got the categories %q, want %q", own, got, want)
+		}
+	}
+}
+
 func TestAnEarlierAgentGetsTheImageAndTheLog(t *testing.T) {
 	m := must(Read([]byte(strings.Replace(ownDatacenter, "{name: tune}", "{name: csm-agent, image: old, args: [mine]}", 1))))
 	if m.HasAgent() {

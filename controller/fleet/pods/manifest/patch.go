@@ -34,7 +34,7 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 	p := Patch{mapping()}
 	options := itemsAt(m.resource, m.jvmOptions)
 
-	for _, c := range m.withAuditFolder(changes) {
+	for _, c := range m.withAuditDefaults(changes) {
 		path, value := m.cassandraYAML+"."+c.Path(), text(m.storePassword())
 
 		switch {
@@ -57,17 +57,32 @@ func (m *Manifest) Settings(changes []tlschange.KeyChange) (Patch, error) {
 	return p, nil
 }
 
-// withAuditFolder puts a new audit log on the data volume. Beside Cassandra's other logs, it would end with each pod.
-func (m *Manifest) withAuditFolder(changes []tlschange.KeyChange) []tlschange.KeyChange {
+// withAuditDefaults puts a new audit log on the data volume. Beside Cassandra's other logs, it would end with each pod.
+// A manifest without an audit log also gets CSM's categories and daily files, or that volume would take every query.
+func (m *Manifest) withAuditDefaults(changes []tlschange.KeyChange) []tlschange.KeyChange {
 	turnsOn := func(c tlschange.KeyChange) bool {
 		return c.Section == tlschange.AuditSection && c.Key == "enabled" && c.To == "true"
 	}
-	folder := tlschange.KeyChange{Section: tlschange.AuditSection, Key: "audit_logs_dir", To: auditFolder}
-
-	if !slices.ContainsFunc(changes, turnsOn) || m.hasOwnAuditOption(folder) {
+	if !slices.ContainsFunc(changes, turnsOn) {
 		return changes
 	}
-	return append(slices.Clone(changes), folder)
+
+	var defaults []tlschange.KeyChange
+	if at(m.resource, m.cassandraYAML+"."+tlschange.AuditSection) == nil {
+		defaults = newAuditLog()
+	}
+	defaults = append(defaults, tlschange.KeyChange{Section: tlschange.AuditSection, Key: "audit_logs_dir", To: auditFolder})
+
+	return slices.Concat(changes, slices.DeleteFunc(defaults, m.hasOwnAuditOption))
+}
+
+// newAuditLog returns the keys with which securing turns on the audit log of a host.
+func newAuditLog() []tlschange.KeyChange {
+	off := tlschange.Settings{Access: tlschange.Access{Authorizer: tlschange.Permissions}}
+	on := off
+	on.Access.AuditLog = true
+
+	return append(tlschange.Changes(off, on, tlschange.Paths{}), tlschange.DailyAuditFiles)
 }
 
 func withOption(options []*yaml.Node, option string, on bool) []*yaml.Node {
