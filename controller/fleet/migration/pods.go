@@ -28,14 +28,24 @@ func (f facts) isPod(node string) bool {
 	return f.patchesPods && n != nil && n.Migration.GetDoors().GetFollowsManifest()
 }
 
-// hasJustStarted reports whether a pod's Cassandra runs, but its agent has not read the version yet.
-func (f facts) hasJustStarted(pod string) bool {
-	if !f.isPod(pod) {
-		return false
+// waitForNewPod turns a blocker into a wait if its pod may have just started. Kubernetes can call a pod ready before its agent reports.
+func (f facts) waitForNewPod(blocker Reason) Reason {
+	if !f.isPod(blocker.Node) {
+		return blocker
 	}
 
-	n := f.node(pod)
-	return n.Running && n.Version == ""
+	wait := Reason{Code: checkingReason.Code, Node: blocker.Node, Message: resource.Last(blocker.Node)}
+	switch n := f.node(blocker.Node); {
+	case blocker.Code == "not-running":
+		wait.Message += ": its agent has not seen Cassandra start yet"
+		wait.Remedy = "if this lasts a minute, read the pod's logs"
+	case n.Running && n.Version == "":
+		wait.Message += ": its agent has not asked Cassandra over JMX yet"
+		wait.Remedy = "if this lasts a minute, check jmx in its agent.yaml"
+	default:
+		return blocker
+	}
+	return wait
 }
 
 func (f facts) hasPods() bool {
@@ -166,10 +176,7 @@ func (r *run) describePods(ctx context.Context, q state.Querier, p *MigrationPla
 	}
 
 	for i, b := range p.Blockers {
-		if f.hasJustStarted(b.Node) {
-			p.Blockers[i] = Reason{Code: checkingReason.Code, Node: b.Node, Remedy: "if this lasts a minute, check jmx in its agent.yaml",
-				Message: resource.Last(b.Node) + ": its agent has not asked Cassandra over JMX yet"}
-		}
+		p.Blockers[i] = f.waitForNewPod(b)
 	}
 
 	for _, pass := range p.Passes {

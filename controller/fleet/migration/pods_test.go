@@ -177,9 +177,11 @@ func TestAPlanWaitsForAPodThatHasJustStarted(t *testing.T) {
 
 	pod := r.nodes[0]
 	pod.Instance.CassandraVersion, pod.facts.Running = "", nil
-	pod.Report()
 
-	if got := r.plan().Blockers; len(got) != 1 || got[0].Code != "checking" {
-		t.Errorf("got %+v, want one blocker with the code checking", got)
+	for _, pod.Instance.Running = range []bool{false, true} {
+		pod.Report()
+		if got := r.plan().Blockers; len(got) != 1 || got[0].Code != "checking" {
+			t.Errorf("running %t: got %+v, want one blocker with the code checking", pod.Instance.Running, got)
+		}
 	}
 }
