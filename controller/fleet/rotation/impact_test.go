@@ -3,6 +3,7 @@ package rotation
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
 )
@@ -39,5 +40,17 @@ func TestAPlanNamesTheRestartsOfNodesThatCannotCloseAConnection(t *testing.T) {
 	got := RotationPlan{restarts: restarts, undrained: v.countUndrained(links)}.Impact()
 	if !strings.HasPrefix(got.Restarts, "1, by you") || got.Disrupts {
 		t.Errorf("got %+v, want one restart and no reset", got)
+	}
+}
+
+func TestAPodIsNotPromisedThatCSMClosesItsConnections(t *testing.T) {
+	t.Parallel()
+	for uncuttable, want := range map[string]string{"": "CSM closes them", "no right": "CSM cannot close them"} {
+		m, r := Member{Node: "n1"}, Reason{Code: "links"}
+		m.setOldLinks(map[string]ring.NodeLinks{"n1": {Old: 6, Uncuttable: uncuttable}}, time.Time{})
+
+		if m.word(&r, false); !strings.HasPrefix(r.Remedy, want) {
+			t.Errorf("got %q, want %q first", r.Remedy, want)
+		}
 	}
 }

@@ -33,7 +33,7 @@ func (m *Member) setOldLinks(all map[string]ring.NodeLinks, now time.Time) {
 	case l.Unseen != "":
 		m.OldLinks, m.Links = -1, l.Unseen
 	case l.Old > 0:
-		m.OldLinks, m.Links = int(l.Old), l.Uncuttable
+		m.OldLinks, m.Links, m.closing.needsRestart = int(l.Old), l.Uncuttable, l.Uncuttable != ""
 		switch {
 		case l.Request == nil:
 		case l.Cycled < l.Request.Generation:

@@ -98,6 +98,9 @@ func (m Member) word(r *Reason, byRestart bool) {
 			r.Remedy = "CSM closes those that must end. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
 				"`, or restart Cassandra there"
 		}
+		if m.closing.needsRestart {
+			r.Remedy = "CSM cannot close them: in phase reissued, restart Cassandra on one node at a time, or delete its pod"
+		}
 		if byRestart {
 			r.Remedy = "you chose a rolling restart: in phase reissued, restart Cassandra on one node at a time"
 		}

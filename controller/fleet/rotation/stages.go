@@ -21,6 +21,8 @@ const (
 // closingState is how far a member has come with its connections.
 type closingState struct {
 	followsOrders bool
+	// needsRestart is set if its agent can close no connection, as in a pod.
+	needsRestart bool
 	// encryption is internode_encryption. listen may differ from the address in gossip.
 	encryption string
 	listen     netip.Addr
