@@ -44,7 +44,7 @@ type View struct {
 	Memory             Memory
 	Present            []Link
 	// MustReset is true if the host cannot drain connections. Each reset then waits until Spacing, Cassandra's request
-	// timeout, has passed since Settled: the arrival of the request, or the return of the previous peer.
+	// timeout, has passed since Settled: the arrival of the request at this process, or the return of the previous peer.
 	MustReset bool
 	Spacing   time.Duration
 	Settled   time.Time
@@ -146,7 +146,8 @@ func Decide(v View) Action {
 // comeBack waits until the closed connections are gone, and until those that the method needs are back.
 func comeBack(v View, c Cut) Action {
 	left, missing := c.stillOpen(v.Present), missingReturn(v, c)
-	isLate := !v.Now.Before(c.At.Add(BackFor))
+	// An agent that was stopped has not watched the peer, and has not called it.
+	isLate := !v.Now.Before(c.At.Add(BackFor)) && !v.Now.Before(v.Settled.Add(BackFor))
 
 	switch {
 	case missing == "" && len(left) == 0:
@@ -174,6 +175,9 @@ func missingReturn(v View, c Cut) string {
 		return ""
 	case Redial:
 		return missingRedial(v, c)
+	}
+	if isStranger(v, c) {
+		return ""
 	}
 
 	for _, outbound := range []bool{true, false} {

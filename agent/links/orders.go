@@ -21,6 +21,8 @@ const (
 	quietFor = 2 * time.Second
 	// callAgain is the pause between two calls for one peer.
 	callAgain = 10 * time.Second
+	// handshakeFor is longer than a failing attempt to connect lasts: internode_tcp_connect_timeout is 2 s by default.
+	handshakeFor = 3 * time.Second
 )
 
 // Orders say which connections a request closes. The zero value closes all old ones, peer by peer.
@@ -53,8 +55,11 @@ func OrdersFrom(o *agentv1.LinkOrders) Orders {
 // RollCall is the result of making Cassandra send a message to every member, which opens the connections that are missing.
 type RollCall struct {
 	At time.Time
-	// Silent are the members that did not answer. It is empty if the call itself failed.
+	// Failed is true if nodetool gave no result. Otherwise Silent are the members that did not answer.
+	Failed bool
 	Silent []netip.Addr
+	// Open are the connections just before the call.
+	Open []Link
 }
 
 // whyFinished returns "" while the request has work left.
@@ -123,7 +128,8 @@ func (v View) nextSweep() (all []Link) {
 	return all
 }
 
-// missingRedial returns what the proof of a redial lacks, or "". A socket alone proves little: a refused handshake has one too.
+// missingRedial returns what the proof of a redial lacks, or "". A socket alone proves little: a refused handshake has one too. Without
+// nodetool, the socket must therefore outlast a handshake.
 func missingRedial(v View, c Cut) string {
 	isNew := func(l Link) bool {
 		return l.Outbound && slices.Contains(c.Addresses, l.Peer()) && !slices.ContainsFunc(c.Links, l.same)
@@ -135,8 +141,25 @@ func missingRedial(v View, c Cut) string {
 		return "no answer from it"
 	case !slices.ContainsFunc(v.Present, isNew):
 		return "no connection to it"
+	case v.Called.Failed && !slices.ContainsFunc(lasting(v), isNew):
+		return "nodetool describecluster failed, and no connection to it has lasted"
 	}
 	return ""
+}
+
+// lasting returns the connections that have stayed open since the last call, if that was long enough ago.
+func lasting(v View) []Link {
+	if v.Now.Before(v.Called.At.Add(handshakeFor)) {
+		return nil
+	}
+	return matching(v.Present, v.Called.Open)
+}
+
+// isStranger reports whether the ring is whole without the peer of a cut: Cassandra had not dialled that address, and all members
+// have answered since. An intruder cannot return after the retire, and must not stop the closing.
+func isStranger(v View, c Cut) bool {
+	allAnswered := !v.Called.At.Before(c.At) && !v.Called.Failed && len(v.Called.Silent) == 0
+	return allAnswered && !slices.ContainsFunc(c.Links, func(l Link) bool { return l.Outbound })
 }
 
 // isCallDue reports whether Cassandra must be made to send the message that brings a quiet peer back.

@@ -61,6 +61,16 @@ func TestARedialClosesOnlyItsOwnLinksAndNeedsAnAnswer(t *testing.T) {
 			v.Called = links.RollCall{}
 		}
 	}
+	failedCall := func(ago time.Duration, open ...links.Link) func(*links.View) {
+		return func(v *links.View) {
+			closed(time.Minute, nil, out(3, 9))(v)
+			v.Called = links.RollCall{At: v.Now.Add(-ago), Failed: true, Open: open}
+		}
+	}
+	restarted := func(v *links.View) {
+		uncalled(closed(time.Hour, nil, out(3, 9)))(v)
+		v.Settled = v.Now
+	}
 	after := func(request uint64, redials int) func(*links.View) {
 		return func(v *links.View) { v.Memory.RedialsOf, v.Memory.Redials = request, redials }
 	}
@@ -77,6 +87,10 @@ func TestARedialClosesOnlyItsOwnLinksAndNeedsAnAnswer(t *testing.T) {
 		"an answer and a link from the peer": {closed(time.Second, nil, in(3, 9)), links.Wait, "coming-back", nil},
 		"an answer and a link to it":         {closed(time.Second, peers(2), out(4, 9)), links.PeerReconnected, "back", nil},
 		"no answer in time":                  {closed(links.BackFor, peers(3), out(3, 9)), links.Finish, "not-back", nil},
+		"the agent was stopped for long":     {restarted, links.CallPeers, "coming-back", nil},
+		"no nodetool, and a young socket":    {failedCall(time.Second, out(3, 9)), links.Wait, "coming-back", nil},
+		"no nodetool, and another attempt":   {failedCall(5*time.Second, out(3, 8)), links.Wait, "coming-back", nil},
+		"no nodetool, and a lasting socket":  {failedCall(5*time.Second, out(3, 9)), links.PeerReconnected, "back", nil},
 	})
 }
 
@@ -114,5 +128,21 @@ func TestPeerByPeerCallsAPeerThatStaysQuiet(t *testing.T) {
 	checkOrders(t, links.Orders{}, map[string]orderCase{
 		"a busy peer needs no call": {closed(time.Second), links.Wait, "coming-back", nil},
 		"a quiet one":               {closed(3 * time.Second), links.CallPeers, "coming-back", nil},
+	})
+}
+
+func TestPeerByPeerDoesNotAwaitAnAddressThatTheRingCanSpare(t *testing.T) {
+	called := func(call links.RollCall, closed ...links.Link) func(*links.View) {
+		return func(v *links.View) {
+			v.Memory.Cut = &links.Cut{Request: 5, Peer: peers(9)[0], Links: closed, At: v.Now.Add(-5 * time.Second)}
+			v.Called, v.Called.At = call, v.Now
+		}
+	}
+
+	checkOrders(t, links.Orders{}, map[string]orderCase{
+		"all members answer":       {called(links.RollCall{}, in(9, 7)), links.PeerReconnected, "back", nil},
+		"a member is silent":       {called(links.RollCall{Silent: peers(2)}, in(9, 7)), links.Wait, "coming-back", nil},
+		"nodetool failed":          {called(links.RollCall{Failed: true}, in(9, 7)), links.Wait, "coming-back", nil},
+		"Cassandra had dialled it": {called(links.RollCall{}, in(9, 7), out(9, 8)), links.Wait, "coming-back", nil},
 	})
 }

@@ -99,7 +99,7 @@ func (n *Node) cycle(ctx context.Context) time.Time {
 		case links.CloseLinks:
 			err = n.endLinks(ctx, v, a)
 		case links.CallPeers:
-			n.callPeers(ctx)
+			n.callPeers(ctx, v.Present)
 		case links.PeerReconnected:
 			n.links.settled = v.Now
 			err = n.links.book.Back()
@@ -177,7 +177,7 @@ func (n *Node) linksClosed() links.Reason {
 
 // callPeers makes Cassandra ask each member for its schema version. Cassandra dials only when it has a message, and a quiet pair of
 // a large ring exchanges none for many minutes.
-func (n *Node) callPeers(ctx context.Context) {
+func (n *Node) callPeers(ctx context.Context, open []links.Link) {
 	jvm, ok := n.o.Reloader.(reload.SchemaReader)
 	if !ok {
 		return
@@ -192,7 +192,7 @@ func (n *Node) callPeers(ctx context.Context) {
 		n.log.Warn("failed to make Cassandra call its peers; waiting for gossip", "error", err)
 	}
 
-	n.links.called = links.RollCall{At: n.o.Clock.Now()}
+	n.links.called = links.RollCall{At: n.o.Clock.Now(), Failed: err != nil, Open: open}
 	for address, version := range versions {
 		if version == "" {
 			n.links.called.Silent = append(n.links.called.Silent, address)
