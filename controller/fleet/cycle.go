@@ -80,13 +80,25 @@ func storeLinkRequest(a *state.Apply, n record.Node, reason string) (ring.LinkRe
 		n.Name, n.Cluster, n.Incarnation, w.Generation, w.Actor, reason, w.Time.UnixMilli(), w.Until.UnixMilli()); err != nil {
 		return w, err
 	}
-	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index,
-		a.Now.UnixMilli(), a.Index, n.Name); err != nil {
-		return w, err
+	return w, announceLinkRequest(a, n.Name)
+}
+
+// WithdrawLinkRequest deletes a node's request, whether it is open or finished. It runs in Apply.
+func WithdrawLinkRequest(a *state.Apply, node string) error {
+	if _, err := a.Exec(`DELETE FROM link_wishes WHERE node = ?`, node); err != nil {
+		return fmt.Errorf("withdraw the request of %s: %w", node, err)
 	}
-	a.Touch(state.Updated, n.Name)
-	record.SignalTarget(a, n.Name)
-	return w, nil
+	return announceLinkRequest(a, node)
+}
+
+func announceLinkRequest(a *state.Apply, node string) error {
+	if _, err := a.Exec(`UPDATE nodes SET changed = ?, updated_ms = ?, revision = ? WHERE name = ?`, a.Index,
+		a.Now.UnixMilli(), a.Index, node); err != nil {
+		return err
+	}
+	a.Touch(state.Updated, node)
+	record.SignalTarget(a, node)
+	return nil
 }
 
 // mayCycle returns the node's links, or an error if cycling them cannot succeed.

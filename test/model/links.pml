@@ -5,7 +5,8 @@
  * context with which a node dials may have missed the reload, and no neighbour can see that. An open link hides it, because it keeps
  * the certificates of its handshake. Any link may break at any time, and is then dialled again.
  *
- * Safe means: once there is no way back, each node can dial each other one; and a sweep never leaves a node that cannot dial.
+ * Safe means: once there is no way back, each node can dial each other one; a sweep never leaves a node that cannot dial; and no
+ * intruder stays connected after a sweep and the retire.
  */
 
 /* gates */
@@ -13,7 +14,7 @@
 #define OWN_DIAL     2 /* only a link that the node dialled itself counts */
 #define ENCRYPTED    3 /* a link that internode_encryption leaves in plaintext does not count */
 #define AFTER_LEAVES 4 /* only a link to a peer that shows a leaf of the new CA counts */
-#define PROOF_FIRST  5 /* a sweep begins when every node has redialled */
+#define RETIRE_FIRST 5 /* a sweep follows the retire, and so the redials */
 #define GATE(g) (without != g)
 
 #define NODES 3
@@ -23,6 +24,7 @@ bool redialled[NODES];
 bool open[NODES * NODES];
 bool dc_only;          /* internode_encryption is dc */
 bool retired, swept;
+bool intruder;         /* a connection made with the leaked key is open */
 byte without, goal;
 
 #define link(i, j)      open[i * NODES + j]
@@ -39,6 +41,7 @@ inline check() {
 	if
 	:: retired && some_mute -> printf("@ OUTAGE - | a node cannot dial a peer, and there is no way back\n"); assert(false)
 	:: swept && some_mute -> printf("@ OUTAGE - | the sweep has closed all links of a node that cannot dial\n"); assert(false)
+	:: swept && retired && intruder -> printf("@ OUTAGE - | an intruder is connected after the emergency\n"); assert(false)
 	:: else
 	fi
 }
@@ -68,8 +71,9 @@ active proctype system() {
 	d_step { link(0, 1) = true; link(0, 2) = true; link(1, 0) = true; link(1, 2) = true; link(2, 0) = true; link(2, 1) = true }
 	do
 	EACH(miss) EACH(heal) EACH(reissue) PAIRS(close) PAIRS(dial)
-	:: d_step { !swept && all_leaves && (all_redialled || !GATE(PROOF_FIRST)) ->
-		swept = true; printf("@ sweep - | an emergency closes all old links\n"); check(); assert(goal != 2) }
+	:: d_step { !retired && !intruder -> intruder = true; printf("@ intrude - | an intruder connects with the leaked key\n") }
+	:: d_step { !swept && all_leaves && (retired || !GATE(RETIRE_FIRST)) ->
+		swept = true; intruder = false; printf("@ sweep - | an emergency closes all old links\n"); check(); assert(goal != 2) }
 	:: d_step { !retired && all_leaves && (all_redialled || !GATE(EACH_NODE) && redialled[0]) ->
 		retired = true; printf("@ retire - | the old CA is retired\n"); check(); assert(goal != 1) }
 	od

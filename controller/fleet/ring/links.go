@@ -46,7 +46,7 @@ CREATE TABLE link_orders (
 // LinkStage says which connections a request closes. It is stored, so the numbers never change.
 type LinkStage int
 
-// The stages. All but the first follow each other in this order.
+// The stages. Redial precedes the retire. In an emergency, the last three follow it in this order.
 const (
 	PeerByPeer   LinkStage = iota // all, one peer at a time
 	Redial                        // those to one peer in each data centre

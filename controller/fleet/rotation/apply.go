@@ -274,7 +274,8 @@ func (m machine) controlWaves(a *state.Apply, r row, verb, reason string) error 
 	return m.waves.Set(a, r.rollout, verb, reason)
 }
 
-// resume restarts paused or halted waves for the members that are not done. It also records the command's exceptions.
+// resume restarts paused or halted waves, and the closing of connections, for the members that are not done. It also records
+// the command's exceptions.
 func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) error {
 	v, err := newViewLoader(a.Context(), a.Querier(), a.Now, r).fullView(m.waves)
 	if err != nil {
@@ -284,6 +285,9 @@ func (m machine) resume(a *state.Apply, r row, c *clusterv1.ControlRotation) err
 		return err
 	}
 	if err := m.setPaused(a, r, false, "resumed"); err != nil {
+		return err
+	}
+	if err := retryLinks(a, v); err != nil {
 		return err
 	}
 	switch v.Rollout.State {

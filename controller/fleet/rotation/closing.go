@@ -72,14 +72,19 @@ func (s *viewLoader) planClosing(p *RotationPlan) error {
 		choice += ", after `csm system finalize-upgrade`"
 	}
 
+	var again string
+	if v.Emergency {
+		again = ". After the retire, repeat those restarts: an intruder can connect until then"
+	}
+
 	if note, restarts := v.takeRestarting(links); restarts > 0 {
-		p.Notes, p.restarts = append(p.Notes, note), restarts
+		p.Notes, p.restarts = append(p.Notes, note+again), restarts
 	}
 	if len(v.Members) == 0 {
 		return nil
 	}
 
-	p.Notes = slices.Concat(p.Notes, v.stageNotes(links), lossNotes(v, links), []string{choice})
+	p.Notes = slices.Concat(p.Notes, v.stageNotes(links), lossNotes(v, links), []string{choice + again})
 	p.undrained = v.countUndrained(links)
 	return nil
 }
@@ -111,41 +116,85 @@ func (v View) countUndrained(links map[string]ring.NodeLinks) (n int) {
 
 // stageNotes tells the operator which old internode connections are closed, and how long that takes.
 func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
-	var pairwise time.Duration
-	datacenters, staged := map[string]bool{}, 0
+	var staged, pairwise []Member
 	for _, m := range v.Members {
-		if datacenters[m.Datacenter] = true; v.closesPairwise(m) {
-			pairwise += (timePerPair + links[m.Node].Spacing) * time.Duration(len(v.Members)-1) / 2 // one node of each pair closes for both
+		if m.closing.followsOrders {
+			staged = append(staged, m)
 		} else {
-			staged++
+			pairwise = append(pairwise, m)
 		}
 	}
 
-	if staged == 0 {
-		return []string{"before the retire, CSM closes old internode connections, one pair of nodes at a time: about " + roughly(pairwise)}
-	}
-	if pairwise > 0 {
+	switch took := roughly(v.pairwiseTime(pairwise, links)); {
+	case len(staged) == 0:
+		notes = append(notes, "before the retire, CSM closes old internode connections, one pair of nodes at a time: about "+took)
+	case len(pairwise) > 0:
 		notes = append(notes, fmt.Sprintf("%d of %d nodes close all their old connections, one peer at a time, which adds about %s; "+
-			"upgrade their agents", len(v.Members)-staged, len(v.Members), roughly(pairwise)))
+			"upgrade their agents", len(pairwise), len(v.Members), took))
 	}
 
-	// The batches grow from one node to their full width.
-	batches := (staged+v.redialWidth()-1)/v.redialWidth() + bits.Len(uint(min(v.redialWidth(), staged))) - 1
-	redials := time.Duration(batches) * (timePerStage + time.Duration(len(datacenters))*timePerPair)
+	if len(staged) > 0 {
+		note := "before the retire, each node closes its connections to one peer in each data centre, and must dial it again: about " +
+			roughly(v.redialTime(staged, links))
+		if !v.Emergency {
+			note += ". All other connections stay open with their old certificates; if a key has leaked, add --emergency"
+		}
+		notes = append(notes, note)
+	}
+	if v.Emergency {
+		notes = append(notes, v.sweepNote(links))
+	}
+	return notes
+}
 
+// sweepNote says how an emergency ends the connections that an intruder could open until the retire.
+func (v View) sweepNote(links map[string]ring.NodeLinks) string {
+	const all = "after the retire, CSM closes all old internode connections"
 	const repairs = "It does not wait for streams: a repair in progress can fail or stall, and must then be started again"
+
+	pairwise := slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return !v.sweepsPairwise(m) })
+	took := v.pairwiseTime(pairwise, links)
+
 	switch {
-	case !v.Emergency:
-		return append(notes, "before the retire, each node closes its connections to one peer in each data centre, and must dial it again: about "+
-			roughly(redials)+". All other connections stay open with their old certificates; if a key has leaked, add --emergency")
+	case !v.SweepsLast:
+		return "an intruder can connect again until the retire. Afterwards run `csm node cycle-links` for each node, " +
+			"or run `csm system finalize-upgrade` first, so that CSM does it"
+	case len(pairwise) == len(v.Members):
+		return all + ", one pair of nodes at a time: about " + roughly(took) + ". A query can lose the messages of one replica"
 	case v.sweepsAtOnce():
-		return append(notes, "before the retire, CSM closes all old internode connections at once: about "+roughly(redials+timePerStage+timePerRack)+
-			". The racks allow no safe order in this time, so a query of that moment can time out at any consistency level. "+repairs)
+		return all + " at once: about " + roughly(took+timePerStage+timePerRack) +
+			". The racks allow no safe order in this time, so a query of that moment can time out at any consistency level. " + repairs
 	}
 
-	sweeps := time.Duration(v.Racks+2)*timePerStage + time.Duration(v.Racks*(v.Racks-1)/2+2)*timePerRack
-	return append(notes, "before the retire, CSM closes all old internode connections, one pair of racks at a time: about "+roughly(redials+sweeps)+
-		". A query can lose the messages of one replica. "+repairs)
+	took += time.Duration(v.Racks+2)*timePerStage + time.Duration(v.Racks*(v.Racks-1)/2+2)*timePerRack
+	return all + ", one pair of racks at a time: about " + roughly(took) + ". A query can lose the messages of one replica. " + repairs
+}
+
+// pairwiseTime estimates how long these members take to close all their connections. One node of each pair closes for both.
+func (v View) pairwiseTime(members []Member, links map[string]ring.NodeLinks) (took time.Duration) {
+	for _, m := range members {
+		took += (timePerPair + links[m.Node].Spacing) * time.Duration(len(v.Members)-1) / 2
+	}
+	return took
+}
+
+// redialTime estimates the redials of these members. A batch keeps to one rack, and the first batches are narrow.
+func (v View) redialTime(members []Member, links map[string]ring.NodeLinks) time.Duration {
+	var spacing time.Duration
+	datacenters, racks := map[string]bool{}, map[rack]int{}
+	for _, m := range members {
+		datacenters[m.Datacenter], spacing = true, max(spacing, links[m.Node].Spacing)
+		racks[m.rack()]++
+	}
+
+	batches, width, widest := 0, v.redialWidth(), 1
+	for _, nodes := range racks {
+		batches += (nodes + width - 1) / width
+		widest = max(widest, min(nodes, width))
+	}
+	batches += bits.Len(uint(widest)) - 1
+
+	return time.Duration(batches) * (timePerStage + time.Duration(len(datacenters))*(timePerPair+spacing))
 }
 
 // lossNotes tells the operator what closing a connection can cost.

@@ -82,7 +82,7 @@ func (g Gates) Decide(v View) Decision {
 		return Decision{Action: Begin, Reasons: reasons}
 	case rolloutDone:
 		if len(reasons) == 0 {
-			return Decision{Action: Enter, Next: next}
+			return sweepOrEnter(v, next)
 		}
 		if waits := g.waitsForCanary(v); len(waits) > 0 {
 			return Decision{Action: Wait, Reasons: append(waits, reasons...)}
@@ -101,6 +101,25 @@ func (g Gates) Decide(v View) Decision {
 			Remedy: "fix what `csm rollout explain` shows, then run `csm rotation resume --reason ...`; to go back, use " +
 				"`csm rotation rollback`"}},
 			reasons...)}
+}
+
+// sweepOrEnter ends a phase whose gates are open. An emergency first closes all connections that predate the retire: until then,
+// an intruder could replace one that was closed.
+func sweepOrEnter(v View, next phases.Phase) Decision {
+	var reasons []Reason
+	for _, m := range v.Members {
+		if v.Phase == phases.Retire && m.isGated() && v.needsSweep(m) {
+			reasons = append(reasons, Reason{Code: "links", Node: m.Name, Message: "may have internode connections from before the retire"})
+		}
+	}
+	if len(reasons) == 0 {
+		return Decision{Action: Enter, Next: next}
+	}
+
+	if stage, nodes := nextToClose(v); len(nodes) > 0 {
+		return Decision{Action: Cycle, Nodes: nodes, Stage: stage, Reasons: reasons}
+	}
+	return Decision{Action: Wait, Reasons: reasons}
 }
 
 // phaseExit returns the step that ends a phase, and the next phase.

@@ -157,11 +157,11 @@ func (s *viewLoader) compromiseNotes() ([]string, error) {
 	}
 	out := []string{
 		"trust is withdrawn last: a node needs the old anchor as long as one live peer serves a leaf of it, so no pair can lose it before the last leaf is proved, and then all can",
-		"connections outlive certificates: those between nodes are ended before the withdrawal; one of a client or an intruder on a CQL port lives on until it ends (`nodetool disablebinary` and `enablebinary`, node by node)",
+		"connections outlive certificates: those between nodes must end after the withdrawal; one of a client or an intruder on a CQL port lives on until it ends (`nodetool disablebinary` and `enablebinary`, node by node)",
 		"clients trust the old CA until they take it out of their own truststores: whoever has its key can pose as a node to them until then",
 	}
 	if s.r.kind == Peer { // no client and no other cluster trusts it
-		return []string{out[0], "internode connections outlive certificates, so CSM ends the old ones before the withdrawal"}, nil
+		return []string{out[0], "internode connections outlive certificates, so the old ones must end after the withdrawal"}, nil
 	}
 	all, err := trust.ClustersTrusting(s.ctx, s.q, s.r.sumsBefore)
 	for _, c := range all {

@@ -276,8 +276,8 @@ func stillGate(_ View, s Store) string {
 	return ""
 }
 
-// linksGate requires that each member has dialled under the new CA, because an old connection would hide missing trust. In an
-// emergency no old connection may be left, because it may be an intruder's. test/model/links.pml argues the rule.
+// linksGate requires that each member has dialled under the new CA, because an old connection would hide missing trust.
+// test/model/links.pml argues the rule.
 func linksGate(v View, m Member) *Reason {
 	switch {
 	case v.LinksAccepted:
@@ -285,7 +285,7 @@ func linksGate(v View, m Member) *Reason {
 	case m.OldLinks < 0:
 		return &Reason{Message: "it is not known whether connections between nodes from before the swap live on" + colonDetail(m.Links),
 			Remedy: "restart its Cassandra when its turn comes, or accept it by name: `csm rotation retire --except links --reason ...`"}
-	case m.Redialled && !v.Emergency:
+	case m.Redialled:
 		return nil
 	case m.OldLinks > 0:
 		return &Reason{Message: fmt.Sprintf("%d connections to other nodes live on with certificates from before the swap%s",

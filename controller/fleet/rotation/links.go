@@ -8,6 +8,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/move"
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
@@ -64,18 +65,21 @@ func (s *viewLoader) addStages(v *View) error {
 			ports[links[m.Node].Port] = true
 		}
 	}
-	v.Racks = len(racks)
+	v.Racks, v.SweepsLast = len(racks), v.Emergency
 
 	for i := range v.Members {
 		m := &v.Members[i]
+		l := links[m.Node]
 		if n := move.StandingOf(s.standings, m.Node); n != nil {
 			m.closing.encryption = n.Internode.GetMode()
 		}
 
 		// An agent finds only the connections to its own port number.
 		knowsEncryptedPeers := m.closing.encryption == "all" || m.Datacenter != "" && m.Rack != ""
-		m.closing.followsOrders = links[m.Node].FollowsOrders && len(ports) == 1 && knowsEncryptedPeers
-		m.setStage(links[m.Node], s.r.generation)
+		m.closing.followsOrders = l.FollowsOrders && len(ports) == 1 && knowsEncryptedPeers
+
+		m.Cycling = m.Cycling || v.Phase == phases.Retire && l.Open(s.now) // a sweep also asks members that report no old connection
+		m.setStage(l, s.r.generation)
 	}
 	return nil
 }
@@ -94,7 +98,7 @@ func (s *viewLoader) rackWidth() (int, error) {
 
 // setStage counts only a request since the index at which the phase began.
 func (m *Member) setStage(l ring.NodeLinks, phaseBegan uint64) {
-	m.closing.listen = l.Listen
+	m.closing.listen, m.closing.isUncuttable = l.Listen, l.Uncuttable != ""
 	if l.Request == nil || m.OldLinks < 0 {
 		return
 	}
@@ -106,8 +110,22 @@ func (m *Member) setStage(l ring.NodeLinks, phaseBegan uint64) {
 	isAnswered := l.Cycled >= l.Request.Generation
 	m.closing.stage = l.Request.Stage
 	m.closing.isDone = isAnswered && l.Result == "done"
-	m.closing.cannotDial = isAnswered && l.Result == "not-back" && m.OldLinks > 0
-	m.Redialled = m.closing.isDone || l.Request.Stage > ring.Redial
+	m.closing.hasFailed = isAnswered && l.Result != "done" && m.OldLinks > 0
+	m.closing.cannotDial = m.closing.hasFailed && l.Result == "not-back"
+	m.Redialled = m.closing.isDone
+}
+
+// retryLinks withdraws the requests that have failed, so that those members are asked again.
+func retryLinks(a *state.Apply, v View) error {
+	for _, m := range v.Members {
+		if !m.closing.hasFailed {
+			continue
+		}
+		if err := fleet.WithdrawLinkRequest(a, m.Node); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // closeLinks asks the members of a decision to close connections, and records that in the timeline.

@@ -72,6 +72,8 @@ type View struct {
 	// RackWidth is how many nodes of a rack may redial at once, and Racks counts the racks of all data centres. Both are set only
 	// where closing is planned or due.
 	RackWidth, Racks int
+	// SweepsLast is true if an emergency closes all old connections after the retire. It is set with RackWidth.
+	SweepsLast bool
 }
 
 // Member is one member of the ring.

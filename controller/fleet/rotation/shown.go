@@ -50,14 +50,26 @@ func (v View) worded(cluster string, reasons []Reason) []Reason {
 			r.Shown.Code, r.Remedy = wording.AwaitsRetire, "`csm rotation retire --dry-run`"
 		default:
 			if m, found := members[r.Node]; found {
-				m.word(r, v.ByRestart)
+				m.word(r, v)
 			}
 		}
 	}
+	showLinkObstaclesFirst(out)
 	return rollout.Worded(cluster, out)
 }
 
-func (m Member) word(r *Reason, byRestart bool) {
+// showLinkObstaclesFirst puts the members that need an operator before those that only wait for their turn.
+func showLinkObstaclesFirst(reasons []Reason) {
+	next := slices.IndexFunc(reasons, func(r Reason) bool { return r.Code == "links" })
+	for i, r := range reasons {
+		if r.Code == "links" && r.Obstacle != "" {
+			reasons[next], reasons[i] = r, reasons[next]
+			next++
+		}
+	}
+}
+
+func (m Member) word(r *Reason, v View) {
 	switch r.Code {
 	case "enrolled":
 		r.Shown.Code = wording.AgentPassive
@@ -91,20 +103,7 @@ func (m Member) word(r *Reason, byRestart bool) {
 			r.Remedy = "add that CA to its truststore, remove the node from the ring, or finish the take-over"
 		}
 	case "links":
-		r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
-		r.Remedy = "CSM closes them, one node at a time. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
-			"`, or restart Cassandra there"
-		if m.closing.followsOrders {
-			r.Remedy = "CSM closes those that must end. If that fails, correct the cause and run `csm node cycle-links " + m.Name +
-				"`, or restart Cassandra there"
-		}
-		if byRestart {
-			r.Remedy = "you chose a rolling restart: in phase reissued, restart Cassandra on one node at a time"
-		}
-		if m.OldLinks < 0 {
-			r.Shown.Code, r.Except = wording.LinksUnknown, exceptLinks
-			r.Remedy = "restart Cassandra there, or skip this check: `csm rotation retire --except links --reason ...`"
-		}
+		m.wordLinks(r, v)
 	case "installed", "still", "trust-proved", "leaf-proved", "leaf-back":
 		r.Shown.Code = wording.NoStores
 		if i := slices.IndexFunc(m.Stores, func(s Store) bool { return s.Name == r.Shown.Store }); i >= 0 {
@@ -113,6 +112,44 @@ func (m Member) word(r *Reason, byRestart bool) {
 		if m.Node != "" {
 			r.Remedy = m.seeWhy()
 		}
+	}
+}
+
+// The obstacles of the gate links.
+const (
+	linksFailed    = "links-not-closed"
+	linksByRestart = "links-need-restart"
+	linksAgentAway = "links-agent-away"
+)
+
+func (m Member) wordLinks(r *Reason, v View) {
+	r.Shown = wording.Message{Code: wording.OldLinks, Count: m.OldLinks, Detail: m.Links}
+	if m.OldLinks <= 0 {
+		r.Shown.Code = wording.LinksUnknown
+	} else if v.Phase == phases.Reissued && m.closing.followsOrders && !v.ByRestart && !m.closing.isUncuttable {
+		r.Shown.Code = wording.NotRedialled
+	}
+
+	switch {
+	case m.OldLinks < 0:
+		r.Except = exceptLinks
+		r.Remedy = "restart Cassandra there, or skip this check: `" + waiveCommand(v.Phase, exceptLinks) + "`"
+	case m.Cycling && m.Liveness == nodehealth.Unreachable:
+		r.Obstacle, r.Shown.Detail = linksAgentAway, "its agent is not connected"
+		r.Remedy = "start its agent, because the other nodes wait for it. If the host is lost, set it aside"
+	case !m.Up:
+		r.Remedy = "start Cassandra there, or set the node aside"
+	case v.ByRestart:
+		r.Obstacle, r.Remedy = linksByRestart, "you chose a rolling restart: in phase reissued, restart Cassandra on one node at a time"
+	case m.closing.isUncuttable:
+		r.Obstacle, r.Remedy = linksByRestart, "restart Cassandra there"
+	case m.closing.hasFailed:
+		r.Obstacle, r.Remedy = linksFailed, "correct the cause and run `csm rotation resume --reason ...`, or restart Cassandra there"
+	case m.Links != "" && !m.Cycling:
+		r.Obstacle = linksFailed
+		r.Remedy = "correct the cause and run `csm node cycle-links " + m.Name + "`, or restart Cassandra there"
+	default:
+		r.Remedy = "wait: the nodes take turns"
 	}
 }
 
@@ -224,7 +261,8 @@ func DescribeExceptions(names []string) (effects []string) {
 		case exceptMore:
 			effects = append(effects, "an unknown number of further applications with certificates of the outgoing CA may lose access")
 		case exceptLinks:
-			effects = append(effects, "internode connections that use previous certificates are not checked, and may fail when they reopen")
+			effects = append(effects, "internode connections that use previous certificates are not checked, and may fail when they reopen; "+
+				"an emergency then closes none after the retire")
 		case ExceptClosing:
 			effects = append(effects, "CSM closes no internode connection: the retire waits for your rolling restart")
 		default:

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
+	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -20,14 +21,14 @@ const (
 
 // closingState is how far a member has come with its connections.
 type closingState struct {
-	followsOrders bool
+	followsOrders, isUncuttable bool
 	// encryption is internode_encryption. listen may differ from the address in gossip.
 	encryption string
 	listen     netip.Addr
 
 	// stage is that of the newest request in this phase.
-	stage              ring.LinkStage
-	isDone, cannotDial bool
+	stage                         ring.LinkStage
+	isDone, hasFailed, cannotDial bool
 }
 
 // A rack is named with its data centre.
@@ -45,30 +46,44 @@ func (v View) sweepsAtOnce() bool {
 	return !v.sweepsByRack() && v.relaxes(relaxWidth) && len(v.Members) > maxPairwiseRing
 }
 
-// closesPairwise reports whether a member closes all its connections, one peer at a time.
-func (v View) closesPairwise(m Member) bool {
-	sweeps := v.sweepsByRack() || v.sweepsAtOnce()
-	return !m.closing.followsOrders || v.Emergency && !sweeps
+// sweepsPairwise reports whether a member of an emergency closes its connections one peer at a time.
+func (v View) sweepsPairwise(m Member) bool {
+	return !m.closing.followsOrders || !v.sweepsByRack() && !v.sweepsAtOnce()
+}
+
+// needsSweep reports whether an emergency has yet to close a member's connections from before the retire. The count alone does not
+// show that, because it may be older than the member's last reload.
+func (v View) needsSweep(m Member) bool {
+	isWaived := v.LinksAccepted || v.ByRestart || m.closing.isUncuttable
+	isSwept := m.closing.isDone && m.OldLinks == 0
+	return v.SweepsLast && !isWaived && !isSwept
 }
 
 // dueStage returns the next stage of a member that has no open request.
 func (v View) dueStage(m Member) (_ ring.LinkStage, isDue bool) {
 	canClose := m.Links == "" && m.Active && m.Up
 	switch {
-	case m.OldLinks <= 0 || !canClose:
+	case m.OldLinks < 0 || !canClose:
 		return 0, false
-	case v.closesPairwise(m):
-		return ring.PeerByPeer, true
-	case !m.Redialled:
-		return ring.Redial, true
-	case !v.Emergency:
-		return 0, false
-	case v.sweepsAtOnce():
-		return ring.Remaining, true
-	case !m.closing.isDone:
-		return m.closing.stage, true
+	case v.Phase == phases.Retire:
+		return v.nextSweepStage(m), v.needsSweep(m)
+	case !m.closing.followsOrders:
+		return ring.PeerByPeer, m.OldLinks > 0
 	}
-	return min(max(m.closing.stage+1, ring.WithinRack), ring.Remaining), true
+	return ring.Redial, m.OldLinks > 0 && !m.Redialled
+}
+
+func (v View) nextSweepStage(m Member) ring.LinkStage {
+	stage := m.closing.stage
+	switch {
+	case v.sweepsPairwise(m):
+		return ring.PeerByPeer
+	case v.sweepsAtOnce():
+		return ring.Remaining
+	case m.closing.isDone:
+		stage++
+	}
+	return min(max(stage, ring.WithinRack), ring.Remaining)
 }
 
 // nextToClose returns the members to ask now. A stage begins when the previous one has ended on all members.
@@ -87,8 +102,6 @@ func nextToClose(v View) (ring.LinkStage, []Member) {
 		}
 	}
 
-	// A sweep does not wait for streams, and would fail a bootstrap that the retire must wait for anyway.
-	isUnsettled := func(m Member) bool { return m.isGated() && m.State != "normal" }
 	switch {
 	case len(due[ring.Redial]) > 0:
 		return ring.Redial, v.nextToRedial(due[ring.Redial], open)
@@ -96,8 +109,6 @@ func nextToClose(v View) (ring.LinkStage, []Member) {
 		return 0, nil
 	case len(due) == 1 && len(due[ring.PeerByPeer]) > 0:
 		return ring.PeerByPeer, due[ring.PeerByPeer][:1]
-	case slices.ContainsFunc(v.Members, isUnsettled):
-		return 0, nil
 	case len(due[ring.WithinRack]) > 0:
 		return ring.WithinRack, due[ring.WithinRack]
 	case len(due[ring.BetweenRacks]) > 0:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
@@ -23,8 +24,14 @@ func stagedRing(nodes int) View {
 }
 
 func asEmergency(v View) View {
-	v.Emergency, v.Relaxed = true, relaxable
+	v.Emergency, v.Relaxed, v.SweepsLast = true, relaxable, true
 	return v
+}
+
+// afterRetire is an emergency whose members have all dropped the old CA.
+func afterRetire(v View) View {
+	v.Phase = phases.Retire
+	return asEmergency(v)
 }
 
 // closeAll answers each request at once, and calls see for it. No member's connections end before the last stage.
@@ -79,8 +86,8 @@ func TestARoutineRotationRedialsOnePeerInEachDatacenter(t *testing.T) {
 	if got := linkReasons(v); len(got) > 0 {
 		t.Errorf("after the redials: got %v, want an open gate", got[0])
 	}
-	if got := len(linkReasons(asEmergency(v))); got != nodes {
-		t.Errorf("members that would hold an emergency: got %d, want %d", got, nodes)
+	if stage, asked := nextToClose(asEmergency(v)); len(asked) > 0 {
+		t.Errorf("an emergency before the retire: got stage %d, want none while an intruder can connect again", stage)
 	}
 }
 
@@ -99,8 +106,8 @@ func TestARedialUsesOnlyEncryptedLinksToPeersThatAreUp(t *testing.T) {
 }
 
 func TestAnEmergencyChoosesTheSafestOrderThatEndsWithinAnHour(t *testing.T) {
-	byRack := []ring.LinkStage{ring.Redial, ring.WithinRack, ring.BetweenRacks, ring.Remaining}
-	atOnce, pairwise := []ring.LinkStage{ring.Redial, ring.Remaining}, []ring.LinkStage{ring.PeerByPeer}
+	byRack := []ring.LinkStage{ring.WithinRack, ring.BetweenRacks, ring.Remaining}
+	atOnce, pairwise := []ring.LinkStage{ring.Remaining}, []ring.LinkStage{ring.PeerByPeer}
 
 	for name, c := range map[string]struct {
 		nodes  int
@@ -114,8 +121,11 @@ func TestAnEmergencyChoosesTheSafestOrderThatEndsWithinAnHour(t *testing.T) {
 		"the operator keeps the width": {120, func(v *View) { v.RackWidth, v.Relaxed = 1, nil }, pairwise},
 		"very many racks":              {120, func(v *View) { v.Racks = maxSweptRacks + 1 }, atOnce},
 	} {
-		v := asEmergency(stagedRing(c.nodes))
+		v := afterRetire(stagedRing(c.nodes))
 		c.change(&v)
+		if got := len(sweepOrEnter(v, phases.Done).Reasons); got != c.nodes {
+			t.Errorf("%s: members that hold the end at first: got %d, want %d", name, got, c.nodes)
+		}
 
 		var got []ring.LinkStage
 		v = closeAll(t, v, func(stage ring.LinkStage, asked []Member) {
@@ -128,8 +138,8 @@ func TestAnEmergencyChoosesTheSafestOrderThatEndsWithinAnHour(t *testing.T) {
 		if got = slices.Compact(got); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got the stages %v, want %v", name, got, c.want)
 		}
-		if reasons := linkReasons(v); len(reasons) > 0 {
-			t.Errorf("%s: got %v, want an open gate", name, reasons[0])
+		if d := sweepOrEnter(v, phases.Done); d.Action != Enter {
+			t.Errorf("%s: got %s for %v, want the end", name, d.Action, d.Reasons[0])
 		}
 	}
 }
@@ -142,10 +152,9 @@ func TestNoFurtherLinkIsClosedWhileThatIsUnsafe(t *testing.T) {
 	}
 
 	for name, change := range map[string]func(*View){
-		"the first redial runs":   func(v *View) { v.Members[3].Cycling, v.Members[3].closing.stage = true, ring.Redial },
-		"a member cannot dial":    func(v *View) { v.Members[3].closing.cannotDial, v.Members[3].Links = true, "no answer" },
-		"the last redial runs":    func(v *View) { redialled(v); v.Members[3].Cycling = true },
-		"a member joins the ring": func(v *View) { redialled(v); v.Members[3].State = "joining" },
+		"the first redial runs": func(v *View) { v.Members[3].Cycling, v.Members[3].closing.stage = true, ring.Redial },
+		"a member cannot dial":  func(v *View) { v.Members[3].closing.cannotDial, v.Members[3].Links = true, "no answer" },
+		"a sweep runs":          func(v *View) { v.Phase, v.Members[3].Cycling = phases.Retire, true },
 		"an operator's own request": func(v *View) {
 			redialled(v)
 			v.Members[2].Redialled, v.Members[3].Cycling, v.Members[3].closing.stage = false, true, 0
@@ -156,5 +165,57 @@ func TestNoFurtherLinkIsClosedWhileThatIsUnsafe(t *testing.T) {
 		if stage, asked := nextToClose(v); len(asked) > 0 {
 			t.Errorf("%s: got stage %d for %d members, want no request", name, stage, len(asked))
 		}
+	}
+}
+
+func TestAnEmergencyEndsWithoutASweepOnlyIfCSMCannotOrMayNotSweep(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*View)
+		want   Action
+	}{
+		"a count from before the reload": {func(v *View) { v.Members[0].OldLinks = 0 }, Cycle},
+		"an unknown count":               {func(v *View) { v.Members[0].OldLinks = -1 }, Wait},
+		"a host that cannot close":       {func(v *View) { v.Members[0].closing.isUncuttable = true }, Enter},
+		"a member that is set aside":     {func(v *View) { v.Members[0].Aside, v.Members[0].Up = "broken", false }, Enter},
+		"--except links":                 {func(v *View) { v.LinksAccepted = true }, Enter},
+		"--except closing":               {func(v *View) { v.ByRestart = true }, Enter},
+		"before the upgrade is final":    {func(v *View) { v.SweepsLast = false }, Enter},
+	} {
+		v := afterRetire(stagedRing(1))
+		c.change(&v)
+		if got := sweepOrEnter(v, phases.Done).Action; got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// docs/guides/rotation.md quotes these times.
+func TestThePlanEstimatesTheRedialsAndTheSweep(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes, datacenters, racks, width int
+		redials, sweep                   string
+	}{
+		"1,000 nodes in nine racks":   {1000, 3, 9, 31, "5 minutes", "4 minutes"},
+		"the same, placement unknown": {1000, 3, 9, 1, "8 minutes", "9 seconds"},
+		"a rack for each node":        {20, 1, 20, wideLeaf, "90 seconds", "20 minutes"},
+	} {
+		v := asEmergency(stagedRing(c.nodes))
+		v.Racks, v.RackWidth = c.racks, c.width
+		for i := range v.Members {
+			v.Members[i].Datacenter, v.Members[i].Rack = fmt.Sprint("dc", i%c.datacenters), fmt.Sprint("r", i%c.racks)
+		}
+
+		notes := v.stageNotes(nil)
+		for i, want := range []string{c.redials, c.sweep} {
+			if !strings.Contains(notes[i], "about "+want) {
+				t.Errorf("%s: got %q, want about %s", name, notes[i], want)
+			}
+		}
+	}
+
+	oneByOne := stagedRing(1000)
+	oneByOne.RackWidth, oneByOne.Members[0].Datacenter = 1, "dc2"
+	if got, want := roughly(oneByOne.redialTime(oneByOne.Members, nil)), "2 hours"; got != want {
+		t.Errorf("a routine rotation, node by node: got %s, want %s", got, want)
 	}
 }

@@ -118,12 +118,14 @@ func (s *viewLoader) ringView(waves Waves) (View, error) {
 			m.Stores = markKeepOurs(m.Stores)
 		}
 	}
-	if s.r.phase == phases.Reissued {
-		if err := s.addStages(&v); err != nil {
-			return v, err
-		}
+	if v.Rollout, err = s.loadRollout(waves); err != nil {
+		return v, err
 	}
-	v.Rollout, err = s.loadRollout(waves)
+
+	hasRetired := s.r.phase == phases.Retire && waves != nil && v.Rollout.State == rolloutDone
+	if s.r.phase == phases.Reissued || hasRetired && v.Emergency {
+		err = s.addStages(&v)
+	}
 	return v, err
 }
 

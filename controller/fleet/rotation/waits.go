@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 	"github.com/cassandra-security-manager/csm/controller/fleet/rotation/phases"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
@@ -125,12 +126,15 @@ func (r Rotation) wait(waves rollout.Rollout, now time.Time) (health.Condition, 
 	case r.State == "halted":
 		return report(rotationHalted, "has halted, and waits for an operator"+colonDetail(waves.Note)).
 			Fix("correct the cause, then run {}", resume), true
-	case r.Phase == phases.Reissued && r.ClosesLinks:
+	case oldLinks >= 0 && r.Reasons[oldLinks].Obstacle != "":
+		x := r.Reasons[oldLinks]
+		if x.Obstacle == linksAgentAway && now.Sub(since) < nodehealth.MaxAgentAbsence { // agents reconnect after a controller's restart
+			return health.Condition{}, false
+		}
+		return x.Advise(report(rotationBlocked, "waits for an operator: "+x.Node+" "+x.Message), "csm rotation explain"), true
+	case r.ClosesLinks && (r.Phase == phases.Reissued || oldLinks >= 0):
 		return health.Condition{}, false
-	case r.Phase == phases.Reissued && oldLinks >= 0:
-		c := report(rotationBlocked, "waits for an operator to end the old internode connections of "+r.Reasons[oldLinks].Node)
-		return r.Reasons[oldLinks].Advise(c, "csm rotation explain"), true
-	case r.Phase == phases.Reissued && !slices.Contains(r.Relaxed, relaxByHand):
+	case r.Phase == phases.Reissued && oldLinks < 0 && !slices.Contains(r.Relaxed, relaxByHand):
 		return report(retireDue, "has replaced all certificates, and waits for a security officer to finish it").
 			Run("csm rotation retire --dry-run"), true
 	}

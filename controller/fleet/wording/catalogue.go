@@ -47,6 +47,7 @@ const (
 	LeafNotRestored
 	LinksUnknown
 	OldLinks
+	NotRedialled
 	NoCanary
 	CanaryWaits
 	MayLoseAccess
@@ -124,6 +125,7 @@ var catalogue = [endOfCodes]string{
 	LeafNotRestored:  "does not serve a certificate of the previous CA from store {store} yet",
 	LinksUnknown:     "may have internode connections that still use the previous certificates",
 	OldLinks:         "has {count} internode connections that still use the previous certificates",
+	NotRedialled:     "has not yet dialled a peer under the new CA",
 	NoCanary:         "one node must test the new CA with its clients first, but it is down or not chosen yet",
 	CanaryWaits:      "has the first new certificate. The other nodes wait, because {client}",
 	MayLoseAccess:    "may lose access",

@@ -75,8 +75,8 @@ func tellRotation(ctx context.Context, d *demo) bool {
 		{"distribute", "every truststore takes the new root, while the leader of the controllers is killed", r.distribute},
 		{"reissue", "leaves of the new root, while an agent and a node are killed and one more node bootstraps", r.reissue},
 		{"clients", "the applications take certificates of the new root", r.clients},
-		{"links", "each node dials under the new root; an emergency also ends all old connections", r.cycled},
-		{"retire", "the old root is withdrawn, by hand", r.retire},
+		{"links", "each node dials under the new root", r.cycled},
+		{"retire", "the old root is withdrawn, by hand; an emergency then ends all old connections", r.retire},
 		{"end", "no query failed that would not have failed without a rotation", r.end},
 	} {
 		held = held && d.show(ctx, s)
@@ -307,7 +307,7 @@ func (d *drill) clients(ctx context.Context, _ *demo) (string, error) {
 	return "a retire before was refused: " + cut(o.stderr, 120), nil
 }
 
-// cycled waits until the connections allow the retire. An emergency must leave no old one, and a routine rotation most.
+// cycled waits until the connections allow the retire.
 func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 	began := time.Now()
 	err := controllers.Eventually(ctx, 8*time.Minute, func() error {
@@ -332,22 +332,15 @@ func (d *drill) cycled(ctx context.Context, _ *demo) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	old := 0
-	for _, m := range r.Members {
-		old += m.OldLinks
-	}
 	for _, e := range r.Timeline {
 		if e.Phase == "reissued" {
 			d.screen.note("%s %s", e.Time.Format(time.TimeOnly), e.Message)
 		}
 	}
-
-	if d.isEmergency != (old == 0) {
-		return "", fmt.Errorf("%d ends of old connections are left; emergency: %t", old, d.isEmergency)
-	}
-	return fmt.Sprintf("%d ends of old connections stay, and every client has come back, after %.1f s", old, time.Since(began).Seconds()), nil
+	return fmt.Sprintf("every client has come back, after %.1f s", time.Since(began).Seconds()), nil
 }
 
+// retire ends the rotation. An emergency must leave no old connection, and a routine rotation most.
 func (d *drill) retire(ctx context.Context, _ *demo) (string, error) {
 	hash, err := d.hash(ctx, "retire", "--dry-run")
 	if err != nil {
@@ -361,8 +354,24 @@ func (d *drill) retire(ctx context.Context, _ *demo) (string, error) {
 	if _, err := d.until(ctx, 10*time.Minute, "done"); err != nil {
 		return "", err
 	}
+
+	old := 0
+	for _, n := range d.ring.Nodes {
+		v, err := d.node(ctx, n.Name)
+		if err != nil {
+			return "", err
+		}
+		if v.Links == nil {
+			return "", fmt.Errorf("%s reports no connections", n.Name)
+		}
+		old += int(v.Links.Old)
+	}
+	if d.isEmergency != (old == 0) {
+		return "", fmt.Errorf("%d ends of old connections are left; emergency: %t", old, d.isEmergency)
+	}
+
 	// Only the new root is trusted by the application from here on, as it is by the nodes.
-	return "", d.client.use(d.client.config().Certificates[0], d.roots[len(d.roots)-1])
+	return fmt.Sprintf("%d ends of old connections stay", old), d.client.use(d.client.config().Certificates[0], d.roots[len(d.roots)-1])
 }
 
 // end looks at every node's files and port with the new root alone, and weighs the loads.

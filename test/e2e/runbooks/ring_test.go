@@ -232,7 +232,7 @@ func (e *deployment) caCompromised(t *testing.T) {
 	e.expect("csm rotation start"+ask+" --reason 'INC-4711'", 3)
 	e.expect("csm rotation start"+ask+" --plan "+hash[1]+" --reason 'INC-4711'", 0)
 	e.expect("csm rotation explain -c prod-eu", 0, "an emergency that gives up")
-	e.expect("csm rotation resume -c prod-eu --except links --reason 'INC-4711: every Cassandra was restarted' --yes", 0)
+	e.expect("csm rotation resume -c prod-eu --except links --reason 'INC-4711: we restart every Cassandra afterwards' --yes", 0)
 	e.expect("csm rotation explain -c prod-eu", 0, "reload-budget") // the earlier runbooks have used it up
 	for _, a := range e.agents {
 		for _, counter := range must[[]string](t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
