@@ -130,7 +130,7 @@ func (v View) stageNotes(links map[string]ring.NodeLinks) (notes []string) {
 		notes = append(notes, "before the retire, CSM closes old internode connections, one pair of nodes at a time: about "+took)
 	case len(pairwise) > 0:
 		notes = append(notes, fmt.Sprintf("%d of %d nodes close all their old connections, one peer at a time, which adds about %s; "+
-			"upgrade their agents", len(pairwise), len(v.Members), took))
+			"their agents are older or have not reported yet", len(pairwise), len(v.Members), took))
 	}
 
 	if len(staged) > 0 {

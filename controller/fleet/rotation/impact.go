@@ -10,6 +10,9 @@ import (
 // Impact says what the rotation does to a running cluster.
 func (p RotationPlan) Impact() rollout.PlanImpact {
 	out := rollout.NoRestart("a round through all nodes for each phase; it waits for you before the old CA is retired")
+	if slices.ContainsFunc(p.Relaxed, func(r Relaxation) bool { return r.Code == relaxByHand }) {
+		out = rollout.NoRestart("a round through all nodes for each phase; it retires the old CA without waiting for you")
+	}
 	if p.restarts > 0 {
 		out.Restarts = fmt.Sprintf("%d, by you, before the retire: the agents cannot close old internode connections", p.restarts)
 		out.Outage = "none, if all data has a second replica and drivers know several nodes"

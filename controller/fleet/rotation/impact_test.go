@@ -41,3 +41,12 @@ func TestAPlanNamesTheRestartsOfNodesThatCannotCloseAConnection(t *testing.T) {
 		t.Errorf("got %+v, want one restart and no reset", got)
 	}
 }
+
+func TestAnEmergencyPromisesToWaitOnlyIfItKeepsThat(t *testing.T) {
+	t.Parallel()
+	for want, relaxed := range map[string][]Relaxation{"it waits for you": nil, "without waiting for you": {{Code: relaxByHand}}} {
+		if got := (RotationPlan{Emergency: true, Relaxed: relaxed}).Impact().Time; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

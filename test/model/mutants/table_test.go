@@ -68,7 +68,7 @@ var mutants = []mutant{
 	{gateFile, `case phases.Before:`, `case phases.Before, phases.After, phases.Neither:`},
 	{gateFile, `if s.Moving {`, `if false {`},
 	{gateFile, `case m.OldLinks < 0:`, `case false:`},
-	{gateFile, `case m.Redialled && !v.Emergency:`, `case m.Redialled:`},
+	{decideFile, `return sweepOrEnter(v, next)`, `return Decision{Action: Enter, Next: next}`},
 	{gateFile, `case m.OldLinks > 0:`, `case false:`},
 	{gateFile, `if !c.Named {`, `if false {`},
 	{gateFile, `if !m.isGated() || who != "" && m.Node == who && !m.Up {`, `if m.Aside != "" || who != "" && m.Node == who && !m.Up {`},
