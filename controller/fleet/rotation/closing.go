@@ -157,8 +157,8 @@ func (v View) sweepNote(links map[string]ring.NodeLinks) string {
 
 	switch {
 	case !v.SweepsLast:
-		return "an intruder can connect again until the retire. Afterwards run `csm node cycle-links` for each node, " +
-			"or run `csm system finalize-upgrade` first, so that CSM does it"
+		return "an intruder can connect again until the retire. Afterwards run `csm node cycle-links NODE` for each node, " +
+			"or run `csm system finalize-upgrade --reason ...` first, so that CSM does it"
 	case len(pairwise) == len(v.Members):
 		return all + ", one pair of nodes at a time: about " + roughly(took) + ". A query can lose the messages of one replica"
 	case v.sweepsAtOnce():
