@@ -43,13 +43,23 @@ func TestAPlanNamesTheRestartsOfNodesThatCannotCloseAConnection(t *testing.T) {
 	}
 }
 
+func TestAnEmergencyPromisesToWaitOnlyIfItKeepsThat(t *testing.T) {
+	t.Parallel()
+	for want, relaxed := range map[string][]Relaxation{"it waits for you": nil, "without waiting for you": {{Code: relaxByHand}}} {
+		if got := (RotationPlan{Emergency: true, Relaxed: relaxed}).Impact().Time; !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
 func TestAPodIsNotPromisedThatCSMClosesItsConnections(t *testing.T) {
 	t.Parallel()
-	for uncuttable, want := range map[string]string{"": "CSM closes them", "no right": "CSM cannot close them"} {
-		m, r := Member{Node: "n1"}, Reason{Code: "links"}
+	for uncuttable, want := range map[string]string{"": "wait", "no right": "restart Cassandra"} {
+		m, r := Member{Node: "n1", Up: true}, Reason{Code: "links"}
 		m.setOldLinks(map[string]ring.NodeLinks{"n1": {Old: 6, Uncuttable: uncuttable}}, time.Time{})
 
-		if m.word(&r, false); !strings.HasPrefix(r.Remedy, want) {
+		m.word(&r, View{})
+		if !strings.HasPrefix(r.Remedy, want) {
 			t.Errorf("got %q, want %q first", r.Remedy, want)
 		}
 	}
