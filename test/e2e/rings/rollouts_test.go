@@ -140,7 +140,17 @@ func (e *deployment) equip() {
 			return len(v.Stores) == 1 && v.Stores[0].Installed > 0
 		})
 	}
-	e.must(e.r.Start(e.t.Context()))
+
+	// With the short ring delay, a node exits if the seed does not answer within seconds.
+	for _, nodes := range [][]*ring.Node{e.r.Nodes[:1], e.r.Nodes[1:]} {
+		for _, n := range nodes {
+			e.must(n.Start())
+		}
+		for _, n := range nodes {
+			e.must(n.WaitReady(e.t.Context()))
+		}
+	}
+
 	for _, n := range e.r.Nodes {
 		e.until(n.Name, "proved", proved)
 	}
