@@ -31,7 +31,7 @@ func (r *run) advance(f facts) []Reason {
 	if r.Ended != 0 {
 		return nil
 	}
-	r.Asleep = false
+	r.Asleep, r.isInQuietPeriod = false, false
 	r.followMembership(f)
 	r.noteReports(f)
 	busy := r.restartReasons(f)
@@ -54,7 +54,11 @@ func (r *run) advance(f facts) []Reason {
 		r.Level = r.observedLevel(f)
 	}
 	if r.rolesDue() {
-		return r.refreshHealth(f, []Reason{r.passwordsNeeded("to write the roles")})
+		waits := []Reason{r.passwordsNeeded("to write the roles")}
+		if r.isOutsideWindow(f) {
+			return waits
+		}
+		return r.refreshHealth(f, waits)
 	}
 	next, more := r.nextLevel()
 	if !more {
@@ -68,7 +72,7 @@ func (r *run) advance(f facts) []Reason {
 		return nil
 	}
 	if waits := r.gateReasons(f, next); len(waits) > 0 {
-		return r.refreshHealth(f, waits)
+		return r.refreshInWindow(f, waits)
 	}
 	r.beginPass(f, next)
 	return r.advance(f)

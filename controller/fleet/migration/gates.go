@@ -166,6 +166,8 @@ func driverOf(x ring.Client) string { return strings.TrimSpace(x.Driver + " " + 
 
 // watchClients returns a reason until all agents have listed their clients for a period. withTLS says whether TLS clients matter.
 func (r *run) watchClients(f facts, withTLS bool, period time.Duration, before string) []Reason {
+	r.isInQuietPeriod = period > 0
+
 	if blind := blindNodes(f, withTLS); len(blind) > 0 {
 		return blind
 	}

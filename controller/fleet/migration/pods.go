@@ -90,7 +90,7 @@ func (r *run) awaitPods(f facts) []Reason {
 	}
 
 	if waits := r.patchBlockers(f, pods); len(waits) > 0 {
-		return r.refreshHealth(f, waits)
+		return r.refreshInWindow(f, waits)
 	}
 	return r.refreshHealth(f, []Reason{{Code: applyPatch, Message: "the pods are ready for the patch " + file,
 		Remedy: "apply it to the resource of each data centre; `csm migration plan --manifest FILE --out-dir DIR` writes it"}})

@@ -20,7 +20,7 @@ func (r *run) restartNext(f facts) []Reason {
 		return r.awaitPods(f)
 	}
 	if waits := r.accessReasons(f, next[0]); len(waits) > 0 {
-		return r.refreshHealth(f, waits)
+		return r.refreshInWindow(f, waits)
 	}
 	// One node tries the new settings first. The others are then prepared together, and only their restarts take turns.
 	tried := r.Back || slices.ContainsFunc(r.members, func(m *member) bool { return m.Done && m.Step != 0 })

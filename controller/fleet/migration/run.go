@@ -17,6 +17,8 @@ type run struct {
 	revision uint64
 	// members are sorted by name.
 	members []*member
+	// isInQuietPeriod is true if the last call of advance has watched the clients for a period.
+	isInQuietPeriod bool
 
 	Spec            Spec
 	Creator, Reason string

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/ring"
-	"github.com/cassandra-security-manager/csm/controller/fleet/rollout"
 )
 
 // This file spares a large ring: all agents answer once in each pass and then watch, and each restart asks only a few.
@@ -31,10 +30,6 @@ func (f facts) healthInterval() time.Duration {
 		return ring.HealthRequestInterval
 	}
 	return min(max(time.Duration(len(f.nodes))*intervalPerNode, ring.HealthRequestInterval), maxInterval)
-}
-
-func (r *run) isOutsideWindow(f facts) bool {
-	return f.sparesRing && !rollout.IsInWindow(r.Spec.Windows, f.now)
 }
 
 func (r *run) stopWatching() { r.Watching, r.WitnessLook, r.WitnessAsked = false, 0, 0 }
@@ -99,7 +94,7 @@ func (r *run) refreshForRestart(f facts, next []*member, reasons []Reason) []Rea
 	case r.isOutsideWindow(f):
 		r.stopWatching()
 		isByHand := slices.ContainsFunc(next, func(m *member) bool { return !f.node(m.node).Migration.GetHook() })
-		r.Asleep = len(reasons) == 1 && reasons[0].Code == "window" && !isByHand
+		r.Asleep = len(reasons) == 1 && isWindow(reasons[0]) && !isByHand
 	case !r.asksWitnesses(f):
 		r.refreshHealth(f, reasons)
 	case !r.Watching:

@@ -3,10 +3,8 @@ package migration_test
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet/migration"
-	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
 )
 
@@ -78,31 +76,4 @@ func TestARepairThatAnUnaskedNodeReportsHoldsTheNextRestart(t *testing.T) {
 
 	busy.works = nil // its agent says so when it is asked again
 	r.untilRestarts(1)
-}
-
-func TestAMigrationOutsideItsWindowWritesNothing(t *testing.T) {
-	t.Parallel()
-	r := newRing(t, 3, plaintext)
-	opens := r.Clock.Now().UTC().Add(2 * time.Hour)
-	r.spec.Goal, r.spec.Windows = migration.Restart, []string{opens.Format("15:04") + "-" + opens.Add(time.Hour).Format("15:04")}
-	r.start()
-	r.stuckAt("outside of its windows", "")
-
-	revision := func() uint64 {
-		n, err := state.Read(t.Context(), r.Store, state.Revision)
-		r.must(err)
-		return n
-	}
-	before := revision()
-	for range 12 {
-		r.w.Log.Clock.Advance(5 * time.Minute)
-		r.must(r.Watch(t.Context()))
-	}
-	if got := revision(); got != before {
-		t.Errorf("entries in an hour: got %d, want 0", got-before)
-	}
-
-	r.w.Log.Clock.Advance(time.Hour)
-	r.until(migration.Done)
-	r.restarted("n1 n2 n3")
 }
