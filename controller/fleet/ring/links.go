@@ -81,10 +81,12 @@ type NodeLinks struct {
 	Drains      bool          `json:"-"`
 	Undrainable string        `json:"-"`
 	Spacing     time.Duration `json:"-"`
-	// FollowsOrders is true if the agent knows the stages. Only Links sets Listen and Port, which are those of Cassandra.
+	// FollowsOrders is true if the agent knows the stages. Only Links sets Listen and Port, which are those of Cassandra, and Sources,
+	// from which it dials.
 	FollowsOrders bool       `json:"-"`
 	Listen        netip.Addr `json:"-"`
 	Port          uint32     `json:"-"`
+	Sources       []string   `json:"-"`
 }
 
 // LinkRequest asks a node to close its old connections, one peer at a time.
@@ -161,7 +163,7 @@ func readLinks(ctx context.Context, q state.Querier, first, last string) ([]Node
 		}
 		x.NodeLinks = *l
 		x.Listen, _ = netip.ParseAddr(f.ListenAddress) // zero if the agent has reported none
-		x.Port = f.StoragePort
+		x.Port, x.Sources = f.StoragePort, f.LinkSources
 		return x, nil
 	}, `SELECT name, incarnation, instance FROM nodes WHERE name BETWEEN ? AND ? AND incarnation > 0 ORDER BY name`, first, last)
 	if err != nil {

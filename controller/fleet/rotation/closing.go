@@ -166,8 +166,21 @@ func (v View) sweepNote(links map[string]ring.NodeLinks) string {
 			". The racks allow no safe order in this time, so a query of that moment can time out at any consistency level. " + repairs
 	}
 
-	took += time.Duration(v.Racks+2)*timePerStage + time.Duration(v.Racks*(v.Racks-1)/2+2)*timePerRack
+	took += time.Duration(v.Racks+2)*timePerStage + time.Duration(v.rackSweeps(links)+2)*timePerRack
 	return all + ", one pair of racks at a time: about " + roughly(took) + ". A query can lose the messages of one replica. " + repairs
+}
+
+// rackSweeps counts the turns between racks. One rack of a pair closes for both, if it can tell the other's connections by their address.
+func (v View) rackSweeps(links map[string]ring.NodeLinks) int {
+	pairs := v.Racks * (v.Racks - 1) / 2
+	for _, m := range v.Members {
+		l := links[m.Node]
+		isForeign := func(source string) bool { return source != m.Address && source != l.Listen.String() }
+		if slices.ContainsFunc(l.Sources, isForeign) {
+			return 2 * pairs
+		}
+	}
+	return pairs
 }
 
 // pairwiseTime estimates how long these members take to close all their connections. One node of each pair closes for both.

@@ -219,3 +219,15 @@ func TestThePlanEstimatesTheRedialsAndTheSweep(t *testing.T) {
 		t.Errorf("a routine rotation, node by node: got %s, want %s", got, want)
 	}
 }
+
+func TestRacksTakeTwoTurnsIfANodeDialsFromAnotherAddress(t *testing.T) {
+	v := asEmergency(stagedRing(12))
+	first := v.Members[0]
+
+	for source, want := range map[string]int{first.Address: 15, "192.168.0.1": 15, "127.0.0.1": 30} {
+		links := map[string]ring.NodeLinks{first.Node: {Listen: netip.MustParseAddr("192.168.0.1"), Sources: []string{source}}}
+		if got := v.rackSweeps(links); got != want {
+			t.Errorf("from %s: got %d turns, want %d", source, got, want)
+		}
+	}
+}
