@@ -345,7 +345,7 @@ func (e *crowd) word(ctx context.Context) error {
 // command sends a verb of the system until it is answered, and returns how long that took. Repeating these verbs changes nothing.
 func (e *crowd) command(ctx context.Context, verb string) (time.Duration, error) {
 	began := time.Now()
-	err := every(ctx, time.Second, 5*time.Minute, func() error {
+	err := untilAnswered(ctx, func() error {
 		return e.p.API.Do(ctx, http.MethodPost, "/v1/system:"+verb, object{"reason": "a figure"}, nil)
 	})
 	return time.Since(began), err
@@ -361,7 +361,7 @@ func (e *crowd) restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := e.until(ctx, 10*time.Minute, back(at)); err != nil {
+	if err := e.until(ctx, 20*time.Minute, back(at)); err != nil {
 		return err
 	}
 	spent, err := e.usage()
@@ -399,23 +399,28 @@ func (e *crowd) restart(ctx context.Context) error {
 func (e *crowd) bundle(ctx context.Context) error {
 	const rotations = "/v1/system/authorities/system/rotations"
 	var plan struct{ Hash string }
-	if err := e.p.API.Do(ctx, http.MethodPost, rotations+":plan", struct{}{}, &plan); err != nil {
+	makePlan := func() error { return e.p.API.Do(ctx, http.MethodPost, rotations+":plan", struct{}{}, &plan) }
+	if err := untilAnswered(ctx, makePlan); err != nil {
 		return err
 	}
 	at := time.Now()
 	var begun struct{ Name string }
-	if err := e.p.API.Do(ctx, http.MethodPost, rotations, map[string]string{"planHash": plan.Hash, "reason": "a figure"},
-		&begun); err != nil {
+	begin := func() error {
+		body := map[string]string{"planHash": plan.Hash, "reason": "a figure"}
+		return e.p.API.Once(ctx, e.p.Controllers[0].Address(9640), rotations, "bench-system-rotation", body, &begun)
+	}
+	if err := untilAnswered(ctx, begin); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Minute)
 	defer cancel()
 	for {
 		var now struct {
 			Phase  string
 			Agents struct{ Total, Trusting int }
 		}
-		if err := e.p.API.Do(ctx, http.MethodGet, "/v1/"+begun.Name, nil, &now); err != nil {
+		read := func() error { return e.p.API.Do(ctx, http.MethodGet, "/v1/"+begun.Name, nil, &now) }
+		if err := untilAnswered(ctx, read); err != nil {
 			return err
 		}
 		if now.Phase != "distribute" || now.Agents.Total >= e.agents && now.Agents.Trusting == now.Agents.Total { // the phase ends when all have said so

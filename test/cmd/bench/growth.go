@@ -231,7 +231,7 @@ func asked(ctx context.Context, p *controllers.Plane, questions []question) (out
 		for i := range took {
 			began := time.Now()
 			ask := func() error { return p.API.On(ctx, p.Controllers[0].Address(9640), q.method(), q.path, q.body, nil) }
-			if err := every(ctx, time.Second, 5*time.Minute, ask); err != nil { // a late answer is a figure too
+			if err := untilAnswered(ctx, ask); err != nil {
 				return nil, fmt.Errorf("%s: %w", q.name, err)
 			}
 			took[i] = time.Since(began)

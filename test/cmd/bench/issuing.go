@@ -115,7 +115,7 @@ func (b *bench) besideStepCA(clients int, ours, theirs result) {
 	}
 	rate := beside("certificates/s", "1/s", ours.rate, theirs.rate)
 	if clients == most {
-		rate.Goal, rate.Holds = ">= 1.5 of peer", yes(ours.rate >= 1.5*theirs.rate)
+		rate.Goal, rate.Holds = ">= 2 of peer", yes(ours.rate >= 2*theirs.rate)
 	}
 	b.add(rate)
 	b.add(beside("p50", "ms", ms(ours.p50), ms(theirs.p50)))

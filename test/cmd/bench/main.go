@@ -61,7 +61,7 @@ func main() {
 	b := &bench{}
 	out := flag.String("out", "build/bench.json", "file for the figures")
 	page := flag.String("page", "", "Markdown file whose tables get the figures, such as docs/bench.md; not with -short, -agents or -certificates")
-	flag.StringVar(&b.build, "build", "unknown", "commit of the programs, for the page; a page of another build loses its other figures")
+	flag.StringVar(&b.build, "build", "unknown", "commit of the programs, for the rows of the page")
 	flag.StringVar(&b.bin, "bin", "build/bin", "folder of the programs")
 	flag.BoolVar(&b.short, "short", false, "a tenth of the time: to see that it works, not to quote")
 	only := flag.String("only", "", "parts to measure, with commas between them: "+strings.Join(b.partNames(), ", ")+

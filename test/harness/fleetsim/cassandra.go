@@ -152,7 +152,8 @@ func (h *host) detect(context.Context, *cassandra.Instance) cassandra.Presence {
 			h.boots = boots
 			h.mu.Unlock()
 		}
-		if !boots.IsZero() && !time.Now().Before(boots) && (h.spec.runsPlaintext() || h.load() == nil) {
+		hasBooted := !boots.IsZero() && !time.Now().Before(boots)
+		if hasBooted && (h.spec.runsPlaintext() || h.load() == nil) {
 			h.mu.Lock()
 			up, h.up, h.started, h.starts, h.files = true, true, time.Now(), h.starts+1, ""
 			h.mu.Unlock()
