@@ -56,7 +56,7 @@ func start(t *testing.T) site {
 	s.must(err)
 
 	for _, n := range cluster.Nodes {
-		n.Enter, n.JVM = lab.Host(1).Enter(), append(n.JVM, "-Dcassandra.ring_delay_ms=5000")
+		n.Enter, n.JVM = lab.Host(1).Enter(), append(n.JVM, ring.ShortDelay)
 	}
 	s.ca.Equip(s.node)
 	s.writePEM("own", s.ca)

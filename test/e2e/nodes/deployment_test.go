@@ -105,7 +105,7 @@ func begin(t *testing.T) *deployment {
 	}
 	for _, n := range e.r.Nodes {
 		e.until(n.Name, "installed before the first start", func(v fleet.Node) bool { return installed(v) })
-		n.JVM = append(n.JVM, quick)
+		n.JVM = append(n.JVM, ring.ShortDelay)
 	}
 	e.must(e.r.Start(t.Context()))
 	for _, n := range e.r.Nodes {
@@ -113,9 +113,6 @@ func begin(t *testing.T) *deployment {
 	}
 	return e
 }
-
-// quick lets a ring settle within seconds, which is safe on a test machine.
-const quick = "-Dcassandra.ring_delay_ms=5000"
 
 func installed(v fleet.Node) bool {
 	return len(v.Stores) == 1 && v.Stores[0].Installed > 0 && v.Stores[0].Leaf != ""

@@ -26,6 +26,7 @@ import (
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/port"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/thirdparty"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
@@ -71,7 +72,7 @@ func TestAGatewayFollowsARealRing(t *testing.T) {
 	g.must(err)
 	g.enrol(joined, g.token("cluster", "join-command", "prod/n4", "--yes", "--ip", joined.Address.String(), "--ip", "127.0.0.1"))
 	g.until("n4", "installed before the first start", installed)
-	joined.JVM = append(joined.JVM, quick)
+	joined.JVM = append(joined.JVM, ring.ShortDelay)
 	g.must(joined.Start())
 	g.must(joined.WaitReady(t.Context()))
 	g.await("ready", 4)

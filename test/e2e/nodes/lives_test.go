@@ -12,6 +12,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/fleet/record"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/process"
+	"github.com/cassandra-security-manager/csm/test/harness/ring"
 	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
@@ -59,7 +60,7 @@ func (e *deployment) replaced() {
 	e.until("n3", "installed on the new host", func(v fleet.Node) bool {
 		return v.Incarnation == 2 && v.State == record.Active && installed(v)
 	})
-	n.JVM = append(n.JVM, quick, "-Dcassandra.replace_address_first_boot="+old.Address.String())
+	n.JVM = append(n.JVM, ring.ShortDelay, "-Dcassandra.replace_address_first_boot="+old.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
 	e.status(e.r.Nodes[0], "UN", 3)
@@ -106,7 +107,7 @@ func (e *deployment) rebuilt() {
 	e.until("n2", "installed again", func(v fleet.Node) bool {
 		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
 	})
-	n.JVM = append(n.JVM, quick, "-Dcassandra.replace_address_first_boot="+n.Address.String())
+	n.JVM = append(n.JVM, ring.ShortDelay, "-Dcassandra.replace_address_first_boot="+n.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
 	e.status(e.r.Nodes[0], "UN", 3)
@@ -140,7 +141,7 @@ func (e *deployment) decommissioned() {
 	e.enrol(n, e.token("cluster", "join-command", "prod/n5", "--yes", "--ip", n.Address.String(), "--ip", "127.0.0.1",
 		"--dns", "n5.lives.example"))
 	e.until("n5", "installed before the first start", installed)
-	n.JVM = append(n.JVM, quick)
+	n.JVM = append(n.JVM, ring.ShortDelay)
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
 	e.until("n5", "proved", proved)

@@ -101,7 +101,7 @@ func (s *site) writeRing() {
 	s.run("chown", "-R", uid+":"+uid, s.ring.Dir)
 	for i, n := range s.ring.Nodes {
 		n.Enter = append(s.servers[i].Host.Enter(), "setpriv", "--reuid", uid, "--regid", uid, "--clear-groups", "--pdeathsig", "keep")
-		n.JVM = append(n.JVM, "-Dcassandra.ring_delay_ms=5000")
+		n.JVM = append(n.JVM, ring.ShortDelay)
 	}
 }
 

@@ -40,8 +40,6 @@ const (
 	prod = "/v1/tenants/default/clusters/prod"
 	// patience bounds a wait that fails.
 	patience = 5 * time.Minute
-	// quick lets a ring settle within seconds, which is safe on a test machine.
-	quick = "-Dcassandra.ring_delay_ms=5000"
 )
 
 // deployment is a ring with its controllers and agents.
@@ -117,7 +115,7 @@ func layRing(t *testing.T, size int, o controllers.Options, formats ...string) *
 		e.p.AdminFile, "--key", e.p.AdminFile, "--cluster", "prod")
 	e.csm("cluster", "create", "prod", "--ca", "root", "--cassandra-name", e.r.Cluster, "--region", "eu-west")
 	for _, n := range e.r.Nodes {
-		n.JVM = append(n.JVM, quick)
+		n.JVM = append(n.JVM, ring.ShortDelay)
 	}
 	return e
 }
@@ -140,17 +138,7 @@ func (e *deployment) equip() {
 			return len(v.Stores) == 1 && v.Stores[0].Installed > 0
 		})
 	}
-
-	// With the short ring delay, a node exits if the seed does not answer within seconds.
-	for _, nodes := range [][]*ring.Node{e.r.Nodes[:1], e.r.Nodes[1:]} {
-		for _, n := range nodes {
-			e.must(n.Start())
-		}
-		for _, n := range nodes {
-			e.must(n.WaitReady(e.t.Context()))
-		}
-	}
-
+	e.must(e.r.Start(e.t.Context()))
 	for _, n := range e.r.Nodes {
 		e.until(n.Name, "proved", proved)
 	}

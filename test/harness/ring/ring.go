@@ -16,6 +16,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -183,14 +184,29 @@ func (r *Ring) write(n *Node, token string) error {
 	return r.dist.writeNodetool(n)
 }
 
-// Start starts all nodes at once and waits until each one takes clients.
+// ShortDelay is an option of the JVM that lets a ring settle within seconds.
+const ShortDelay = "-Dcassandra.ring_delay_ms=5000"
+
+// Start starts all nodes and waits until each one takes clients.
 func (r *Ring) Start(ctx context.Context) error {
-	for _, n := range r.Nodes {
+	// With the short delay, a node exits if the seed does not answer within seconds.
+	if !slices.ContainsFunc(r.Nodes, func(n *Node) bool { return slices.Contains(n.JVM, ShortDelay) }) {
+		return startTogether(ctx, r.Nodes)
+	}
+
+	if err := startTogether(ctx, r.Nodes[:1]); err != nil {
+		return err
+	}
+	return startTogether(ctx, r.Nodes[1:])
+}
+
+func startTogether(ctx context.Context, nodes []*Node) error {
+	for _, n := range nodes {
 		if err := n.Start(); err != nil {
 			return err
 		}
 	}
-	for _, n := range r.Nodes {
+	for _, n := range nodes {
 		if err := n.WaitReady(ctx); err != nil {
 			return err
 		}
