@@ -155,7 +155,7 @@ func (e *deployment) proofFails(t *testing.T) {
 	e.expect("csm why prod-eu/n7", 0, "was rolled back")
 	e.must(os.Remove(a.Trap))
 	e.operator.node(a, "csm-agent probe", 0, "accepted")
-	e.operator.node(a, "csm-agent inspect", 0)
+	e.operator.node(a, "csm-agent inspect", 10, "can read and change all data without a login")
 	e.expect("csm node renew prod-eu/n7 --wait --timeout 10m", 0)
 	e.settled()
 }
