@@ -4,16 +4,19 @@ package runbooks
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/test/harness/clock"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 	"github.com/cassandra-security-manager/csm/test/harness/handmade"
@@ -207,6 +210,18 @@ func (e *deployment) storeContested(t *testing.T) {
 	e.settled()
 }
 
+// setReloads makes each node count so many reloads in the last hour.
+func (e *deployment) setReloads(count int) {
+	e.t.Helper()
+	times := must[[]byte](e.t)(json.Marshal(slices.Repeat([]time.Time{time.Now()}, count)))
+
+	for _, a := range e.agents {
+		for _, counter := range must[[]string](e.t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
+			e.must(os.WriteFile(counter, times, 0o600))
+		}
+	}
+}
+
 // caCompromised: the CA of the ring may be in other hands; in the end no node trusts it any more.
 func (e *deployment) caCompromised(t *testing.T) {
 	e.t = t
@@ -215,10 +230,12 @@ func (e *deployment) caCompromised(t *testing.T) {
 			e.run(a)
 		}
 	}
+	e.setReloads(0) // the earlier runbooks use five or six, as their steps happen to overlap
 	for _, a := range e.agents {
 		e.expect("csm node renew prod-eu/"+a.Node.Name+" --wait --timeout 10m", 0)
 	}
 	e.settled()
+	e.setReloads(reload.BudgetReloads)
 	e.expect("csm ca list", 0, "root")
 	e.expect("csm cluster trust list", 0, "prod-eu")
 	e.expect("csm ca create root-2028 --region eu-west", 0)
@@ -233,7 +250,7 @@ func (e *deployment) caCompromised(t *testing.T) {
 	e.expect("csm rotation start"+ask+" --plan "+hash[1]+" --reason 'INC-4711'", 0)
 	e.expect("csm rotation explain -c prod-eu", 0, "an emergency that gives up")
 	e.expect("csm rotation resume -c prod-eu --except links --reason 'INC-4711: we restart every Cassandra afterwards' --yes", 0)
-	e.expect("csm rotation explain -c prod-eu", 0, "reload-budget") // the earlier runbooks have used it up
+	e.expect("csm rotation explain -c prod-eu", 0, "reload-budget")
 	for _, a := range e.agents {
 		for _, counter := range must[[]string](t)(filepath.Glob(filepath.Join(a.State, "*", "reloads.json"))) {
 			e.must(os.Remove(counter))
