@@ -318,7 +318,7 @@ bench: setup pkcs11 ## measure the figures into docs/bench.md and build/bench.js
 bench-full: bench ## bench, and the figures of 10,000 agents and 30,000 renewals at once: half an hour or more, into build/bench-full.json
 	@$(BENCH) -out build/bench-full.json -only large-fleet,storm
 
-drill-rotation: ## replace the root of a real ring of two data centres under load while things break, as a routine and as an emergency (3 to 9 minutes each; STORY=emergency, DELAY=20ms between nodes)
+drill-rotation: ## replace the root of a real ring of two data centres under load while things break, as a routine and as an emergency (up to 12 minutes each; STORY=emergency, DELAY=20ms between nodes)
 	@$(COMPILE) --cassandra $(BIN) $(PROGRAMS) ./test/cmd/demo
 	@for story in $(or $(STORY),rotation emergency); do $(DEMO) -story $$story -dir build/drill -delay $(or $(DELAY),0) || exit; done
 
