@@ -13,6 +13,7 @@ import (
 	"crypto"
 	"crypto/x509"
 	"log/slog"
+	"os"
 	"net/netip"
 	"sync"
 	"time"
@@ -219,9 +220,30 @@ func orElse(d, otherwise time.Duration) time.Duration {
 	return d
 }
 
-func (t *transaction) budget() *reload.Budget {
-	if t.site.Store.PeerTrust() != tlschange.NoPeerCA {
-		return t.i.o.PeerBudget
+func (i *Installer) budget(site Site) *reload.Budget {
+	if site.Store.PeerTrust() != tlschange.NoPeerCA {
+		return i.o.PeerBudget
 	}
-	return t.i.o.Budget
+	return i.o.Budget
+}
+
+func (t *transaction) budget() *reload.Budget { return t.i.budget(t.site) }
+
+// CheckBudget fails if a change of the store would need a reload and none is left. It lets the caller refuse a move before it asks for
+// a certificate that could not be installed.
+func (i *Installer) CheckBudget(ctx context.Context, site Site) error {
+	budget := i.budget(site)
+	if budget == nil {
+		return nil
+	}
+	refusal := budget.Check()
+	if refusal == nil {
+		return nil
+	}
+
+	// Neither a stopped Cassandra nor a first keystore is reloaded.
+	if _, err := os.Stat(site.Store.KeystorePath); err != nil || i.detect(ctx, site).Down() {
+		return nil //nolint:nilerr // the transaction names what is wrong with the file
+	}
+	return refusal
 }

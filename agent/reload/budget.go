@@ -34,15 +34,23 @@ func NewBudget(path string, clock clockwork.Clock) *Budget {
 	return &Budget{path: path, clock: clock}
 }
 
-// Left returns how many reloads remain. If none do, it also returns when the next one becomes available.
-func (b *Budget) Left() (int, time.Time) {
+// Check fails as Take would if no reload is left, but uses none.
+func (b *Budget) Check() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	used := within(b.load(), b.clock.Now())
+
+	now := b.clock.Now()
+	return checkLeft(within(b.load(), now), now)
+}
+
+func checkLeft(used []time.Time, now time.Time) error {
 	if len(used) < BudgetReloads {
-		return BudgetReloads - len(used), time.Time{}
+		return nil
 	}
-	return 0, used[len(used)-BudgetReloads].Add(BudgetWindow)
+
+	next := used[len(used)-BudgetReloads].Add(BudgetWindow)
+	return fault.New(fault.Exhausted, "reload-budget", "this node was reloaded %d times within %s", len(used), BudgetWindow).
+		Do("the next one is free at %s", next.UTC().Format(time.RFC3339)).After(next.Sub(now))
 }
 
 // Take uses one reload, or fails with reason "reload-budget". Call it before changing a store.
@@ -51,10 +59,8 @@ func (b *Budget) Take() error {
 	defer b.mu.Unlock()
 	now := b.clock.Now()
 	used := within(b.load(), now)
-	if len(used) >= BudgetReloads {
-		next := used[len(used)-BudgetReloads].Add(BudgetWindow)
-		return fault.New(fault.Exhausted, "reload-budget", "this node was reloaded %d times within %s", len(used), BudgetWindow).
-			Do("the next one is free at %s", next.UTC().Format(time.RFC3339)).After(next.Sub(now))
+	if err := checkLeft(used, now); err != nil {
+		return err
 	}
 	data, err := json.Marshal(append(used, now))
 	if err == nil {

@@ -222,11 +222,13 @@ func TestTheBudgetIsSixAnHourAndSurvivesARestart(t *testing.T) {
 		fault.From(err).RetryAfter != time.Hour-6*time.Minute {
 		t.Errorf("%v, again after %s", err, fault.From(err).RetryAfter)
 	}
-	left, next := b.Left()
-	if left != 0 || next.Sub(clock.Now()) != time.Hour-6*time.Minute {
-		t.Errorf("%d left, next in %v", left, next.Sub(clock.Now()))
+	if err := b.Check(); !fault.HasReason(err, "reload-budget") {
+		t.Errorf("Check with no reload left: got %v, want reload-budget", err)
 	}
-	clock.Advance(next.Sub(clock.Now()))
+	clock.Advance(time.Hour - 6*time.Minute)
+	if err := b.Check(); err != nil {
+		t.Errorf("Check with one reload left: got %v, want nil", err)
+	}
 	if err := b.Take(); err != nil {
 		t.Error(err)
 	}
