@@ -70,7 +70,12 @@ func (w world) hostOf(program, name string, env ...string) *host {
 	h.spec = process.Spec{Name: "agent of " + name, Path: program,
 		Args: []string{"run", "--config", filepath.Join(dir, "agent.yaml")}, Env: env, Dir: dir, Log: h.log}
 	h.start()
-	w.t.Cleanup(h.kill)
+	w.t.Cleanup(func() {
+		h.kill()
+		if w.t.Failed() {
+			w.t.Logf("the log of %s:\n%s", name, process.Tail(h.log, 15))
+		}
+	})
 	return h
 }
 
@@ -99,9 +104,6 @@ func (h *host) await(what string, want func(nodeView) bool) (v nodeView) {
 		}
 		return nil
 	})
-	if err != nil {
-		h.w.t.Logf("the agent's log:\n%s", process.Tail(h.log, 15))
-	}
 	h.w.must(err)
 	return v
 }
