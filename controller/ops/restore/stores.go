@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/backup"
-	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
@@ -70,7 +69,9 @@ func (s Service) newerBackups(ctx context.Context, status restored.Status) (foun
 		}
 		var newer []string
 		for _, f := range files {
-			if h := f.Header; h.SystemID == s.SystemID && h.Index > status.Index-members.EraLeap && h.Created.Before(status.Time) {
+			h := f.Header
+			isLater := h.Index > status.SourceIndex() && status.Source != "backup "+h.ID
+			if h.SystemID == s.SystemID && isLater && h.Created.Before(status.Time) {
 				newer = append(newer, h.ID)
 			}
 		}

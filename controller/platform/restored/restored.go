@@ -4,8 +4,12 @@ package restored
 
 import (
 	"context"
+	"fmt"
+	"regexp"
+	"strconv"
 	"time"
 
+	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/shared/fault"
 )
@@ -27,6 +31,23 @@ type Status struct {
 	Time   time.Time
 	// Settled is true once the backup's rollouts and migrations have ended. Held is true until a person resumes the system.
 	Settled, Held bool
+}
+
+// DiskSource names the state of a controller that goes on in a new era. Like a backup's ID, the name ends with the state's index.
+func DiskSource(controller string, index uint64) string {
+	return fmt.Sprintf("the state of %s at index %d", controller, index)
+}
+
+var indexOfSource = regexp.MustCompile(`(?:^backup \w+-| at index )(\d+)$`)
+
+// SourceIndex returns the index of the state that was restored.
+func (s Status) SourceIndex() uint64 {
+	if found := indexOfSource.FindStringSubmatch(s.Source); found != nil {
+		if index, err := strconv.ParseUint(found[1], 10, 64); err == nil {
+			return index
+		}
+	}
+	return s.Index - members.EraLeap // where releases before 1.0 began an era
 }
 
 // Read returns the status of the state that q reads.

@@ -136,15 +136,19 @@ func TestEveryAgentsNextRenewalWorksAfterARestore(t *testing.T) {
 	}
 	b := w.backup(w.Controllers[0])
 	hosts[0].renew() // the backup knows nothing of it
-	w.wipe(w.Controllers...)
-	first := w.Controllers[1]
-	if out, err := first.Command(t.Context(), "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	w.must(first.Start())
-	w.must(w.Wait(t.Context(), 1))
-	for _, h := range hosts {
-		h.await("back", func(v nodeView) bool { return v.Agent.Connected })
-		h.renew()
+
+	// The second time, the agents have seen the state after the first restore.
+	for range 2 {
+		w.wipe(w.Controllers...)
+		first := w.Controllers[1]
+		if out, err := first.Command(t.Context(), "snapshot", "restore", b.Location, "--recovery-share", w.Recovery()); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		w.must(first.Start())
+		w.must(w.Wait(t.Context(), 1))
+		for _, h := range hosts {
+			h.await("back", func(v nodeView) bool { return v.Agent.Connected })
+			h.renew()
+		}
 	}
 }

@@ -12,10 +12,16 @@ import (
 	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
-// EraLeap is how far above the last index a new era begins. Agents reject an index lower than one they have seen, so a
+// EraLeap is the least distance between the last index and a new era. Agents reject an index lower than one they have seen, so a
 // restored state must start above anything that the lost state may have sent. A billion entries last days at full load
 // and years when idle.
 const EraLeap = 1 << 30
+
+// EraStart returns the first index of an era that follows last. The lost state may itself have begun an era, as when one backup is
+// restored twice. So an era also starts at the time in milliseconds, which grows faster than a log.
+func EraStart(last uint64, now time.Time) uint64 {
+	return max(last+EraLeap, uint64(max(now.UnixMilli(), 0)))
+}
 
 // eraSlack is the largest gap between the applied index and an entry of the same log: one batch, plus a wide margin.
 const eraSlack = 1 << 20

@@ -104,3 +104,16 @@ func TestANewEraShutsOutWhoeverDoesNotGoOnAndVoidsTokens(t *testing.T) {
 	}
 	check(members.Era{Number: 2, Cause: "recover"}, 2)
 }
+
+func TestAnEraStartsAboveAnEarlierOneOfTheSameBackup(t *testing.T) {
+	const backup, entriesOfADay = 500, 86_400 * 500
+	restored := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+
+	seen := members.EraStart(backup, restored) + entriesOfADay
+	if got := members.EraStart(backup, restored.AddDate(0, 0, 1)); got <= seen {
+		t.Errorf("the second era: got index %d, want more than %d", got, seen)
+	}
+	if got, want := members.EraStart(seen, time.Time{}), seen+members.EraLeap; got != want {
+		t.Errorf("with a clock that is behind: got index %d, want %d", got, want)
+	}
+}

@@ -21,6 +21,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/members"
 	"github.com/cassandra-security-manager/csm/controller/platform/consensus/stopped"
 	"github.com/cassandra-security-manager/csm/controller/platform/jobs"
+	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 	"github.com/cassandra-security-manager/csm/controller/server/datadir"
 	"github.com/cassandra-security-manager/csm/controller/server/domain"
@@ -40,7 +41,7 @@ type Era struct {
 	Domain *domain.Domain
 }
 
-// privateLog applies commands to a state that only this process has. The first command skips members.EraLeap indexes.
+// privateLog applies commands to a state that only this process has. The first command has the index members.EraStart.
 type privateLog struct {
 	store *state.Store
 	term  uint64
@@ -76,7 +77,7 @@ func (l *privateLog) Propose(ctx context.Context, p state.Proposal) (state.Resul
 		return state.Result{}, err
 	}
 	if l.index == 0 {
-		l.index = l.store.Applied() + members.EraLeap
+		l.index = members.EraStart(l.store.Applied(), now)
 	} else {
 		l.index++
 	}
@@ -105,7 +106,7 @@ func Open(ctx context.Context, cfg settings.Config, in datadir.Installation, mod
 // the agents' targets above any that they have received. from is the backup that the state came from, or nil.
 func (r *Era) Begin(ctx context.Context, next []*clusterv1.Member, cause string, from *backup.File,
 	actor string) (*clusterv1.EraReply, error) {
-	source := "the state of " + r.in.Name
+	source := restored.DiskSource(r.in.Name, r.Store.Applied())
 	if from != nil {
 		source = "backup " + from.Header.ID
 	}
