@@ -75,6 +75,11 @@ func (s Settings) Raised(required []string, model Settings) Settings {
 			continue
 		}
 
+		// No protection needs the key. But without it, this node could dial in plaintext while the others cannot.
+		if has, _ := model.Has(InternodeTLS); has && !model.Internode.OptionalUnset {
+			s.Internode.OptionalUnset = false
+		}
+
 		switch name {
 		case InternodeTLS:
 			s.Internode.Mode, s.Internode.Optional, s.Internode.OptionalUnset = "all", false, false
