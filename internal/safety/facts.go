@@ -7,6 +7,7 @@ import (
 
 	"github.com/cassandra-security-manager/csm/internal/probe"
 	agentv1 "github.com/cassandra-security-manager/csm/protocol/agent/v1"
+	"github.com/cassandra-security-manager/csm/shared/release"
 	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
@@ -36,6 +37,9 @@ func (f Facts) addNode(i *agentv1.InstanceFacts, ports map[probe.Service]observe
 		f.addSettings(i.GetObservation().GetSettings())
 		f.addSettings(settingsOf(i.GetMigration().GetRunning()))
 		f.addHandshakes(ports[probe.CQL].Result, ports[probe.Internode].Result)
+		if f["internode_optional"] == true && refusesPlaintextPeers(i) {
+			f["internode_optional"] = false
+		}
 		f.addAttempts(i.GetMigration().GetProofs().GetProofs())
 	} else {
 		f.addFiles(i)
@@ -133,6 +137,26 @@ func (f Facts) addHandshakes(cql, internode probe.Result) {
 	if internode.KeyExchange != "" && internode.ClientAuth != "requested" {
 		f.Note("internode_client_auth", internode.ClientAuth == "required")
 	}
+}
+
+// refusesPlaintextPeers lets the ports decide before 5.0. Cassandra reports an unset `optional` as true, and yet refuses plaintext.
+// Only 5.0 and later then dial in plaintext.
+func refusesPlaintextPeers(i *agentv1.InstanceFacts) (refuses bool) {
+	if v, known := release.Parse(i.GetCassandraVersion()); !known || !v.Before(release.Release{Major: 5}) {
+		return false
+	}
+
+	for _, p := range i.GetObservation().GetPorts() {
+		r := probe.Unpack(p.Result)
+		if r.Service != probe.Internode {
+			continue
+		}
+		if r.Encryption != probe.TLS || r.Problem != "" {
+			return false
+		}
+		refuses = true
+	}
+	return refuses
 }
 
 // factsOfLoss holds what follows if an agent's attempt on a protection gets through.

@@ -69,3 +69,15 @@ func TestASettingCountsAgainstABetterHandshake(t *testing.T) {
 		}
 	}
 }
+
+// Cassandra's table says optional: true where cassandra.yaml has no such key, and the port then still refuses plaintext.
+func TestAnUnsetOptionalIsAWeaknessOnlyWhereCassandraFallsBack(t *testing.T) {
+	for version, want := range map[string]bool{"4.0.19": false, "4.1.10": false, "5.0.8": true, "": true} {
+		verdict := judge(func(i *agentv1.InstanceFacts) {
+			i.CassandraVersion, i.Observation.Settings.InternodeOptional = version, true
+		})
+		if got := slices.Contains(verdict.Failed, "node-internode-encrypted"); got != want {
+			t.Errorf("Cassandra %q allows plaintext: got %t, want %t", version, got, want)
+		}
+	}
+}
