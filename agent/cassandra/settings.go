@@ -59,3 +59,11 @@ func (i *Instance) RunningAuthenticator() string {
 	}
 	return i.Authenticator
 }
+
+// RunningClientAuth is require_client_auth of the CQL port as Cassandra loaded it, or else as the file has it.
+func (i *Instance) RunningClientAuth() string {
+	if i.Loaded != nil {
+		return i.Loaded.Client.ClientAuth
+	}
+	return i.Client.ClientAuth
+}

@@ -71,8 +71,9 @@ func (n *Node) openCQL(ctx context.Context, inst *cassandra.Instance) (*cql.Conn
 // logsInByCertificate reports whether Cassandra takes the node's certificate as the agent's login. A client that presents
 // a certificate is never asked for a password, not even by MutualTlsWithPasswordFallbackAuthenticator.
 func logsInByCertificate(inst *cassandra.Instance) bool {
-	return inst.Client.Active() && (inst.Authenticator == "MutualTlsAuthenticator" ||
-		inst.Authenticator == "MutualTlsWithPasswordFallbackAuthenticator" && inst.Client.ClientAuth == "true")
+	authenticator := inst.RunningAuthenticator()
+	return inst.Client.Active() && (authenticator == "MutualTlsAuthenticator" ||
+		authenticator == "MutualTlsWithPasswordFallbackAuthenticator" && inst.RunningClientAuth() == "true")
 }
 
 // openByCertificate logs in with the node's certificate. A refusal locks no role, so the next health check retries.
@@ -145,7 +146,7 @@ func (n *Node) cqlTLS(inst *cassandra.Instance) (*tls.Config, error) {
 	}
 	anchors := install.Trusted(store)
 	now := n.o.Clock.Now()
-	present := s.ClientAuth == "true" || logsInByCertificate(inst)
+	present := inst.RunningClientAuth() == "true" || logsInByCertificate(inst)
 	if present {
 		if why := wouldRefuse(own, anchors, now); why != "" {
 			return nil, fault.New(fault.Refused, "cql-no-certificate",

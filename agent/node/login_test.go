@@ -21,6 +21,8 @@ import (
 	"github.com/cassandra-security-manager/csm/agent/reload"
 	"github.com/cassandra-security-manager/csm/internal/cql/cqltest"
 	shared "github.com/cassandra-security-manager/csm/shared/config"
+	"github.com/cassandra-security-manager/csm/shared/keystore"
+	"github.com/cassandra-security-manager/csm/shared/tlschange"
 )
 
 // asked is the CQL side of an agent, connected to a plaintext test server.
@@ -200,4 +202,23 @@ func TestAPasswordIsSaidOnlyToTheNodeItself(t *testing.T) {
 			t.Errorf("%s would be shown to Cassandra", what)
 		}
 	}
+}
+
+// Between an edit and its restart, the port still asks for what the old file said.
+func TestTheAgentShowsItsCertificateWhileTheRunningPortRequiresIt(t *testing.T) {
+	ca, store := cassandratest.NewCA(t, "ours"), cassandratest.NewStore(t, keystore.PEM)
+	leaf := ca.Leaf()
+	cassandratest.Write(t, store, leaf, ca.Root)
+
+	port := &tls.Config{Certificates: []tls.Certificate{*leaf.TLS()}, ClientAuth: tls.RequireAnyClientCert, MinVersion: tls.VersionTLS12}
+	a := newAsked(t, &cqltest.Server{TLS: port}, tlschange.NoLogins)
+	a.o.Clock = clockwork.NewRealClock()
+	a.inst.Stores, a.inst.Client = []*cassandra.Store{store}, cassandra.Section{Enabled: true, ClientAuth: "false"}
+	a.inst.Loaded = &tlschange.Settings{Authenticator: tlschange.NoLogins, Client: tlschange.Client{Enabled: true, ClientAuth: "true"}}
+
+	conn, err := a.openCQL(t.Context(), a.inst)
+	if err != nil {
+		t.Fatalf("open a session: got %v, want none", err)
+	}
+	conn.Close()
 }
