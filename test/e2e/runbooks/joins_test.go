@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"time"
 
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
@@ -68,13 +67,13 @@ func joinsThatWait(o operator) {
 }
 
 // heardOf waits until the agent's log says it.
-func (o operator) heardOf(a *controllers.Agent, words ...string) {
+func (o operator) heardOf(a *controllers.Agent, patterns ...string) {
 	o.t.Helper()
 	if err := controllers.Eventually(o.t.Context(), 60*time.Second, func() error {
 		log := process.Tail(a.Log(), 40)
-		for _, w := range words {
-			if !strings.Contains(log, w) {
-				return fmt.Errorf("%q is not in the log: %s", w, log)
+		for _, p := range patterns {
+			if !regexp.MustCompile(p).MatchString(log) {
+				return fmt.Errorf("%q is not in the log: %s", p, log)
 			}
 		}
 		return nil

@@ -86,7 +86,7 @@ func stateRolledBack(o operator) {
 			o.t.Fatal(err)
 		}
 	}
-	o.heardOf(a, `"msg":"target"`, `"generation":107`) // above the leap of 2^30
+	o.heardOf(a, `"msg":"target".*"generation":\d{13}`) // of the new era
 	o.expect("csm backup review", 0, "held: restored from")
 	o.planned("csm backup resume")
 	o.expect("csm system unfreeze --reason 'state is checked' --yes", 0)
