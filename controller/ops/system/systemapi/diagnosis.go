@@ -61,11 +61,11 @@ func parseLimit(field, text string, standard time.Duration) (time.Duration, erro
 }
 
 func (s *api) diagnosisRoute() {
-	rest.Handle(s.API, rest.Filtered(huma.Operation{OperationID: "getDiagnosis", Method: http.MethodGet,
+	rest.Handle(s.API, rest.Compressed(rest.Filtered(huma.Operation{OperationID: "getDiagnosis", Method: http.MethodGet,
 		Path: "/v1/tenants/{tenant}/diagnosis", Tags: []string{"health"},
 		Summary: "List problems, most serious first, each with the next command",
 		Description: "This is what `csm doctor` prints. It covers the tenant and, for callers with a system-wide role, " +
-			"the controllers."}), "diagnosis:get", s.diagnose)
+			"the controllers."})), "diagnosis:get", s.diagnose)
 }
 
 func (s *api) diagnose(ctx context.Context, in *diagnosisRequest) (*rest.Body[Diagnosis], error) {
