@@ -65,6 +65,20 @@ scenario('ten entries lead to tabs, and Ctrl-K finds each kind of thing', async 
   }
 })
 
+scenario('a screen that arrives late leaves the keyboard in the search', async () => {
+  await page.goto(`/${tenant}/jobs`)
+  const held = new Promise((resolve) => page.route('**/assets/BackupsScreen-*.js', resolve, { times: 1 }))
+  await page.getByRole('link', { name: 'Backups', exact: true }).click()
+  await page.keyboard.press('Control+K')
+  await dialog.getByRole('combobox').fill('staging')
+  await dialog.locator('[aria-busy=false]').waitFor()
+
+  await (await held).continue()
+  await page.locator('h1', { hasText: 'Backups' }).waitFor()
+  await page.keyboard.press('Enter')
+  await page.waitForURL(/staging$/)
+})
+
 scenario('totals, order and selection cover rows beyond the first page', async () => {
   await page.goto('/system/users')
   const users = page.locator('section').first()
@@ -267,7 +281,8 @@ scenario('the overview of 100 clusters stays under 300 kB, and asks nothing abou
     [],
   )
   const bytes = loaded.reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)
-  assert.ok(bytes < 300_000, `${bytes} bytes`)
+  const parts = loaded.filter((entry) => entry.transferSize).map((entry) => `${entry.transferSize} ${entry.name}`)
+  assert.ok(bytes < 300_000, `got ${bytes} bytes, want under 300,000:\n${parts.join('\n')}`)
 
   for (const more of await fresh.getByRole('button', { name: /^Show more/ }).all()) await more.click()
   await fresh.getByText(/^5 more of this kind/).click()

@@ -35,6 +35,8 @@ function Shell() {
       router.subscribe('onResolved', ({ pathChanged, fromLocation }) => {
         if (!pathChanged || !fromLocation) return
         close()
+        // The user may have begun a search while the screen loaded.
+        if (document.activeElement?.matches('[role=dialog] [aria-label=Search]')) return
         // As after a page load, the keyboard and the screen reader continue at the new content.
         main.current?.focus({ preventScroll: true })
       }),
