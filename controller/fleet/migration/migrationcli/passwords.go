@@ -36,6 +36,8 @@ type passwords struct {
 	unsent []string
 	// maybeSent is true after a failed request that may have written some of them.
 	maybeSent bool
+	// metOtherState is true after a refusal for the migration's state. Such a request wrote roles only if the migration has ended.
+	metOtherState bool
 	// wantsSuperuser is true if --new-superuser was given.
 	wantsSuperuser bool
 }

@@ -103,7 +103,7 @@ func (x *securing) run() error {
 
 // conclude reports a migration that has stopped running. It says "secured" only after new attempts.
 func (x *securing) conclude() error {
-	if !x.m.EndTime.IsZero() && !x.maybeSent {
+	if !x.m.EndTime.IsZero() && !x.maybeSent && !x.metOtherState {
 		x.withdraw(x.Session)
 	}
 	if err := outcome(x.Session, x.m, x.raw); err != nil {
@@ -266,7 +266,7 @@ func (x *securing) sendLogins() error {
 			x.m, x.raw, x.unsent = m, raw, nil
 		}
 		if fault.HasReason(err, "migration-state") { // it has changed since the last read
-			x.maybeSent = true
+			x.metOtherState = true
 			return cli.Pause(x.Cmd.Context(), retryPause)
 		}
 		if fault.HasReason(err, "not-creator") && try == 1 {
