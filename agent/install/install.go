@@ -13,8 +13,8 @@ import (
 	"crypto"
 	"crypto/x509"
 	"log/slog"
-	"os"
 	"net/netip"
+	"os"
 	"sync"
 	"time"
 

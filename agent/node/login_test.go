@@ -220,5 +220,5 @@ func TestTheAgentShowsItsCertificateWhileTheRunningPortRequiresIt(t *testing.T) 
 	if err != nil {
 		t.Fatalf("open a session: got %v, want none", err)
 	}
-	conn.Close()
+	defer conn.Close()
 }
