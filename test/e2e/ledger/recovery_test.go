@@ -71,6 +71,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 	s.issueMany(20)
 	s.await("empty") // nobody has asked for the migration
 	backup := s.backUp()
+	s.changeKey()
 	s.issueMany(5)
 	s.await("empty")
 	s.prints("csm certificate revoke --yes --why keyCompromise "+s.issued[22].Name, 0)
@@ -78,6 +79,7 @@ func TestANewSystemIsRestoredAndThenLosesItsTable(t *testing.T) {
 
 	s.restore(backup)
 	s.issued = s.issued[:20]
+	s.changeKey()
 	s.issueMany(5)
 	s.await("empty")
 	s.findAll()
@@ -117,7 +119,7 @@ func TestABackupFromTheMiddleOfAMigrationIsRestoredAfterItsEnd(t *testing.T) {
 func TestAMigrationResumesAfterItsControllerIsKilled(t *testing.T) {
 	tier.Full(t)
 	node := startNode(t)
-	s := newSite(t, connectionTo(node)+"limits: {requests_per_second: 5000}\n", "eu-west") // findAll reads without a pause
+	s := newSite(t, connectionTo(node), "eu-west")
 	s.issueMany(600)
 	s.awaitConnected()
 	for _, kind := range []string{"cassandra", "embedded"} {

@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -103,15 +104,22 @@ func newSiteOf(t *testing.T, bin, section string, regions ...string) *site {
 	}
 	must(t, err)
 	s := &site{Plane: p, Shell: manual.Shell{Dir: t.TempDir(), Bin: bin}, t: t}
-	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
-	must(t, err)
-	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
-	must(t, err)
-	s.csr = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))
+	s.changeKey()
 	s.Shell.Env = []string{"CSM_CONFIG=" + filepath.Join(s.Shell.Dir, "csm.yaml")}
 	s.Run(t, fmt.Sprintf("csm context set all --server https://%s --ca-pin %s --cert %[3]s --key %[3]s",
 		p.Controllers[0].Address(9640), p.API.Pin, p.AdminFile))
 	return s
+}
+
+// changeKey gives the certificates that follow another key. A revocation for keyCompromise ends all that share one.
+func (s *site) changeKey() {
+	key, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
+	must(s.t, err)
+
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
+	must(s.t, err)
+
+	s.csr = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr}))
 }
 
 // request asks for a certificate. The name is also the idempotency key, so a second call repeats the request.
@@ -227,7 +235,12 @@ func (s *site) findAll() {
 		}))
 	}
 	for _, c := range s.issued {
-		must(s.t, s.check(c))
+		err := s.check(c)
+		if p, ok := errors.AsType[*controllers.Problem](err); ok && p.Status == http.StatusTooManyRequests {
+			time.Sleep(p.RetryAfter)
+			err = s.check(c)
+		}
+		must(s.t, err)
 	}
 }
 
