@@ -218,11 +218,15 @@ func TestLoginsMoveToCertificates(t *testing.T) {
 		app, err = login("cassandra").CreateSession()
 		return err
 	}))
-	defer app.Close()
-	// The gate may open before the driver has reconnected after pass 3, so the identity is added first.
-	s.must(controllers.Eventually(s.ctx, 5*time.Minute, func() error {
-		return app.Query(fmt.Sprintf("ADD IDENTITY IF NOT EXISTS '%s' TO ROLE 'cassandra'", config.Certificates[0].Leaf.URIs[0])).Exec()
-	}))
+	defer func() { go app.Close() }() // it may never return
+
+	// The gate may open before the driver has reconnected after pass 3, so the identities are added first.
+	client := config.Certificates[0].Leaf.URIs[0]
+	for _, identity := range []string{client.String(), "spiffe://" + client.Host + "/node/default/shop/n1"} {
+		s.must(controllers.Eventually(s.ctx, 5*time.Minute, func() error {
+			return app.Query(fmt.Sprintf("ADD IDENTITY IF NOT EXISTS '%s' TO ROLE 'cassandra'", identity)).Exec()
+		}))
+	}
 	if plainring.Connects(login("wrong")) == nil {
 		t.Error("a wrong password was accepted before the last pass")
 	}

@@ -25,7 +25,7 @@ func TestTwoSecuredNodesServeAtOneAndABreakingRestartHalts(t *testing.T) {
 	config.Consistency, config.ReconnectInterval, config.Events.DisableNodeStatusEvents = gocql.One, 20*time.Second, true
 	app, err := config.CreateSession()
 	s.must(err)
-	defer app.Close()
+	defer func() { go app.Close() }() // it may never return
 
 	sent := 0
 	s.must(s.Begin(s.ctx, "--goal", "restart"))

@@ -13,7 +13,7 @@ func TestTheRingScreenShowsAMigration(t *testing.T) {
 	s := start(t, plainring.Options{Nodes: 2, Relayed: true})
 	app, err := s.Driver(nil).CreateSession()
 	s.must(err)
-	defer app.Close()
+	defer func() { go app.Close() }() // it may never return
 	s.must(s.Begin(s.ctx, "--quiet-period", "1h"))
 	s.until(func(m plainring.Status) bool { return m.In(2, "running") })
 	s.Relay.CutTLS.Store(true)
