@@ -17,7 +17,7 @@ func TestUnitsUnderSystemd(t *testing.T) {
 	tier.Full(t) // boots a machine of its own as root
 	build(t, "csm-agent", "deb")
 	s := site{bootWithLimits(t, filepath.Join(source(t), "build/packages")+":/packages"), t}
-	s.do("dpkg -i /packages/csm-agent_*.deb /packages/csm-controller_*.deb")
+	s.do("dpkg -i /packages/csm_*.deb /packages/csm-agent_*.deb /packages/csm-controller_*.deb")
 	t.Run("closed", func(t *testing.T) { closed(s.as(t)) })
 	t.Run("bounded", func(t *testing.T) { bounded(s.as(t)) })
 }

@@ -16,7 +16,7 @@ func (h *hour) breakAndMend() {
 func (h *hour) wrongPassword(n int) {
 	s := h.hosts[n]
 	s.do("sed -i.kept 's/keystore_password: changeit-1234/keystore_password: changeit-4321/' /etc/cassandra/cassandra.yaml")
-	h.named(problem{node: n, kind: "restart-fails", says: "cannot load store"})
+	h.named(problem{node: n, kind: "restart-fails", says: "cannot load store", listed: "before Cassandra starts again"})
 	s.do("mv /etc/cassandra/cassandra.yaml.kept /etc/cassandra/cassandra.yaml")
 	h.well("the password was corrected")
 }

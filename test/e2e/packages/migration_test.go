@@ -33,10 +33,10 @@ EOF`)
 		t.Errorf("the socket of the root helper is %s after the installation", state)
 	}
 
+	s.until("csm migration plan --quiet-period 0s || true", has("enable --now csm-agent-restart.socket"))
+	s.do("systemctl enable --now csm-agent-restart.socket")
 	s.until("csm migration plan --quiet-period 0s", has("to do it"))
 	s.do(`csm migration start --quiet-period 0s --reason test --plan $(csm migration plan --quiet-period 0s | sed -n 's/.*--plan //p')`)
-	s.until("csm migration status", has("enable --now csm-agent-restart.socket"))
-	s.do("systemctl enable --now csm-agent-restart.socket && csm migration resume --reason test --yes")
 	s.awaitMigration()
 
 	if got := s.do("stat -c '%U:%G %a' /etc/cassandra/cassandra.yaml"); got != "root:root 644" {

@@ -3,6 +3,7 @@
 package packages_test
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -20,6 +21,8 @@ type problem struct {
 	kind, says string
 	// local is what `csm-agent doctor` says on the host, where that differs.
 	local string
+	// listed is what `csm node list` says, where the problem also keeps the agent from writing.
+	listed string
 }
 
 // view is one place where an operator looks: a command, its exit code while a problem is there, and what it must say.
@@ -41,7 +44,7 @@ func (h *hour) views(p problem) []view {
 		{operator, "csm status", "0 10", []string{name, p.says}},
 		{operator, "csm doctor", "10", []string{name, p.says}},
 		{operator, "csm check", "1 2", []string{name, p.says}},
-		{operator, "csm node list -c prod-eu", "0", []string{name, p.says}},
+		{operator, "csm node list -c prod-eu", "0", []string{name, cmp.Or(p.listed, p.says)}},
 		{operator, "csm why prod-eu/" + name, "0 10", []string{p.says}},
 		{h.hosts[p.node], "csm-agent doctor", "0 10", []string{local}},
 		{operator, figures + " | grep ^csm_node_conditions", "0", []string{`type="` + p.kind + `"`}},
