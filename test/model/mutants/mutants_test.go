@@ -16,6 +16,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/cassandra-security-manager/csm/test/harness/tier"
 )
 
 // repository is the root of the checkout.
@@ -184,10 +186,10 @@ func (s *suite) compile(t *testing.T, flags ...string) string {
 	return program
 }
 
-// command runs the named tests. The timeout kills a mutant that makes them hang.
+// command runs the named tests in the quick tier, also under `make test-full`. The timeout kills a mutant that makes them hang.
 func (s *suite) command(t *testing.T, program string, names ...string) *exec.Cmd {
 	c := exec.CommandContext(t.Context(), program, "-test.short", "-test.failfast", "-test.timeout=10m", "-test.run=^("+strings.Join(names, "|")+")$")
 	c.Dir = filepath.Join(repository, s.dir)
-	c.Env = append(os.Environ(), "GOGC=400", "RAPID_SEED=1", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
+	c.Env = append(os.Environ(), tier.Variable+"=", "GOGC=400", "RAPID_SEED=1", "RAPID_SHRINKTIME=0s", "RAPID_NOFAILFILE=true")
 	return c
 }
