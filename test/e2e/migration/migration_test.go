@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -221,8 +222,9 @@ func TestLoginsMoveToCertificates(t *testing.T) {
 	defer func() { go app.Close() }() // it may never return
 
 	// The gate may open before the driver has reconnected after pass 3, so the identities are added first.
-	client := config.Certificates[0].Leaf.URIs[0]
-	for _, identity := range []string{client.String(), "spiffe://" + client.Host + "/node/default/shop/n1"} {
+	var csm struct{ TrustDomain string }
+	s.must(s.Plane.API.Do(s.ctx, http.MethodGet, "/v1/system", nil, &csm))
+	for _, identity := range []string{config.Certificates[0].Leaf.URIs[0].String(), "spiffe://" + csm.TrustDomain + "/node/default/shop/n1"} {
 		s.must(controllers.Eventually(s.ctx, 5*time.Minute, func() error {
 			return app.Query(fmt.Sprintf("ADD IDENTITY IF NOT EXISTS '%s' TO ROLE 'cassandra'", identity)).Exec()
 		}))
