@@ -24,7 +24,7 @@ func TestARingWithPasswords(t *testing.T) {
 
 	h.run("the default password is a problem of the cluster", func(h harness) {
 		h.csm("db", "check")
-		h.contains(h.csm("status", "-o", "json"), "default-password-set")
+		h.contains(h.exits(differs, "status", "-o", "json"), "default-password-set")
 	})
 
 	h.run("a role keeps the password of an administrator", func(h harness) {
