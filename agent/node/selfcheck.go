@@ -156,7 +156,25 @@ func (n *Node) tryRing(ctx context.Context, inst *cassandra.Instance) []selfchec
 	if err != nil {
 		return selfcheck.UntriedRing(err)
 	}
-	return selfcheck.Ring{Versions: versions, Own: inst.Broadcast, Datacenters: n.checks.datacenters}.Results()
+	return selfcheck.Ring{Versions: versions, Own: inst.Broadcast, Datacenters: n.peerDatacenters()}.Results()
+}
+
+// peerDatacenters returns the data centre of each peer. Without a login, the listed members count as one data centre.
+func (n *Node) peerDatacenters() map[netip.Addr]string {
+	if n.checks.datacenters != nil {
+		return n.checks.datacenters
+	}
+
+	members := n.memberAddresses()
+	if len(members) == 0 {
+		return nil
+	}
+
+	peers := map[netip.Addr]string{}
+	for _, member := range members {
+		peers[member] = ""
+	}
+	return peers
 }
 
 // tryQueries logs in and lists the clients. That table needs a permission, which Cassandra reads from system_auth.

@@ -15,7 +15,8 @@ type Ring struct {
 	Versions map[netip.Addr]string
 	// Own is the node's broadcast address.
 	Own netip.Addr
-	// Datacenters may lack members. Those count as one data centre.
+	// Datacenters has the peers that own tokens. Versions has more: gossip lists a replaced or removed node as unreachable for days.
+	// If it is nil, all count as one data centre.
 	Datacenters map[netip.Addr]string
 }
 
@@ -36,8 +37,8 @@ func (r Ring) Results() []Result {
 func (r Ring) datacenters() (out []Result) {
 	reached := map[string]bool{}
 	for member, version := range r.Versions {
-		if member != r.Own {
-			datacenter := r.Datacenters[member]
+		datacenter, isPeer := r.Datacenters[member]
+		if member != r.Own && (isPeer || r.Datacenters == nil) {
 			reached[datacenter] = reached[datacenter] || version != ""
 		}
 	}

@@ -41,6 +41,28 @@ func TestTheAnswersOfTheMembersDecideWhichChecksPass(t *testing.T) {
 	}
 }
 
+func TestANodeThatOnlyGossipKnowsIsNoDataCentre(t *testing.T) {
+	for name, version := range map[string]string{"it was replaced": "", "it is joining": "a"} {
+		r := ringOf("a", "a")
+		r.Versions[netip.MustParseAddr("10.0.0.9")] = version
+
+		want := ringOf("a", "a").Results()
+		if got := r.Results(); !slices.Equal(got, want) {
+			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestUnknownPeersCountAsOneDataCentre(t *testing.T) {
+	r := ringOf("a", "", "")
+	r.Datacenters = nil
+
+	want := selfcheck.Result{Name: "datacenter ", Failure: "Cassandra reaches no other node of its ring"}
+	if got := r.Results(); !slices.Contains(got, want) {
+		t.Errorf("got %+v, want %+v among them", got, want)
+	}
+}
+
 func TestOnlyALastingLossIsAnError(t *testing.T) {
 	var h selfcheck.History
 	now := time.Now()

@@ -66,7 +66,7 @@ func (d *drill) run(ctx context.Context) error {
 	}
 
 	for _, step := range []func(context.Context) error{d.addNode, d.putOldFileBack, d.restartWithoutLogins, d.reviveDefaultRole,
-		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.checkNothingIsLeft} {
+		d.replaceNode, d.addDatacenter, d.removeDatacenter, d.dismissReopening, d.checkNothingIsLeft} {
 		if err = step(ctx); err != nil {
 			break
 		}
@@ -146,7 +146,8 @@ func (d *drill) checkNothingIsLeft(ctx context.Context) error {
 	err := controllers.Eventually(ctx, 2*time.Minute, func() error {
 		found, err := d.problems(ctx)
 		for _, f := range found {
-			if f.Severity == "critical" || !strings.Contains(f.Resource, "/nodes/") || strings.HasSuffix(f.Resource, "/"+remoteNode) {
+			isAboutAGoneNode := f.Type == "datacenter-unreachable" || strings.HasSuffix(f.Resource, "/"+remoteNode)
+			if f.Severity == "critical" || !strings.Contains(f.Resource, "/nodes/") || isAboutAGoneNode {
 				return fmt.Errorf("a problem remains: %s: %s", f.Resource, f.Message)
 			}
 		}

@@ -79,3 +79,17 @@ func (d *drill) reviveDefaultRole(ctx context.Context) error {
 	}
 	return nil
 }
+
+// dismissReopening ends the notice that the weakenings have left. Only a person can end it.
+func (d *drill) dismissReopening(ctx context.Context) error {
+	out, err := d.enter(ctx, "csm protection dismiss shop --reason drill")
+	if err != nil {
+		return err
+	}
+
+	if !strings.HasPrefix(out, "Dismissed: ") {
+		return fmt.Errorf("got %q, want a dismissed notice of the reopening", out)
+	}
+	d.say("%s", strings.TrimSpace(out))
+	return nil
+}
