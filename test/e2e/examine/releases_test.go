@@ -71,9 +71,6 @@ func startNode(t *testing.T, r ring.Release, o ring.Options, ca *handmade.CA) *r
 
 	must(t, cluster.Start(ctx))
 	must(t, n.Process().Settle(ctx, 100*time.Millisecond, func() bool { return len(n.Lines(0, "Created default superuser")) > 0 }))
-
-	// 3.11 logs that it listens before it does.
-	must(t, n.Process().Settle(ctx, 100*time.Millisecond, func() bool { return len(n.Lines(0, "Startup complete")) > 0 }))
 	return n
 }
 

@@ -115,7 +115,9 @@ func (n *Node) WaitReady(ctx context.Context) error {
 		return fmt.Errorf("%s was never started", n.Name)
 	}
 	return n.process.Settle(ctx, 100*time.Millisecond, func() bool {
-		return len(n.Lines(Mark(n.ready), "Starting listening for CQL clients")) > 0
+		// Cassandra logs the first line before it opens the port.
+		isStarting := len(n.Lines(Mark(n.ready), "Starting listening for CQL clients")) > 0
+		return isStarting && len(n.Lines(Mark(n.ready), "Startup complete")) > 0
 	})
 }
 
