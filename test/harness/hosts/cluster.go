@@ -128,7 +128,7 @@ func (h *Host) Start(ctx context.Context, flags ...string) error {
 
 	for {
 		log, _ := os.ReadFile(h.Log()) // it appears during the start
-		if strings.Contains(string(log), "Starting listening for CQL clients") {
+		if strings.Contains(string(log), "Startup complete") {
 			return nil
 		}
 
