@@ -56,6 +56,30 @@ func TestAFailureStopsNoOtherJobAndTheNextRunContinues(t *testing.T) {
 	}
 }
 
+func TestARunContinuesFromTheRecordOfAnotherMachine(t *testing.T) {
+	var out strings.Builder
+	first := runner{dir: t.TempDir(), commit: "abc", out: &out}
+	if err := first.run(t.Context(), []job{shell("done", "true"), shell("broken", "false")}, choice{}); err == nil {
+		t.Fatal("first run: got no error, want one for the failed job")
+	}
+
+	second := runner{dir: t.TempDir(), saved: first.recordPath(), commit: "abc", out: &out}
+	jobs := []job{shell("done", "false"), shell("broken", "true"), shell("new", "true")}
+	if err := second.run(t.Context(), jobs, choice{}); err != nil {
+		t.Fatalf("second run: got %v, want it to leave out the job that has passed", err)
+	}
+
+	results, err := readRecord(second.recordPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, j := range jobs {
+		if got := results[j.name].Result; got != passed {
+			t.Errorf("%s: got %q, want %q", j.name, got, passed)
+		}
+	}
+}
+
 func TestJobsBeyondTheBudgetAreNamed(t *testing.T) {
 	var out strings.Builder
 	r := runner{dir: t.TempDir(), commit: "abc", out: &out, budget: time.Nanosecond}

@@ -43,7 +43,13 @@ func start(ctx context.Context, c choice, budget time.Duration, onlyList bool) e
 		return err
 	}
 
-	r := runner{dir: "build/test-full", commit: strings.TrimSpace(string(commit)), budget: budget, out: os.Stdout}
+	r := runner{
+		dir:    "build/test-full",
+		saved:  "test/cmd/full/record.json",
+		commit: strings.TrimSpace(string(commit)),
+		budget: budget,
+		out:    os.Stdout,
+	}
 	if onlyList {
 		return r.list(all, c)
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -51,12 +52,27 @@ func readRecord(path string) (record, error) {
 	return r, nil
 }
 
-func (r record) write(path string) error {
-	data, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
+// merge takes the entries of other that are newer.
+func (r record) merge(other record) {
+	for name, e := range other {
+		if e.Time.After(r[name].Time) {
+			r[name] = e
+		}
 	}
-	return atomicfile.Replace(path, append(data, '\n'), 0o644)
+}
+
+// write gives each job one line, so that a diff shows which jobs ran.
+func (r record) write(path string) error {
+	var lines []string
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		data, err := json.Marshal(r[name])
+		if err != nil {
+			return fmt.Errorf("encode %s: %w", name, err)
+		}
+		lines = append(lines, fmt.Sprintf("  %q: %s", name, data))
+	}
+
+	return atomicfile.Replace(path, []byte("{\n"+strings.Join(lines, ",\n")+"\n}\n"), 0o644)
 }
 
 // A choice selects jobs, as the flags describe.

@@ -25,6 +25,8 @@ const tailLines = 40
 // A runner keeps its record and logs in dir.
 type runner struct {
 	dir, commit string
+	// saved is the path of a record from other machines. The runner only reads it, so that the checkout stays unchanged.
+	saved string
 	// budget is the time after which no job starts, or 0.
 	budget time.Duration
 	out    io.Writer
@@ -38,12 +40,38 @@ func (r *runner) logPath(j job) string {
 	return filepath.Join(r.dir, "logs", strings.ReplaceAll(j.name, "/", "-")+".log")
 }
 
+// readResults returns the newest result of each job, from this machine or another.
+func (r *runner) readResults() (record, error) {
+	results, err := readRecord(r.recordPath())
+	if err != nil {
+		return nil, err
+	}
+	saved, err := readRecord(r.saved)
+	if err != nil {
+		return nil, err
+	}
+
+	results.merge(saved)
+	return results, nil
+}
+
+// addResult reads the record again, because another run may have added to it during the job.
+func (r *runner) addResult(j job, e entry) error {
+	results, err := r.readResults()
+	if err != nil {
+		return err
+	}
+
+	results[j.name] = e
+	return results.write(r.recordPath())
+}
+
 func (r *runner) plan(all []job, c choice) ([]job, record, error) {
 	chosen, err := c.choose(all)
 	if err != nil {
 		return nil, nil, err
 	}
-	results, err := readRecord(r.recordPath())
+	results, err := r.readResults()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -87,7 +115,7 @@ func (r *runner) run(ctx context.Context, all []job, c choice) error {
 		}
 
 		results[j.name], left = e, left[1:]
-		if err := results.write(r.recordPath()); err != nil {
+		if err := r.addResult(j, e); err != nil {
 			return fmt.Errorf("record %s: %w", j.name, err)
 		}
 	}
