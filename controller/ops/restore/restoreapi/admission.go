@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cassandra-security-manager/csm/controller/ops/restore"
 	"github.com/cassandra-security-manager/csm/controller/platform/plan"
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // header is "held" or "rehearsal" in the responses of such a system. The web interface shows its notice by it, so its
@@ -28,7 +30,7 @@ func (s api) admit(ctx context.Context, c *rest.Call, next func() error) error {
 	if s.Rehearsal || login {
 		return next()
 	}
-	held, err := restored.IsHeld(ctx, s.Store)
+	held, err := s.isHeld(ctx)
 	switch refused := slices.Contains(s.refused, c.Operation); {
 	case refused && err != nil:
 		return err
@@ -41,6 +43,14 @@ func (s api) admit(ctx context.Context, c *rest.Call, next func() error) error {
 		}
 	}
 	return next()
+}
+
+// holdResources change when a hold begins or ends. A new era creates its controllers again.
+var holdResources = []string{resource.Controller(""), restore.Name}
+
+// isHeld is cached, because every request asks.
+func (s api) isHeld(ctx context.Context) (bool, error) {
+	return s.held.Get(s.Store, holdResources, func(bool) (bool, error) { return restored.IsHeld(ctx, s.Store) })
 }
 
 // MarkRehearsal makes every response say that it comes from a rehearsal, also one before the login.

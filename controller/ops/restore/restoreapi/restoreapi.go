@@ -18,18 +18,20 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/rest"
 	"github.com/cassandra-security-manager/csm/controller/platform/restored"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
+	"github.com/cassandra-security-manager/csm/controller/platform/state/watched"
 )
 
 type api struct {
 	restore.Service
 	refused []string
+	held    *watched.Value[bool]
 }
 
 var heldDesc = feature.Desc("csm_restore_held", "1 while a restored system waits for csm backup resume.")
 
 // Feature returns the routes, the loop, the condition and the metric. refused holds the IDs of the operations that a hold refuses.
 func Feature(service restore.Service, refused []string) feature.Feature {
-	s := api{service, refused}
+	s := api{Service: service, refused: refused, held: &watched.Value[bool]{}}
 	return feature.Feature{
 		Permissions: rest.Permissions{"restore:get": rest.Readers, "restore:resume": rest.AdministratorOnly},
 		Events:      restore.Events, Routes: s.routes, Conditions: s.conditions,
