@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 
+	"github.com/cassandra-security-manager/csm/test/e2e/released"
 	"github.com/cassandra-security-manager/csm/test/harness/controllers"
 )
 
@@ -49,7 +50,7 @@ func (m *mixed) said(args ...string) (string, int) {
 func (m *mixed) plan() (p planned) {
 	m.t.Helper()
 	m.must(controllers.Eventually(m.t.Context(), patience, func() error {
-		out, code := m.said("upgrade", "plan", "-o", "json")
+		out, code := m.said("system", "plan-upgrade", "-o", "json")
 		p = planned{}
 		if err := json.Unmarshal([]byte(out), &p); err != nil || code != 0 || len(p.Findings) > 0 {
 			return fmt.Errorf("exit code %d, %v: %.2000s", code, err, out)
@@ -62,7 +63,7 @@ func (m *mixed) plan() (p planned) {
 // follow upgrades the controllers as the plan says: the one that leads comes last.
 func (m *mixed) follow(bin string) {
 	m.t.Helper()
-	if out, code := m.said("upgrade", "plan"); code != 10 ||
+	if out, code := m.said("system", "plan-upgrade"); code != 10 ||
 		!regexp.MustCompile(`mend first: there is no verified backup`).MatchString(out) {
 		m.t.Errorf("without a backup: exit code %d\n%s", code, out)
 	}
@@ -97,9 +98,16 @@ func (m *mixed) follow(bin string) {
 // finalize returns the word: the dry run shows what opens, and the hash that the command wants.
 func (m *mixed) finalize() {
 	m.t.Helper()
-	if p := m.plan(); p.State != "waiting" || len(p.Opens) == 0 || len(p.Copies) != 1 || p.Copies[0].Table != "certificates" {
-		m.t.Errorf("before finalizing: %+v", p)
+
+	before := m.plan()
+	if before.State != "waiting" || len(before.Opens) == 0 {
+		m.t.Errorf("before finalizing: got %+v, want the state waiting, and new features", before)
 	}
+	copiesCertificates := len(before.Copies) == 1 && before.Copies[0].Table == "certificates"
+	if m.release == released.First && !copiesCertificates {
+		m.t.Errorf("copied tables: got %v, want only certificates", before.Copies)
+	}
+
 	out, code := m.said("system", "finalize-upgrade", "--reason", "it stays", "--dry-run")
 	hash := regexp.MustCompile(`--plan ([0-9a-f]+)`).FindStringSubmatch(out)
 	if code != 0 || hash == nil {
