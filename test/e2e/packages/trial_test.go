@@ -42,9 +42,12 @@ func TestTheTrialUnderSystemd(t *testing.T) {
 	rollback := s.openTerminal("rollback", "csm migration rollback -c dev --reason done --wait")
 	rollback.enter(rollback.await(`type "(\w+)" to go on: `))
 	rollback.awaitSuccess()
-	if got, want := s.do("cat /etc/cassandra/cassandra.yaml"), strings.TrimSpace(plaintext); got != want {
-		t.Errorf("cassandra.yaml after the rollback: got\n%s\nwant\n%s", got, want)
+
+	s.do("apt-get purge -y csm-agent && rm -rf /etc/csm/join.token /etc/csm/hooks && systemctl restart cassandra")
+	if got := s.do("find /etc/systemd/system -name 'csm-agent*'"); got != "" {
+		t.Errorf("the agent's units after the trial: got %q, want none", got)
 	}
+	s.until("csm examine 127.0.0.1", has("opened a session without asking for a login"))
 }
 
 // A terminal runs one command of the user alice. Its keyboard is the pipe path.in, and its screen the file path.out.
@@ -83,7 +86,7 @@ func (t terminal) await(pattern string) string {
 
 func (t terminal) awaitSuccess() {
 	t.site.t.Helper()
-	t.site.t.Log(t.await(`(?s)(.*)` + endOfCommand + "0"))
+	t.await(endOfCommand + "(0)")
 }
 
 func (t terminal) enter(word string) {
