@@ -275,6 +275,25 @@ func TestAHoldKeepsTheExitCodeOfStatus(t *testing.T) {
 	u.prints(0, "status -o json", "restore-held", "csm backup resume")
 }
 
+func TestRequestsWarnExactlyWhileASystemIsHeld(t *testing.T) {
+	t.Parallel()
+	u := newUser(t)
+	wantWarning := func(when string, want bool) {
+		t.Helper()
+		if got := strings.Contains(u.ok(u.run("cluster", "list")).err, "the system was restored"); got != want {
+			t.Errorf("warning %s: got %t, want %t", when, got, want)
+		}
+	}
+
+	wantWarning("before the restore", false)
+
+	u.beginEra(restored.FromBackup)
+	wantWarning("during the hold", true)
+
+	u.confirms("backup resume", "has resumed")
+	wantWarning("after the hold", false)
+}
+
 func TestAHeldSystemArchivesButDeletesNothing(t *testing.T) {
 	t.Parallel()
 	u := newUser(t)
