@@ -6,7 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -77,6 +79,29 @@ func TestARunContinuesFromTheRecordOfAnotherMachine(t *testing.T) {
 		if got := results[j.name].Result; got != passed {
 			t.Errorf("%s: got %q, want %q", j.name, got, passed)
 		}
+	}
+}
+
+func TestRunsSideBySideLoseNoResult(t *testing.T) {
+	const want = 20
+	r := runner{dir: t.TempDir()}
+
+	var runs sync.WaitGroup
+	for i := range want {
+		runs.Go(func() {
+			if err := r.addResult(job{name: strconv.Itoa(i)}, entry{Result: passed}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	runs.Wait()
+
+	results, err := readRecord(r.recordPath())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := len(results); got != want {
+		t.Errorf("results: got %d, want %d", got, want)
 	}
 }
 

@@ -55,8 +55,18 @@ func (r *runner) readResults() (record, error) {
 	return results, nil
 }
 
-// addResult reads the record again, because another run may have added to it during the job.
+// addResult reads the record again under a lock, because another run may add to it at any time.
 func (r *runner) addResult(j job, e entry) error {
+	folder, err := os.Open(r.dir)
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+
+	if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX); err != nil {
+		return fmt.Errorf("lock %s: %w", r.dir, err)
+	}
+
 	results, err := r.readResults()
 	if err != nil {
 		return err
