@@ -91,7 +91,7 @@ func (r *reader) otherProcesses(report func(s *Store, who, program string)) {
 	for _, p := range r.processes {
 		args := p.Args
 		// nodetool and the agent's own JMX client start again for each call.
-		if p.IsCassandra() || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") ||
+		if p.NamesCassandra() || slices.Contains(args, "org.apache.cassandra.tools.NodeTool") ||
 			slices.Contains(args, "Client") {
 			continue
 		}

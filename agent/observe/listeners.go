@@ -183,7 +183,7 @@ func companionSockets(table procfs.Table) map[uint32]listener.Service {
 	for _, p := range table.Processes() {
 		line := strings.Join(p.Args, " ")
 		for _, c := range companions {
-			if p.IsCassandra() || !slices.ContainsFunc(c.words, func(word string) bool { return strings.Contains(line, word) }) {
+			if p.NamesCassandra() || !slices.ContainsFunc(c.words, func(word string) bool { return strings.Contains(line, word) }) {
 				continue
 			}
 			for inode := range p.Sockets() {

@@ -69,9 +69,20 @@ func (t Table) Processes() (all []Process) {
 	return all
 }
 
-// IsCassandra reports whether the process runs Cassandra's main class.
-func (p Process) IsCassandra() bool {
+// IsCassandra reports whether the process is a JVM that runs Cassandra's main class.
+func (p Process) IsCassandra() bool { return p.NamesCassandra() && !p.isLauncher() }
+
+// NamesCassandra reports whether the process is Cassandra, or a program that starts it and has its command line.
+func (p Process) NamesCassandra() bool {
 	return slices.Contains(p.Args, "org.apache.cassandra.service.CassandraDaemon")
+}
+
+// isLauncher recognises a shell, and programs such as sudo and numactl. A launcher may become the JVM, with the same PID
+// and start time, but with further options or as another user.
+func (p Process) isLauncher() bool {
+	isJava := func(arg string) bool { return filepath.Base(arg) == "java" }
+	isShell := slices.Contains([]string{"sh", "ash", "bash", "dash", "ksh", "zsh"}, filepath.Base(p.Args[0]))
+	return isShell || slices.IndexFunc(p.Args, isJava) > 0
 }
 
 // Path returns the path of a file in the folder of the process.

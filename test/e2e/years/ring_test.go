@@ -70,8 +70,8 @@ func (s *site) startAgent(n *ring.Node) {
 
 // startCassandra opens a node's ports, and starts a process from whose arguments the agent reads the version.
 func (s *site) startCassandra(n *ring.Node) {
-	p, err := process.Start(process.Spec{Name: n.Name, Path: "sh", Log: filepath.Join(n.Dir, "cassandra.log"),
-		Args: []string{"-c", "tail -f /dev/null; exit", "java", "-Dcassandra.config=file://" + n.Config,
+	p, err := process.Start(process.Spec{Name: n.Name, Path: "bash", Log: filepath.Join(n.Dir, "cassandra.log"),
+		Args: []string{"-c", `exec -a "$0" bash -c 'tail -f /dev/null; exit' "$@"`, "java", "-Dcassandra.config=file://" + n.Config,
 			"-cp", "apache-cassandra-5.0.8.jar", "org.apache.cassandra.service.CassandraDaemon"}})
 	s.must(err)
 	s.t.Cleanup(p.Kill)
