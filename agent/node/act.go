@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"log/slog"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -483,6 +484,13 @@ func (n *Node) report(ctx context.Context, s *cassandra.Store, claim string, o *
 	if err := n.folder.KeepReport(r); err != nil {
 		n.log.Error("failed to store the result of a change", "error", err)
 	}
+
+	// The stream may reopen before the next look, and its Hello overrides the facts of this report.
+	if i := slices.Index(n.stores, n.factsOf(s.Name)); i >= 0 {
+		n.stores[i] = r.Store
+		n.prepareHello()
+	}
+
 	return n.send(context.WithoutCancel(ctx), r, n.o.ClaimFor)
 }
 
