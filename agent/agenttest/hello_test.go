@@ -47,6 +47,9 @@ func TestAReconnectDuringAReportDoesNotBringBackTheOldCertificate(t *testing.T) 
 		t.Errorf("store: got %s, %s; want %s, proven", got.Leaf, got.State, want)
 	}
 
+	for len(s.a.acts) > 0 {
+		<-s.a.acts
+	}
 	release()
-	must(t, s.a.end()) // while its link still carries the answer
+	s.a.did("install done")
 }
