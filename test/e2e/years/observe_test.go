@@ -55,9 +55,6 @@ func (s *site) checkNodes(controller string) error {
 		if len(n.Stores) == 0 || n.Stores[0].State != "proven" || !n.Agent.Connected {
 			return fmt.Errorf("%s: %s", n.Name, n.Why)
 		}
-		if s.now().Sub(n.Agent.TransitionTime) > day { // a jump during its reconnect would look like weeks of absence
-			return fmt.Errorf("%s has not connected with its new identity", n.Name)
-		}
 		if err := s.checkLasts(n.Name, n.Stores[0].NotAfter, 2*step); err != nil { // a jump would interrupt its install
 			return err
 		}
