@@ -386,12 +386,33 @@ func TestAnAgentsIdentityIsNotRecordedOnceItIsSuspended(t *testing.T) {
 	m.must(w.propose(&clusterv1.RecordCertificate{Identity: "spiffe://x.csm/admin/ann"}))
 }
 
+// controllers has only c1, which answers until silentSince is set.
+type controllers struct{ silentSince time.Time }
+
+func (c *controllers) Answers(name string) bool     { return name == "c1" && c.silentSince.IsZero() }
+func (c *controllers) SilentSince(string) time.Time { return c.silentSince }
+
+func TestAnAgentIsAwayOnlySinceItsControllerWasLost(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	m := w.joined("n1")
+	w.log.Clock.Advance(7 * 24 * time.Hour)
+
+	lost := w.log.Clock.Now()
+	w.SetReachable(&controllers{silentSince: lost})
+	w.log.Clock.Advance(15 * time.Second)
+
+	if got := m.view().Agent.Transition; !got.Equal(lost) {
+		t.Errorf("disconnected since: got %s, want %s", got, lost)
+	}
+}
+
 func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	m := w.joined("n1")
-	up := true
-	w.SetReachable(func(controller string) bool { return controller == "c1" && up })
+	c1 := &controllers{}
+	w.SetReachable(c1)
 	look := func() (fleet.Node, int) {
 		c, err := w.GetCluster(ctx, resource.Parent(m.name))
 		m.must(err)
@@ -400,7 +421,7 @@ func TestAStreamHeldByAControllerThatDiedIsNotConnected(t *testing.T) {
 	if n, connected := look(); !n.Agent.Connected || connected != 1 {
 		t.Errorf("while c1 answers: %v, %d in the cluster", n.Agent.Connected, connected)
 	}
-	up = false
+	c1.silentSince = w.log.Clock.Now()
 	if n, connected := look(); n.Agent.Connected || connected != 0 ||
 		!strings.Contains(n.Why, "c1, which held the agent's stream, does not answer") {
 		t.Errorf("when c1 is gone: %v, %d in the cluster: %s", n.Agent.Connected, connected, n.Why)

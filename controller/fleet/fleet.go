@@ -19,6 +19,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/jonboulle/clockwork"
 	"google.golang.org/protobuf/proto"
@@ -34,6 +35,13 @@ type Reader = state.Viewer
 // Anchors returns the trust anchors (DER) of the authority with the given full name.
 type Anchors func(ctx context.Context, authority string) ([][]byte, error)
 
+// Controllers tells which controllers are reachable; *consensus.Node is one.
+type Controllers interface {
+	Answers(controller string) bool
+	// SilentSince returns when a controller stopped answering, or the zero time if that is unknown.
+	SilentSince(controller string) time.Time
+}
+
 // Fleet proposes commands and reads the state. It holds only caches and observations that are not replicated.
 type Fleet struct {
 	ahead aheadNodes
@@ -43,7 +51,7 @@ type Fleet struct {
 	clock     clockwork.Clock
 	rand      io.Reader
 	anchors   Anchors
-	reachable func(controller string) bool
+	reachable Controllers
 	regions   func(controller string) string
 	revoked   func(ctx context.Context, q state.Querier, sha256 []byte) (bool, error)
 
@@ -71,13 +79,13 @@ func New(read Reader, log state.Log, clock clockwork.Clock, anchors Anchors) *Fl
 		targets: make(chan struct{}, maxTargetReads), bundles: map[string]cachedAnchors{}, lastProber: map[string]string{}}
 }
 
-// SetReachable sets the function that reports whether a controller is reachable. A stream on an unreachable controller
+// SetReachable sets what reports whether a controller is reachable. A stream on an unreachable controller
 // counts as lost, because a dead controller cannot report that its streams ended. Call SetReachable before the first read.
 // By default every controller counts as reachable.
-func (f *Fleet) SetReachable(answers func(controller string) bool) { f.reachable = answers }
+func (f *Fleet) SetReachable(c Controllers) { f.reachable = c }
 
 func (f *Fleet) isReachable(controller string) bool {
-	return f.reachable == nil || f.reachable(controller)
+	return f.reachable == nil || f.reachable.Answers(controller)
 }
 
 // Regions sets the function that returns a controller's region. Call it before the first read. By default no region is

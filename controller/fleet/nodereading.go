@@ -81,11 +81,24 @@ type failedMove struct {
 	recent int
 }
 
+// markOrphaned disconnects an agent whose controller is unreachable. The state has only the time when its stream began, which
+// may be weeks ago.
+func (f *Fleet) markOrphaned(a *AgentView) {
+	if !a.Connected || f.isReachable(a.Controller) {
+		return
+	}
+	a.Connected, a.orphaned = false, true
+
+	silentSince := f.reachable.SilentSince(a.Controller)
+	if silentSince.After(a.Transition) {
+		a.Transition = silentSince.UTC()
+	}
+}
+
 // addConditions adds a node's conditions and the data that they are based on.
 func (r *nodeLoader) addConditions(ctx context.Context, n *Node) (err error) {
-	if n.Agent.Connected && !r.f.isReachable(n.Agent.Controller) {
-		n.Agent.Connected, n.Agent.orphaned = false, true
-	}
+	r.f.markOrphaned(&n.Agent)
+
 	if err := r.addStoredState(ctx, n); err != nil {
 		return err
 	}

@@ -12,11 +12,12 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
+	"github.com/cassandra-security-manager/csm/controller/fleet/nodehealth"
 	"github.com/cassandra-security-manager/csm/controller/platform/state"
 )
 
 // troublesOfAll compares the cached troubles and outlines with those of a Fleet that judges every node.
-func (w *world) troublesOfAll(cached *fleet.Fleet, holds func(string) bool) ([]fleet.Trouble, error) {
+func (w *world) troublesOfAll(cached *fleet.Fleet, holds fleet.Controllers) ([]fleet.Trouble, error) {
 	got, err := cached.Troubles(ctx)
 	if err != nil {
 		return nil, err
@@ -63,8 +64,7 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	for i := range 30 {
 		m = w.joined(fmt.Sprint("n", i))
 	}
-	store, reachable := &countingStore{Store: w.log.Store}, true
-	holds := func(string) bool { return reachable }
+	store, holds := &countingStore{Store: w.log.Store}, &controllers{}
 	f := fleet.New(store, w.log, w.log.Clock, nil)
 	f.SetReachable(holds)
 	const all = 200
@@ -94,8 +94,10 @@ func TestTheStatusJudgesOnlyTheNodesThatChanged(t *testing.T) {
 	after("a freeze", "leaf-expires", all)
 	w.log.Clock.Advance(time.Minute + time.Second)
 	after("its end", "leaf-expires", all)
-	reachable = false
-	after("a lost controller", "agent-awayleaf-expires", all)
+	holds.silentSince = w.log.Clock.Now()
+	after("a lost controller", "leaf-expires", all)
+	w.log.Clock.Advance(nodehealth.MaxAgentAbsence + time.Second)
+	after("agents that found no other", "agent-awayleaf-expires", all)
 	after("no change", "agent-awayleaf-expires", 0)
 }
 
@@ -107,7 +109,7 @@ func TestTheAnswerToAFreezeLeavesTheNodesToTheNextReader(t *testing.T) {
 	}
 	store := &countingStore{Store: w.log.Store}
 	f := fleet.New(store, w.log, w.log.Clock, nil)
-	holds := func(string) bool { return true }
+	holds := &controllers{}
 	f.SetReachable(holds)
 
 	_, first := f.Troubles(ctx)

@@ -29,6 +29,8 @@ type contact struct {
 	clock  reading
 	answer *clusterv1.PingResponse
 	failed error
+	// firstFailure is when a ping first failed after that answer. It counts only while failed is set.
+	firstFailure time.Time
 }
 
 // offsetAt returns the offset from our current clock, which may have jumped since the measurement.
@@ -102,6 +104,10 @@ func (n *Node) ping(ctx context.Context, m Member) {
 		err = fault.New(fault.Unavailable, "wrong-controller", "%s answers as another installation", m.Address)
 	}
 	n.contacts.put(m.ID, func(c *contact) {
+		if c.failed == nil {
+			c.firstFailure = n.readClock().wall
+		}
+
 		c.failed = err
 		if err == nil {
 			*c = contact{at: time.Now(), rtt: rtt, offset: r.GetNow().AsTime().Sub(began.wall.Add(rtt / 2)), clock: began, answer: r}

@@ -176,6 +176,21 @@ func (n *Node) Answers(name string) bool {
 	return time.Since(c.at) < goneAfter
 }
 
+// SilentSince returns when the pings to a controller began to fail. If none has failed, it returns the current time: an old
+// answer alone may mean that this process was paused. It returns the zero time for a non-member.
+func (n *Node) SilentSince(name string) time.Time {
+	m, ok := n.dir.find(func(m Member) bool { return m.Name == name })
+	if !ok {
+		return time.Time{}
+	}
+
+	c := n.contacts.get(m.ID)
+	if c.failed == nil {
+		return n.cfg.Clock.Now()
+	}
+	return c.firstFailure
+}
+
 // Verify implements Quorum: it proposes a marker, and each controller hashes its state as it was right after it.
 func (n *Node) Verify(ctx context.Context, actor string) ([]MemberChecksum, error) {
 	return n.checksums(ctx, actor, Member.Trusted)

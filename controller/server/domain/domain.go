@@ -80,7 +80,7 @@ type Quorum interface {
 	state.Log
 	archive.Peers
 	revocation.Replica
-	Answers(controller string) bool
+	fleet.Controllers
 	RegionOf(controller string) string
 	Health() consensus.Health
 }
@@ -123,7 +123,7 @@ func Assemble(cfg settings.Config, in datadir.Installation, kek *keyring.KEK, st
 	d.quorum, d.Sealing, sealed.Keyring = node, sealed, d.Keyring
 	d.Archive.Peers, d.Archive.Holders = node, sealed.Holders
 	d.Archive.Store = archive.Mirror{Folder: archive.FolderIn(cfg.DataDir), Peers: node}
-	d.Fleet.SetReachable(node.Answers)
+	d.Fleet.SetReachable(node)
 	d.Fleet.Regions(node.RegionOf)
 	d.Publisher.JudgeClock(d.JudgeClock)
 	d.Publisher.JudgeState(node)

@@ -270,6 +270,9 @@ func noSuchController(name string) error {
 // Answers reports true for csm1 alone.
 func (q *Quorum) Answers(controller string) bool { return controller == "csm1" }
 
+// SilentSince returns the zero time, because every other controller is no member.
+func (q *Quorum) SilentSince(string) time.Time { return time.Time{} }
+
 // RegionOf returns the region of csm1.
 func (q *Quorum) RegionOf(string) string { return "eu" }
 
