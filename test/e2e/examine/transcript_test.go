@@ -70,5 +70,11 @@ func startStockRing(t *testing.T) *ring.Ring {
 
 	must(t, cluster.Start(ctx))
 	must(t, cluster.WaitUp(ctx))
+
+	// The default password counts in the result, and its role comes some seconds after the start.
+	hasCreatedRole := func(n *ring.Node) bool { return len(n.Lines(0, "Created default superuser")) > 0 }
+	must(t, cluster.Nodes[0].Process().Settle(ctx, 100*time.Millisecond, func() bool {
+		return slices.ContainsFunc(cluster.Nodes, hasCreatedRole)
+	}))
 	return cluster
 }
