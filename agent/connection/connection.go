@@ -158,9 +158,13 @@ func (c *Client) round(ctx context.Context, patience time.Duration, said map[str
 		if opened {
 			delete(said, address)
 		}
+
 		level := slog.LevelDebug
-		if k := Kind(err); said[address] != k {
-			level, said[address] = slog.LevelWarn, k
+		switch kind := Kind(err); {
+		case errors.Is(err, errReconnecting):
+			level = slog.LevelInfo
+		case said[address] != kind:
+			level, said[address] = slog.LevelWarn, kind
 		}
 		c.o.Logger.Log(ctx, level, "no stream", "controller", address, "error", err)
 		lived := opened && c.o.Clock.Since(began) >= settled
@@ -204,6 +208,9 @@ func Kind(err error) string {
 		return r
 	}, err.Error())
 }
+
+// errReconnecting is the end of a stream that Reconnect closed.
+var errReconnecting = errors.New("the agent closed the stream to connect again")
 
 // Reconnect ends the current stream or pause. The next stream uses the current identity.
 func (c *Client) Reconnect() {
@@ -265,8 +272,13 @@ func (c *Client) stream(ctx context.Context, address string, conn *grpc.ClientCo
 	for {
 		m, err := s.Recv()
 		if err != nil {
+			wasDropped := ctx.Err() != nil
 			cancel()
 			<-sent
+
+			if wasDropped {
+				return true, errReconnecting
+			}
 			if errors.Is(err, io.EOF) {
 				return true, fault.New(fault.Unavailable, "stream-closed", "the controller %s closed the stream", address)
 			}
