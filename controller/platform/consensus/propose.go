@@ -163,8 +163,9 @@ func (n *Node) gaveUp(ctx context.Context, last attempt, maybe bool, e *clusterv
 		why = n.noQuorum()
 	}
 	if maybe {
+		first := cmp.Or(strings.TrimSuffix(why.Remedy, "."), "wait a few seconds")
 		return fault.New(fault.Unknown, "outcome-unknown", "it is not known whether the write %s was done: %s", e.Id, why.Message).
-			Do("%s; then ask again with the same id: it runs at most once", strings.TrimSuffix(why.Remedy, "."))
+			Do("%s; then ask again with the same id: it runs at most once", first)
 	}
 	if why.Code != fault.Unavailable {
 		return fault.Wrap(ctx.Err(), fault.Unavailable, why.Reason, "%s", why.Message).Do("%s", why.Remedy)
