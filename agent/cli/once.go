@@ -88,10 +88,11 @@ func serveOnce(cmd *cobra.Command, _ []string) error {
 	if f := fault.From(runOnce(cmd, r, pushed{dial, finish})); f != nil {
 		result = tunnel.Result{Reason: f.Reason, Message: f.Message, Remedy: f.Remedy}
 	}
-	if err := json.NewEncoder(control).Encode(result); err != nil {
-		return err
-	}
-	pause(ctx, resultWait) // the controller closes the session when it has read the result
+
+	// The controller closes the session when it has read the result, so this write can fail although it has arrived.
+	// If it has not, the controller reports that.
+	_ = json.NewEncoder(control).Encode(result)
+	pause(ctx, resultWait)
 	return nil
 }
 
