@@ -114,11 +114,17 @@ func (n *Node) WaitReady(ctx context.Context) error {
 	if n.process == nil {
 		return fmt.Errorf("%s was never started", n.Name)
 	}
-	return n.process.Settle(ctx, 100*time.Millisecond, func() bool {
+
+	err := n.process.Settle(ctx, 100*time.Millisecond, func() bool {
 		// Cassandra logs the first line before it opens the port.
 		isStarting := len(n.Lines(Mark(n.ready), "Starting listening for CQL clients")) > 0
 		return isStarting && len(n.Lines(Mark(n.ready), "Startup complete")) > 0
 	})
+	if err != nil {
+		// The end of the log shows only the shutdown.
+		return fmt.Errorf("%w\nits exceptions:\n%s", err, strings.Join(n.Lines(Mark(n.ready), "Exception"), "\n"))
+	}
+	return nil
 }
 
 // Running reports whether the JVM lives.
