@@ -247,18 +247,29 @@ func applyAgentConnected(a *state.Apply, c *clusterv1.AgentConnected) (*clusterv
 		return r, err
 	}
 	if _, err = a.Exec(`UPDATE agents SET connected = 1, controller = ?, stream = ?, transition_ms = ? WHERE uid = ? AND incarnation = ?`,
-		c.Controller, c.Stream, a.Now.UnixMilli(), n.UID, n.Incarnation); err != nil || !n.RingMoved {
+		c.Controller, c.Stream, a.Now.UnixMilli(), n.UID, n.Incarnation); err != nil {
 		return r, err
 	}
-	return r, removal.Update(a, n.Cluster, n.Name)
+	return r, updateRemovals(a, n)
 }
 
 func applyAgentReported(a *state.Apply, c *clusterv1.AgentReported) (*clusterv1.AgentReportedReply, error) {
 	r, n, err := recordReport(a, c, false)
-	if err != nil || !n.RingMoved {
+	if err != nil {
 		return r, err
 	}
-	return r, removal.Update(a, n.Cluster, n.Name)
+	return r, updateRemovals(a, n)
+}
+
+// updateRemovals follows a report of the node.
+func updateRemovals(a *state.Apply, n record.Node) error {
+	switch {
+	case n.RingMoved:
+		return removal.Update(a, n.Cluster, n.Name)
+	case n.HasStopped:
+		return removal.CheckStopped(a, n.Name)
+	}
+	return nil
 }
 
 func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*clusterv1.Empty, error) {
@@ -273,7 +284,7 @@ func applyAgentDisconnected(a *state.Apply, c *clusterv1.AgentDisconnected) (*cl
 		return nil, err
 	}
 	a.Touch(state.Updated, node)
-	return &clusterv1.Empty{}, nil
+	return &clusterv1.Empty{}, removal.CheckStopped(a, node)
 }
 
 // recordReport records an agent's facts, or suspends the agent if they show that two hosts share its identity. begins marks
@@ -315,6 +326,7 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 		c.Instance, state.Flag(instance.Running), a.Now.UnixMilli(), a.Index, n.Name); err != nil {
 		return nil, n, err
 	}
+	n.HasStopped = n.Running && !instance.Running
 	if err := move.ReportStores(a, n, c.Stores, begins); err != nil {
 		return nil, n, err
 	}

@@ -1,8 +1,10 @@
 package fleet_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cassandra-security-manager/csm/controller/fleet"
 	"github.com/cassandra-security-manager/csm/controller/fleet/joining"
@@ -108,6 +110,63 @@ func TestANodeThatTwoPeersNoLongerSeeIsProposedForRemovalAndNotRemoved(t *testin
 	n3.must(w.Revoke(ctx, n3.name, "decommissioned", ann))
 	if c := condition(n3.view().Conditions, "removal-proposed"); c != "" {
 		t.Errorf("still proposed after it was removed: %s", c)
+	}
+}
+
+func TestANodeThatStopsAfterItsPeersHaveDroppedItIsProposedForRemoval(t *testing.T) {
+	t.Parallel()
+	for name, stop := range map[string]func(*member) error{
+		"agent": func(m *member) error {
+			return m.w.Disconnected(ctx, m.uid, m.incarnation, fmt.Sprint(m.stream))
+		},
+		"Cassandra": func(m *member) error {
+			m.instance.Running = false
+			return m.say()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			nodes := w.ringOfThree()
+			n1, n3 := nodes["n1"], nodes["n3"]
+			isProposed := func(m *member) bool { return condition(m.view().Conditions, "removal-proposed") != "" }
+
+			w.log.Clock.Advance(time.Minute)
+			n1.sees(1, 1, 2)
+			nodes["n2"].sees(2, 1, 2)
+			if isProposed(n3) {
+				t.Fatal("n3 is proposed while it lists itself")
+			}
+
+			n3.must(stop(n3))
+			if !isProposed(n3) {
+				t.Error("n3 is not proposed after it has stopped")
+			}
+
+			n1.must(stop(n1))
+			if isProposed(n1) {
+				t.Error("n1 is proposed, although n2 lists it")
+			}
+			if !isProposed(n3) {
+				t.Error("the proposal for n3 has ended with the stop of a witness")
+			}
+		})
+	}
+}
+
+func TestANewNodeThatStopsBeforeItsPeersListItIsNotProposedForRemoval(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	nodes := w.ring("n1", "n2", "n3")
+	nodes["n1"].sees(1, 1, 2)
+	nodes["n2"].sees(2, 1, 2)
+
+	w.log.Clock.Advance(time.Minute)
+	n3 := nodes["n3"]
+	n3.sees(3, 1, 2, 3)
+	n3.must(w.Disconnected(ctx, n3.uid, n3.incarnation, fmt.Sprint(n3.stream)))
+
+	if got := condition(n3.view().Conditions, "removal-proposed"); got != "" {
+		t.Errorf("proposal: got %q, want none", got)
 	}
 }
 

@@ -22,6 +22,7 @@ type Node struct {
 	Running            bool
 	Agent              Agent
 	RingMoved          bool // the current report changed the node's view of the ring
+	HasStopped         bool // the current report is the first that says that Cassandra has stopped
 }
 
 // Agent is the row of a node's current agent.

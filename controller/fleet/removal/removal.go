@@ -133,17 +133,26 @@ func Update(a *state.Apply, cluster, by string) error {
 		}
 		r := Proposal{node: node, hostID: hosts[node], witnesses: who}
 		said = append(said, r.message())
-		if _, err := a.Exec(`INSERT INTO removals (node, cluster, host_id, witnesses, since_ms) VALUES (?,?,?,?,?)`, node,
-			cluster, r.hostID, strings.Join(who, ","), a.Now.UnixMilli()); err != nil {
+		if err := r.insert(a, cluster); err != nil {
 			return err
 		}
-		a.Touch(state.Updated, node)
-		a.Touch(state.Updated, cluster)
 	}
 	if len(said) == 0 {
 		return nil
 	}
 	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
+}
+
+func (r Proposal) insert(a *state.Apply, cluster string) error {
+	_, err := a.Exec(`INSERT INTO removals (node, cluster, host_id, witnesses, since_ms) VALUES (?,?,?,?,?)`,
+		r.node, cluster, r.hostID, strings.Join(r.witnesses, ","), a.Now.UnixMilli())
+	if err != nil {
+		return err
+	}
+
+	a.Touch(state.Updated, r.node)
+	a.Touch(state.Updated, cluster)
+	return nil
 }
 
 // Drop deletes a proposed removal after the node was seen again, removed or replaced.
