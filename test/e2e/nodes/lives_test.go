@@ -107,7 +107,8 @@ func (e *deployment) rebuilt() {
 	e.until("n2", "installed again", func(v fleet.Node) bool {
 		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
 	})
-	n.JVM = append(n.JVM, ring.ShortDelay, "-Dcassandra.replace_address_first_boot="+n.Address.String())
+	// A node that replaces its own address hibernates, and exits unless a seed gossips to it within the ring delay (CASSANDRA-19580).
+	n.JVM = append(n.JVM, "-Dcassandra.ring_delay_ms=20000", "-Dcassandra.replace_address_first_boot="+n.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
 	e.status(e.r.Nodes[0], "UN", 3)
