@@ -177,10 +177,10 @@ func (n *Node) Answers(name string) bool {
 }
 
 // SilentSince returns when the pings to a controller began to fail. If none has failed, it returns the current time: an old
-// answer alone may mean that this process was paused. It returns the zero time for a non-member.
+// answer alone may mean that this process was paused. It returns the zero time for a controller that gets no pings.
 func (n *Node) SilentSince(name string) time.Time {
 	m, ok := n.dir.find(func(m Member) bool { return m.Name == name })
-	if !ok {
+	if !ok || !m.Trusted() {
 		return time.Time{}
 	}
 
