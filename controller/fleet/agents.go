@@ -268,6 +268,8 @@ func updateRemovals(a *state.Apply, n record.Node) error {
 		return removal.Update(a, n.Cluster, n.Name)
 	case n.HasStopped:
 		return removal.CheckStopped(a, n.Name)
+	case n.HasReturned:
+		return removal.CheckReturned(a, n.Name)
 	}
 	return nil
 }
@@ -327,6 +329,7 @@ func recordReport(a *state.Apply, c *clusterv1.AgentReported, begins bool) (*clu
 		return nil, n, err
 	}
 	n.HasStopped = n.Running && !instance.Running
+	n.HasReturned = instance.Running && (begins || !n.Running)
 	if err := move.ReportStores(a, n, c.Stores, begins); err != nil {
 		return nil, n, err
 	}

@@ -153,6 +153,50 @@ func TestANodeThatStopsAfterItsPeersHaveDroppedItIsProposedForRemoval(t *testing
 	}
 }
 
+func TestAWitnessThatReturnsWithTheSameViewCompletesAProposal(t *testing.T) {
+	t.Parallel()
+	disconnect := func(m *member) error { return m.w.Disconnected(ctx, m.uid, m.incarnation, fmt.Sprint(m.stream)) }
+	toggleCassandra := func(m *member) error {
+		m.instance.Running = !m.instance.Running
+		return m.say()
+	}
+
+	for name, outage := range map[string]struct{ begin, end func(*member) error }{
+		"agent":     {disconnect, (*member).connect},
+		"Cassandra": {toggleCassandra, toggleCassandra},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			nodes := w.ringOfThree()
+			n1, n2, n3 := nodes["n1"], nodes["n2"], nodes["n3"]
+			wantProposed := func(when string, want bool) {
+				t.Helper()
+				got := condition(n3.view().Conditions, "removal-proposed") != ""
+				if got != want {
+					t.Fatalf("n3 is proposed %s: got %t, want %t", when, got, want)
+				}
+			}
+
+			w.log.Clock.Advance(time.Minute)
+			n1.sees(1, 1, 2)
+			n1.must(outage.begin(n1))
+			n2.sees(2, 1, 2)
+			n3.must(disconnect(n3))
+			wantProposed("with one witness", false)
+
+			n1.must(outage.end(n1))
+			wantProposed("after the second witness has returned", true)
+
+			n1.must(outage.begin(n1))
+			n2.must(outage.begin(n2))
+			for _, witness := range []*member{n1, n2} {
+				witness.must(outage.end(witness))
+				wantProposed("after an outage of both witnesses", true)
+			}
+		})
+	}
+}
+
 func TestANewNodeThatStopsBeforeItsPeersListItIsNotProposedForRemoval(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -164,6 +208,7 @@ func TestANewNodeThatStopsBeforeItsPeersListItIsNotProposedForRemoval(t *testing
 	n3 := nodes["n3"]
 	n3.sees(3, 1, 2, 3)
 	n3.must(w.Disconnected(ctx, n3.uid, n3.incarnation, fmt.Sprint(n3.stream)))
+	nodes["n1"].sees(1, 1, 2)
 
 	if got := condition(n3.view().Conditions, "removal-proposed"); got != "" {
 		t.Errorf("proposal: got %q, want none", got)

@@ -46,7 +46,7 @@ func Module(asked ...move.Gates) state.Module {
 			{Number: schemaForget, Opens: "removal of nodes and clusters"},
 			{Number: enrolment.SchemaKeepProofs, Opens: "agents that join again while their Cassandra runs do not hold up rotations"},
 			{Number: schemaUpdateCluster, Opens: "changing a cluster's Cassandra name and region (csm cluster update)"},
-			{Number: removal.SchemaStopped, Opens: "a proposal to remove a node that was turned off right after it left the ring"},
+			{Number: removal.SchemaRecount, Opens: "a proposal to remove a node that was turned off right after it left the ring"},
 		},
 		TenantData: tenantData,
 		Commands: func(r *state.Registry) {

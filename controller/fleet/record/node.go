@@ -23,6 +23,7 @@ type Node struct {
 	Agent              Agent
 	RingMoved          bool // the current report changed the node's view of the ring
 	HasStopped         bool // the current report is the first that says that Cassandra has stopped
+	HasReturned        bool // the current report is the first of a running Cassandra since it or the stream began
 }
 
 // Agent is the row of a node's current agent.

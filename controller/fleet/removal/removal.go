@@ -137,10 +137,15 @@ func Update(a *state.Apply, cluster, by string) error {
 			return err
 		}
 	}
-	if len(said) == 0 {
+	return announce(a, cluster, said)
+}
+
+// announce raises one alarm for all new proposals of a command.
+func announce(a *state.Apply, cluster string, messages []string) error {
+	if len(messages) == 0 {
 		return nil
 	}
-	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(said, "; "))
+	return record.RaiseAlarm(a, "removal-proposed", cluster, strings.Join(messages, "; "))
 }
 
 func (r Proposal) insert(a *state.Apply, cluster string) error {
