@@ -41,7 +41,7 @@ func TestASoundClusterIsOK(t *testing.T) {
 	u := newUserWithNode(t, func(*agentv1.InstanceFacts) {})
 
 	u.prints(0, "cluster get prod", "prod shows no serious problem in")
-	u.prints(0, "check safety", "all is well")
+	u.prints(0, "check safety", "no cluster shows a serious problem")
 	if got := u.summaryOf("prod").Status; got != "ok" {
 		t.Errorf("got the status %s, want ok", got)
 	}
@@ -80,7 +80,7 @@ func TestAnAcceptedPortIsNamedButDecidesNoVerdict(t *testing.T) {
 
 	u.prints(0, "protection accept prod --port 8778 --reason firewall --yes")
 	u.prints(0, "cluster get prod", "prod shows no serious problem in", "port 8778")
-	u.prints(0, "check safety", "all is well")
+	u.prints(0, "check safety", "no cluster shows a serious problem")
 }
 
 func TestAClusterSaysWhenNoChannelWouldPage(t *testing.T) {
@@ -106,6 +106,21 @@ func TestAClusterWithAnUntriedDefaultPasswordIsNotOK(t *testing.T) {
 	u.prints(3, "check safety", "too much is unknown")
 	if got := u.summaryOf("prod").Status; got != "unknown" {
 		t.Errorf("got the status %s, want unknown", got)
+	}
+}
+
+func TestAClusterThatNoAgentObservesDoesNotPassAsSafe(t *testing.T) {
+	t.Parallel()
+	for name, change := range map[string]func(*agentv1.InstanceFacts){
+		"stopped":  func(i *agentv1.InstanceFacts) { i.Running = false },
+		"no facts": (*agentv1.InstanceFacts).Reset,
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := newUserWithNode(t, change)
+
+			u.prints(3, "check safety", "CSM UNKNOWN", "prod")
+			u.prints(3, "check safety -c prod", "CSM UNKNOWN", "prod")
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package systemcli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,11 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cassandra-security-manager/csm/controller/ops/system/doctor"
+	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
 	"github.com/cassandra-security-manager/csm/controller/platform/health"
 	"github.com/cassandra-security-manager/csm/internal/duration"
+	"github.com/cassandra-security-manager/csm/internal/safety"
 	ui "github.com/cassandra-security-manager/csm/shared/cli"
 	"github.com/cassandra-security-manager/csm/shared/fault"
+	"github.com/cassandra-security-manager/csm/shared/resource"
 )
 
 // The exit codes of monitoring plug-ins. No other command of csm departs from the table in shared/fault.
@@ -67,6 +71,10 @@ func Check(a *cli.App) *cobra.Command {
 				return unknown(ui.Of(cmd), err)
 			}
 		}
+		if slices.Contains(args, health.CheckSafety) && e.diagnosis.Nodes > 0 {
+			e.missing = append(e.missing, missingVerdicts(s)...)
+		}
+
 		code, line := nagios(e, l, args)
 		fmt.Fprintln(s.Out, line)
 		if code == nagiosOK {
@@ -75,6 +83,28 @@ func Check(a *cli.App) *cobra.Command {
 		return ui.Exit(code)
 	}
 	return c
+}
+
+// missingVerdicts says why the safety of clusters is unknown. The findings alone do not: a controller of an earlier release has none
+// about safety, and neither has a cluster that no agent observes.
+func missingVerdicts(s *cli.Session) (missing []error) {
+	cluster := s.NameIn("clusters", cli.Pick(s.Cluster, "-"))
+	query := op.GetDiagnosisQuery{Cluster: resource.Last(cluster), Brief: true, Summary: true}
+	d, _, err := cli.Get(s, op.GetDiagnosis(resource.Parent(cluster), query))
+	if err != nil {
+		return []error{fmt.Errorf("failed to read the verdicts on safety: %w", err)}
+	}
+
+	if len(d.Clusters) == 0 || d.Clusters[0].Verdict == nil {
+		return []error{errors.New("the controller gives no verdict on safety; it needs release 1.0.0 or later")}
+	}
+
+	for _, c := range d.Clusters {
+		if c.Safety != nil && c.Safety.Level == safety.Unknown {
+			missing = append(missing, errors.New(c.Safety.Text))
+		}
+	}
+	return missing
 }
 
 func unknown(g *ui.Global, err error) error {
@@ -98,6 +128,9 @@ func nagios(e examination, l doctor.Limits, names []string) (int, string) {
 
 	if slices.ContainsFunc(e.diagnosis.Findings, isUnsafe) && slices.Equal(names, defaultChecks) {
 		text = "CSM works, but a cluster needs attention: csm check safety"
+	}
+	if slices.Equal(names, []string{health.CheckSafety}) {
+		text = "no cluster shows a serious problem of safety"
 	}
 
 	for _, x := range findings {
