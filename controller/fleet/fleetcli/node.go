@@ -296,6 +296,9 @@ func waitForNode(s *cli.Session, name, store string, r api.Renewal) (api.Node, j
 	if err != nil && s.Cmd.Context().Err() == nil && ctx.Err() != nil {
 		return n, raw, timedOut(n)
 	}
+	if fault.HasReason(err, "unreachable") {
+		return n, raw, fault.From(err).Do("the request stands; once a controller answers, `csm node get %s` shows the result", cli.Short(name))
+	}
 	if err == nil && raw == nil {
 		n, raw, err = cli.Get(s, op.GetNode(name))
 	}

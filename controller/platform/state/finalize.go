@@ -21,7 +21,7 @@ const finalizedSchema = "CREATE TABLE finalized_schema (number INTEGER PRIMARY K
 const UpgradeName = "system/upgrade"
 
 // NotFinalized is the remedy for an operation that needs a migration or alteration that is not yet in force.
-const NotFinalized = "upgrade every controller (`csm upgrade plan` shows how far they are), then run `csm system finalize-upgrade`"
+const NotFinalized = "upgrade every controller (`csm system plan-upgrade` shows how far they are), then run `csm system finalize-upgrade`"
 
 // NotUpgraded is the error of an operation that needs a migration or alteration that is not yet in force. Its class is
 // Unavailable, because the same request succeeds later: agents retry it, and csm asks the next controller.

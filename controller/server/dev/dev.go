@@ -18,6 +18,7 @@ import (
 	"github.com/cassandra-security-manager/csm/controller/platform/api"
 	"github.com/cassandra-security-manager/csm/controller/platform/api/op"
 	"github.com/cassandra-security-manager/csm/controller/platform/cli"
+	"github.com/cassandra-security-manager/csm/controller/platform/health/older"
 	"github.com/cassandra-security-manager/csm/controller/server"
 	"github.com/cassandra-security-manager/csm/controller/server/localadmin"
 	"github.com/cassandra-security-manager/csm/controller/server/settings"
@@ -70,6 +71,10 @@ func run(cmd *cobra.Command, f folder, port int) error {
 		return err
 	}
 	if f.inUse(cmd.Context()) {
+		if isStopping(cmd, f, cfg) {
+			return fault.New(fault.Unavailable, "shutting-down", "the controller in %s is shutting down", f).Do("run this command again in a few seconds")
+		}
+
 		g.Say("the controller in %s is already running", f)
 		return announce(cmd, f, cfg)
 	}
@@ -96,6 +101,22 @@ func run(cmd *cobra.Command, f folder, port int) error {
 		return nil
 	}
 	return err
+}
+
+// isStopping reports whether the controller only serves out its last seconds. announce deals with all other failures.
+func isStopping(cmd *cobra.Command, f folder, cfg settings.Config) bool {
+	s, err := login(cmd, f, cfg)
+	if err != nil {
+		return false
+	}
+
+	err = s.Ready(s.Client.Servers[0])
+	if !fault.HasReason(err, "not-ready") {
+		return false
+	}
+
+	check, _ := older.CutCode(fault.From(err).Message)
+	return check == "running"
 }
 
 // trial is what the command prints.
