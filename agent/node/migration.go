@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"os"
 	"path/filepath"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
@@ -44,7 +45,13 @@ func (n *Node) openMigration() {
 		site.ManageYAML, site.Hook = false, ""
 	}
 	n.migration = migration{log: linklog.New(filepath.Join(n.folder.Dir(), "link-encryption.json")),
-		runner: restart.Open(restart.Options{Site: site, Host: n.o.Restarter, Dir: n.folder.Dir(), Logger: n.log, Wake: n.poke})}
+		runner: restart.Open(restart.Options{Site: site, Host: n.o.Restarter, Dir: n.folder.Dir(), Logger: n.log, Wake: n.poke,
+			HasInstalled: n.hasInstalled})}
+}
+
+func (n *Node) hasInstalled(store string) bool {
+	_, err := os.Stat(n.installer.Record(n.site(&cassandra.Store{Name: store})))
+	return err == nil
 }
 
 // migrate advances the node's step of a migration, if it has one.

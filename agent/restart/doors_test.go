@@ -39,6 +39,56 @@ func TestTheCQLPortKeepsItsStoreOnTheWayToThePeerCAAndBack(t *testing.T) {
 	}
 }
 
+func TestStoresKeepTheirPasswordWhenTLSReturnsAfterARollback(t *testing.T) {
+	const laterPassword = "ZYXWVUTSRQPONMLKJIHGFEDCBA"
+	for name, c := range map[string]struct{ first, second tlschange.PeerTrust }{
+		"without the peer CA": {tlschange.OnlyPeerCA, tlschange.NoPeerCA},
+		"with the peer CA":    {tlschange.NoPeerCA, tlschange.OnlyPeerCA},
+		"as before":           {tlschange.OnlyPeerCA, tlschange.OnlyPeerCA},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t, head, "")
+			plain := *n.look().Settings()
+			secured := plain.After(tlschange.Require, false)
+
+			secured.Internode.Peers = c.first
+			n.must(n.EditFrom(t.Context(), restart.Recall{}, secured, password))
+			n.must(n.EditFrom(t.Context(), restart.Recall{}, plain, password))
+
+			n.look()
+			if got := n.runner.Findings(); len(got) > 0 {
+				t.Errorf("blockers after the rollback: got %v, want none", got)
+			}
+
+			secured.Internode.Peers = c.second
+			n.must(n.EditFrom(t.Context(), restart.Recall{}, secured, laterPassword))
+			if got := strings.Count(n.yaml(), password); got != 4 {
+				t.Errorf("keys with the first password: got %d, want 4 in\n%s", got, n.yaml())
+			}
+		})
+	}
+}
+
+func TestAForeignFileAtThePathOfANewStoreBlocksThePlan(t *testing.T) {
+	for file, store := range map[string]string{"node-keystore.p12": "node", "node-truststore.p12": "node", "csm-peers.node-keystore.p12": "peers"} {
+		t.Run(file, func(t *testing.T) {
+			n := newNode(t, head, "")
+			n.must(os.WriteFile(n.StoreFolder+"/"+file, []byte("old"), 0o600))
+			n.look()
+
+			n.runner.HasInstalled = func(name string) bool { return name != store }
+			if got := n.runner.Findings(); len(got) != 1 || !strings.HasSuffix(got[0].Remedy, "/"+file) {
+				t.Errorf("a foreign file: got %v, want one blocker that names it", got)
+			}
+
+			n.runner.HasInstalled = func(name string) bool { return name == store }
+			if got := n.runner.Findings(); len(got) > 0 {
+				t.Errorf("the agent's own file: got %v, want no blocker", got)
+			}
+		})
+	}
+}
+
 // nodeWithTLS has more keys in its internode section. KEYS is the path of its keystore.
 func nodeWithTLS(t *testing.T, more string) *node {
 	n := newNode(t, head, "")

@@ -125,8 +125,19 @@ func passwordFor(inst *cassandra.Instance, before, after []byte, c tlschange.Key
 		return tlschange.Quote(string(store.TruststorePassword))
 	}
 	file := strings.TrimSuffix(c.Key, "_password")
-	if yamledit.Get(before, c.Section, file) == yamledit.Get(after, c.Section, file) && yamledit.Get(before, c.Section, c.Key) != "" {
+	path := yamledit.Get(after, c.Section, file)
+	if yamledit.Get(before, c.Section, file) == path && yamledit.Get(before, c.Section, c.Key) != "" {
 		return ""
+	}
+
+	// After a rollback, the sections still name their stores. A peer store has the password of the store that it is named after.
+	_, ordinary := tlschange.SplitPeerFile(path)
+	for _, section := range []string{tlschange.ClientSection, tlschange.InternodeSection} {
+		_, named := tlschange.SplitPeerFile(yamledit.Get(before, section, file))
+		password := yamledit.Get(before, section, c.Key)
+		if named == ordinary && password != "" {
+			return tlschange.Quote(password)
+		}
 	}
 	return tlschange.Quote(fresh)
 }

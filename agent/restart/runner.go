@@ -43,6 +43,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Wake is called when a hook has ended.
 	Wake func()
+	// HasInstalled reports whether this agent has ever written the store of that name. Only Findings needs it.
+	HasInstalled func(store string) bool
 }
 
 // saved is the content of stateFile.

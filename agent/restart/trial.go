@@ -1,10 +1,12 @@
 package restart
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/cassandra-security-manager/csm/agent/cassandra"
 	"github.com/cassandra-security-manager/csm/agent/node/hostcheck"
@@ -64,6 +66,10 @@ func (r *Runner) Findings() []*agentv1.Finding {
 	if unwritable := hostcheck.WritableFindings(&cassandra.Instance{Stores: r.trial.newStores}); len(unwritable) > 0 {
 		err = errBlocked(unwritable[0].Message, unwritable[0].Remedy)
 	}
+	if files := r.leftovers(); len(files) > 0 {
+		err = errBlocked("Cassandra would load stores that this agent did not write, such as those of an earlier trial",
+			"move these unused files away: "+strings.Join(files, " "))
+	}
 	if !fault.HasReason(err, blockerCode) {
 		return nil
 	}
@@ -71,9 +77,28 @@ func (r *Runner) Findings() []*agentv1.Finding {
 	return []*agentv1.Finding{cassandra.Finding{Code: blockerCode, Severity: cassandra.Info, Message: f.Message, Remedy: f.Remedy}.Proto()}
 }
 
+// leftovers returns the foreign files at the paths of new stores. The agent would not replace them, and they trust another CA.
+func (r *Runner) leftovers() (files []string) {
+	if r.keys != nil { // a secured node gets its own stores back
+		return nil
+	}
+
+	for _, s := range r.trial.newStores {
+		for _, trust := range []tlschange.PeerTrust{tlschange.NoPeerCA, tlschange.OnlyPeerCA} {
+			for _, path := range []string{trust.File(s.KeystorePath), trust.File(s.TruststorePath)} {
+				_, err := os.Stat(path)
+				if err == nil && !r.HasInstalled(cmp.Or(trust.Store(), s.Name)) {
+					files = append(files, path)
+				}
+			}
+		}
+	}
+	return files
+}
+
 // Watched returns the paths beside cassandra.yaml whose change may let a failed trial or check of the hook pass.
 func (r *Runner) Watched() []string {
-	if r.trial.err == nil {
+	if r.trial.err == nil && len(r.trial.newStores) == 0 {
 		return r.hookCheck.files
 	}
 	return append([]string{r.Site.StoreFolder}, r.hookCheck.files...)

@@ -29,6 +29,8 @@ type machine struct {
 	env     []string
 	ring    *ring.Ring
 	keytool string
+	// controller and agent are those of the last startTrial.
+	controller, agent *terminal
 }
 
 // newMachine has TLS turned on in each cassandra.yaml, and no stores yet.

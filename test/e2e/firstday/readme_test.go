@@ -54,6 +54,7 @@ func (m *machine) startTrial(allow string) (controller, agent *terminal) {
 		agent.press(allow + "\n")
 	}
 	agent.await(agentRuns)
+	m.controller, m.agent = controller, agent
 	return controller, agent
 }
 
