@@ -61,10 +61,12 @@ func TestTheRunbooksOfARing(t *testing.T) {
 // madeLongAgo: controllers and agents of the past wrote the stores; the ring starts on them today, and so do controllers of today.
 func madeLongAgo(t *testing.T) *deployment {
 	t.Helper()
+	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
+
+	// The limit starts here, because the first build with a shifted clock compiles everything again.
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
 	dist := must[*ring.Distribution](t)(ring.Prepare(ctx, "../../../build/cassandra/"+ring.Version, false, func(s string) { t.Log(s) }))
-	today, past, dir := programs.Dir(t), must[string](t)(shifted()), t.TempDir()
 	name, value, _ := strings.Cut(clock.Shift(-old), "=")
 	t.Setenv(name, value)
 	p := found(t, controllers.Options{Dir: dir, Bin: past, Now: func() time.Time { return time.Now().Add(-old) }, Extra: backupFolder(t)})
