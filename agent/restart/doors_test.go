@@ -89,6 +89,21 @@ func TestAForeignFileAtThePathOfANewStoreBlocksThePlan(t *testing.T) {
 	}
 }
 
+func TestAStoreInUseIsNeverCalledUnused(t *testing.T) {
+	n := newNode(t, head, "")
+	keystore, truststore := n.StoreFolder+"/client-keystore.p12", n.StoreFolder+"/client-truststore.p12"
+	yaml := head + "server_encryption_options:\n  internode_encryption: all\n  store_type: PKCS12\n" +
+		"  keystore: " + tlschange.Quote(keystore) + "\n  keystore_password: secret1\n" +
+		"  truststore: " + tlschange.Quote(truststore) + "\n  truststore_password: secret1\n"
+	n.must(os.WriteFile(n.Config, []byte(yaml), 0o640), os.WriteFile(keystore, []byte("in use"), 0o600))
+	n.look()
+
+	n.runner.HasInstalled = func(string) bool { return false }
+	if got := n.runner.Findings(); len(got) > 0 {
+		t.Errorf("got %v, want no blocker", got)
+	}
+}
+
 // nodeWithTLS has more keys in its internode section. KEYS is the path of its keystore.
 func nodeWithTLS(t *testing.T, more string) *node {
 	n := newNode(t, head, "")

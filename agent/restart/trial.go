@@ -79,7 +79,7 @@ func (r *Runner) Findings() []*agentv1.Finding {
 
 // leftovers returns the foreign files at the paths of new stores. The agent would not replace them, and they trust another CA.
 func (r *Runner) leftovers() (files []string) {
-	if r.keys != nil { // a secured node gets its own stores back
+	if r.inst == nil || r.keys != nil { // a secured node gets its own stores back
 		return nil
 	}
 
@@ -92,6 +92,10 @@ func (r *Runner) leftovers() (files []string) {
 				}
 			}
 		}
+	}
+
+	for _, used := range r.inst.Stores {
+		files = slices.DeleteFunc(files, func(path string) bool { return path == used.KeystorePath || path == used.TruststorePath })
 	}
 	return files
 }
