@@ -107,7 +107,10 @@ func (e *deployment) rebuilt() {
 	e.until("n2", "installed again", func(v fleet.Node) bool {
 		return v.Incarnation == before.Incarnation+1 && v.State == record.Active && installed(v)
 	})
-	// A node that replaces its own address hibernates, and exits unless a seed gossips to it within the ring delay (CASSANDRA-19580).
+
+	// A node that replaces its own address hibernates, and exits unless a peer gossips to it (CASSANDRA-19580).
+	// Peers leave out a hibernating node, unless it is one of their seeds.
+	e.addSeed(e.r.Nodes[3], n)
 	n.JVM = append(n.JVM, "-Dcassandra.ring_delay_ms=20000", "-Dcassandra.replace_address_first_boot="+n.Address.String())
 	e.must(n.Start())
 	e.must(n.WaitReady(e.t.Context()))
@@ -115,6 +118,22 @@ func (e *deployment) rebuilt() {
 	after := e.until("n2", "proved again", proved)
 	if after.Instance.HostID != before.Instance.HostID || after.Stores[0].Leaf == before.Stores[0].Leaf {
 		e.t.Errorf("before %+v, after %+v", before, after)
+	}
+}
+
+// addSeed gives a running node another seed.
+func (e *deployment) addSeed(n, seed *ring.Node) {
+	text, err := os.ReadFile(n.Config)
+	e.must(err)
+
+	address := fmt.Sprintf("%s:%d", seed.Address, ring.StoragePort)
+	edited := strings.Replace(string(text), `seeds: "`, `seeds: "`+address+",", 1)
+	e.must(os.WriteFile(n.Config, []byte(edited), 0o644))
+
+	got, err := n.RunNodetool(e.t.Context(), "reloadseeds")
+	e.must(err)
+	if !strings.Contains(got, address) {
+		e.t.Fatalf("seeds of %s: got %q, want %s among them", n.Name, got, address)
 	}
 }
 
