@@ -138,11 +138,17 @@ func (v kindViews) wantDiagnosis(c health.Condition) {
 	if k.Advice {
 		want.state = "healthy"
 	}
-	if k == doctor.SafetyUnknown {
+
+	line := c.Message
+	switch {
+	case k == doctor.SafetyUnknown:
 		want.check = 3 // UNKNOWN
+	case k.Check == health.CheckSafety && c.Severity == health.Info: // this cluster has no verdict, which outweighs a note
+		want.check, line = 3, "too much is unknown"
 	}
+
 	v.wantText(v.getBody(v.admin, "system"), c.Message, `"state":"`+want.state)
-	v.prints(want.check, "check "+k.Check, c.Message)
+	v.prints(want.check, "check "+k.Check, line)
 
 	f, _ := v.findingOfType(v.admin, k.Type)
 	got := []string{f.Severity, f.Check, f.Runbook, f.Resource, f.WaitsFor}
